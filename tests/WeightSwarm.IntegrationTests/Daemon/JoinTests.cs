@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// Adding a folder that is catalogued already makes its node one more holder, at the price of one reading.
+/// Adding the folder of a catalogued model makes the node another holder, and reads the files only once.
 /// </summary>
 public sealed class JoinTests
 {
@@ -15,7 +15,7 @@ public sealed class JoinTests
     private const int ShardBytes = 24 * ModelFolder.MiB;
     private const long Bytes = (long)Shards * ShardBytes;
 
-    // At pace drill the scrub reads one of these slices every few seconds, which would count as reads of the command.
+    // With --pace drill the scrub reads a slice every few seconds, which would be counted as reads by the command.
     private const string Timings = "real";
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class JoinTests
         await swarm[1].StartAgainAsync();
         await swarm.SeesAsync(swarm[1], 2);
         AssertJoined(first, await swarm[1].AskAsync("add", folder, "--name", Model), held: true);
-        // Since its start, taking up what it holds included.
+        // Counted since the restart, including loading its replicas.
         AssertBetween(0, Bytes / 2, await BytesReadAsync(swarm[1]));
 
         await swarm[0].KillAsync();
@@ -69,7 +69,7 @@ public sealed class JoinTests
         (await swarm[1].RunAsync("add", missing, "--name", Model)).Failed(6, "differs", "'config.json' is missing");
         var extra = Make(swarm, "extra");
         ModelFolder.Write(extra, "more.bin", 10, seed: 1);
-        (await swarm[1].RunAsync("add", extra, "--name", Model)).Failed(6, "differs", "'more.bin' is no part of it");
+        (await swarm[1].RunAsync("add", extra, "--name", Model)).Failed(6, "differs", "'more.bin' is not part of it");
         (await swarm[1].RunAsync("add", extra, "--name", "org/other")).Failed(2, "no-licence", "org/other");
         AssertBetween(0, Bytes / 50, await BytesReadAsync(swarm[1]) - before);
 
@@ -103,9 +103,9 @@ public sealed class JoinTests
     }
 
     /// <summary>
-    /// Bytes that the process has read with read(2) and its like, from the page cache or the disk; but not what it read
-    /// to answer audits, which come when they want. Of several looks the least: in some an audit may have read a piece
-    /// and not counted it yet.
+    /// Returns the bytes the process has read with read(2) and similar calls (page cache or disk), excluding reads for
+    /// audits, which can happen at any time. Takes the minimum of several samples, because an audit may have read a
+    /// piece without having counted it yet.
     /// </summary>
     private static async Task<long> BytesReadAsync(DaemonProcess node)
     {
@@ -114,7 +114,7 @@ public sealed class JoinTests
         return least;
     }
 
-    /// <summary>Taken between two equal counts of what audits have read.</summary>
+    /// <summary>Takes one sample during which the count of audit reads did not change.</summary>
     private static async Task<long> LookAsync(DaemonProcess node)
     {
         long read = 0, proved = 0;
@@ -125,7 +125,7 @@ public sealed class JoinTests
                 read = BytesRead(node);
                 return await node.ProvedAsync() == proved;
             },
-            TimeSpan.FromMinutes(1), () => $"{proved} bytes read for audits, and more of them");
+            TimeSpan.FromMinutes(1), () => $"{proved} bytes read for audits, and still increasing");
         return read - proved;
     }
 
@@ -134,7 +134,7 @@ public sealed class JoinTests
         CultureInfo.InvariantCulture);
 
     private static void AssertBetween(long least, long most, long value) =>
-        Assert.True(value >= least && value <= most, $"{value} bytes were read, not {least} to {most}");
+        Assert.True(value >= least && value <= most, $"{value} bytes were read, expected {least} to {most}");
 
     private static void AssertJoined(
         System.Text.Json.JsonElement first, System.Text.Json.JsonElement joined, bool held)

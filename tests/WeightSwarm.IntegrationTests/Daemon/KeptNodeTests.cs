@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// The steps of docs/guides/install.md that keep a node: its keys in a safe place, a move, a lost disk.
+/// The procedures in docs/guides/install.md for backing up a node's keys, moving it and recovering from a lost disk.
 /// </summary>
 public sealed class KeptNodeTests
 {
@@ -23,7 +23,8 @@ public sealed class KeptNodeTests
         Assert.Equal(id, swarm[1].Id);
         await swarm.JoinAsync([swarm[1]]);
         await swarm.DonateAsync(1, "100MB");
-        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[1]) == held, "what it held", Model);
+        await swarm.UntilAsync(
+            async () => await Swarm.SlicesHeldAsync(swarm[1]) == held, "all slices to be held again", Model);
         Assert.Equal(0, await swarm[1].ReceivedAsync());
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
     }
@@ -58,12 +59,13 @@ public sealed class KeptNodeTests
         (await RunResult.OfAsync("tar", ["-C", state, "-xpf", packed])).Succeeded();
         await swarm[1].StartAgainAsync();
         Assert.Equal(id, swarm[1].Id);
-        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[1]) == held, "what it held", Model);
+        await swarm.UntilAsync(
+            async () => await Swarm.SlicesHeldAsync(swarm[1]) == held, "all slices to be held again", Model);
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         Assert.Equal(0, await swarm[1].ReceivedAsync());
     }
 
-    /// <summary>Kills a node and leaves nothing of its state folder but the keys, as from a safe place.</summary>
+    /// <summary>Kills a node and reduces its state folder to the keys, as if restored from a backup.</summary>
     private static async Task LoseStateAsync(Swarm swarm, int node)
     {
         await swarm[node].KillAsync();

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>An owner says whose a node is and where it stands: the others know it, and it outlives a kill.</summary>
+/// <summary>Labels for a node's owner and location reach its peers and survive a kill.</summary>
 public sealed class LabelTests
 {
     [Fact]
@@ -14,7 +14,7 @@ public sealed class LabelTests
             "labels", "set", "--operator", " acme ", "--site", "attic", "--asn", "AS3320", "--country", "de");
         await swarm[1].AskAsync("labels", "set", "--operator", "acme", "--asn", "3320");
         await swarm.UntilAsync(
-            async () => await ToldAsync(swarm[1]) == ("acme", "attic", 3320, "DE"), "the labels to be heard of");
+            async () => await ToldAsync(swarm[1]) == ("acme", "attic", 3320, "DE"), "the labels to reach the peer");
         var own = await swarm[1].AskAsync("labels");
         Assert.Equal(swarm[0].Id, Assert.Single(own.GetProperty("same_operator").EnumerateArray()).GetString());
         Assert.Equal((1, 0), (own.GetProperty("others_in_asn").GetInt32(),
@@ -24,7 +24,8 @@ public sealed class LabelTests
         await swarm[0].StartAgainAsync();
         await swarm[0].AskAsync("labels", "set", "--site", "", "--asn", "0");
         await swarm.UntilAsync(
-            async () => await ToldAsync(swarm[1]) == ("acme", null, null, "DE"), "two labels to stay, and two to go");
+            async () => await ToldAsync(swarm[1]) == ("acme", null, null, "DE"),
+            "two labels to be kept and two removed");
     }
 
     [Fact]

@@ -7,8 +7,8 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// Fresh stock clients that have nothing but the .torrent, and no tracker, fetch the weights. Each is on a machine of
-/// its own, and so is a DHT that is large enough for Transmission to speak to.
+/// Fresh stock clients download a model with only its .torrent and no tracker. Each runs on its own machine, as does a
+/// DHT large enough for Transmission to use.
 /// </summary>
 public sealed class LinkAloneTests
 {
@@ -82,8 +82,8 @@ public sealed class LinkAloneTests
     }
 
     /// <summary>
-    /// Transmission does not read the nodes of a .torrent: it enters the DHT at a host of its makers, for which one of
-    /// the crowd stands in.
+    /// Transmission ignores the nodes in a .torrent and bootstraps from its own project's host. One of the test's DHT
+    /// nodes replaces that host.
     /// </summary>
     private static string TransmissionHome(WorkFolder work)
     {
@@ -96,10 +96,11 @@ public sealed class LinkAloneTests
 
     private static Task HasAsync(string model, string target, OtherProgram client) => Eventually.True(
         () => Missing(model, target).Length == 0, TimeSpan.FromSeconds(120),
-        () => $"{Missing(model, target)} is missing. Said: {client.Said}");
+        () => $"{Missing(model, target)} is missing. Output: {client.Said}");
 
-    /// <summary>A file that is not there yet as it should be, empty when all are; clients may leave out empty
-    /// ones.</summary>
+    /// <summary>
+    /// Returns a file that is missing or differs, or "" if there is none. Clients may skip empty files.
+    /// </summary>
     private static string Missing(string model, string target) => Directory
         .EnumerateFiles(model, "*", SearchOption.AllDirectories)
         .Where(file => new FileInfo(file).Length > 0)

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Running daemons change their rules, leave, join another network, and found a successor.</summary>
+/// <summary>Running daemons change the network rules, leave, join another network and create a successor.</summary>
 public sealed class NetworkChangeTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Invites that are not whole, second networks, and verbs that need a network.</summary>
+/// <summary>Errors for damaged invites, a second network, and commands that need a network.</summary>
 public sealed class NetworkRefusalTests : IAsyncLifetime, IDisposable
 {
     private readonly WorkFolder _folder = new();
@@ -35,7 +35,7 @@ public sealed class NetworkRefusalTests : IAsyncLifetime, IDisposable
         foreach (var truncated in new[] { invite[..^1], invite[..^6], invite[..10], "wsw1", "nonsense" })
             (await _other.RunAsync("network", "join", truncated)).Failed(2, "bad-invite", "invite");
         (await _other.RunAsync("network", "show")).Failed(5, "no-network", "network create", "network join");
-        // Nothing that was refused stands in the way of the right one.
+        // The rejected attempts do not prevent a valid join.
         await _other.AskAsync("network", "join", invite);
     }
 

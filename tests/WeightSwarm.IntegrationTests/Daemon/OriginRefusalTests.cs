@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Addresses that no model may name as its origin.</summary>
+/// <summary>URLs that are not allowed as a model's origin.</summary>
 public sealed class OriginRefusalTests(LoneDonor donor) : IClassFixture<LoneDonor>
 {
     [Theory]

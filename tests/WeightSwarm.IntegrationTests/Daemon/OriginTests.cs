@@ -4,9 +4,7 @@ using WeightSwarm.IntegrationTests.Origins;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>
-/// A model that was catalogued with its origin: an origin gives bytes where nobody else does, and never counts.
-/// </summary>
+/// <summary>A model's origin supplies data when no node can, but never counts as a copy.</summary>
 public sealed class OriginTests
 {
     private const string Model = "org/model";
@@ -64,7 +62,7 @@ public sealed class OriginTests
         var asked = origin.Log.Count(line => line.Contains(Shard, StringComparison.Ordinal));
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("status")).GetProperty("slices_fetching").GetInt32() == 0,
-            "the fetch to be given up", Model);
+            "the fetch to be cancelled", Model);
 
         Assert.Equal(0, await Swarm.SlicesHeldAsync(swarm[1]));
         Assert.InRange(origin.Log.Count(line => line.Contains(Shard, StringComparison.Ordinal)), asked, asked + 4);
@@ -91,7 +89,7 @@ public sealed class OriginTests
 
     private static string FolderOf(Swarm swarm) => swarm.At("model");
 
-    /// <summary>An origin with the same files as the folder that is to be added.</summary>
+    /// <summary>Starts an origin server with the same files as the folder to be added.</summary>
     private static Task<OriginUnderTest> StartAsync(Swarm swarm, Misbehaviour misbehave)
     {
         ModelFolder.Make(FolderOf(swarm), seed: 4, shards: 3, 2 * ModelFolder.MiB);

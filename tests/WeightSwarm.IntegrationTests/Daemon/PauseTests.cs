@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>An owner has a node rest: nothing of it moves, and nobody replaces what it holds.</summary>
+/// <summary>A paused node transfers nothing, and its copies are not replaced.</summary>
 public sealed class PauseTests
 {
     private const string Model = "org/model";
@@ -18,7 +18,7 @@ public sealed class PauseTests
         await swarm.DonateAsync(1, "50MB");
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("status")).GetProperty("slices_fetching").GetInt32() > 0,
-            "the other node to want it", Model);
+            "the other node to start fetching", Model);
         await swarm[0].KillAsync();
         await swarm[0].StartAgainAsync();
         Assert.Equal("owner", ReasonOf(await swarm[0].AskAsync("status")));
@@ -39,7 +39,7 @@ public sealed class PauseTests
         await swarm.AddAsync(0, ModelFolder.Make(swarm.At("model"), seed: 2, shards: 1, ModelFolder.MiB), Model);
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("plan")).ToString().Contains("paused", StringComparison.Ordinal),
-            "the plan to say why it takes nothing", Model);
+            "the plan to report the pause", Model);
         Assert.Equal(0, await Swarm.SlicesHeldAsync(swarm[1]));
         await swarm[1].AskAsync("resume");
         await swarm.HasCopiesAsync(swarm[0], Model, 2);

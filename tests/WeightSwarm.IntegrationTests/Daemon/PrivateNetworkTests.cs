@@ -4,12 +4,14 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Who finds the models of a network that wants to be private.</summary>
+/// <summary>Whether outsiders can find the models of a private network.</summary>
 public sealed class PrivateNetworkTests
 {
     private const string Model = "org/model";
 
-    /// <summary>The same files make the same torrent in both, so one look shows who announces it.</summary>
+    /// <summary>
+    /// The same files give the same torrent in both networks, so one lookup shows which node announces it.
+    /// </summary>
     [NamespaceFact]
     public async Task Model_OfAPrivateNetwork_IsNotInTheDht_AndThatOfAPublicOneIs()
     {
@@ -38,7 +40,7 @@ public sealed class PrivateNetworkTests
     private static async Task<JsonElement> AddAsync(DaemonProcess node, string folder) =>
         (await node.AskAsync("add", folder, "--name", Model, "--licence", "MIT")).GetProperty("model");
 
-    /// <summary>The DHT has the first 20 bytes of a hash of version 2.</summary>
+    /// <summary>The DHT key is the first 20 bytes of the v2 info-hash.</summary>
     private static async Task<string> LookAsync(PrivateInternet internet, string hash, int seconds)
     {
         string[] command = [

@@ -4,8 +4,8 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// Slices that are given up: by a drain, a smaller quota, and where there are more copies than anybody wants. While
-/// that goes on, the number of verified copies is read over and over, and must never be too small.
+/// Slices are released by a drain, a smaller quota or trimming of surplus copies. The number of verified copies is
+/// polled throughout and must never drop too low.
 /// </summary>
 public sealed class ReleaseTests
 {
@@ -40,7 +40,7 @@ public sealed class ReleaseTests
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         await watch.EndAsync();
 
-        // What others took is whole: the owner's files come back without the node that added them.
+        // The new copies are intact: the model can be restored without the node that added it.
         await swarm[0].KillAsync();
         var asked = holder == 1 ? 2 : 1;
         await swarm[asked].AskAsync("restore", Model, swarm.At("restored"));
@@ -66,7 +66,7 @@ public sealed class ReleaseTests
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         await watch.EndAsync();
 
-        // Of the files that it shares with what went, what it kept is untouched.
+        // The kept slices are intact, even in files they share with released slices.
         await swarm[0].KillAsync();
         await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(swarm.At("model"), swarm.At("restored"));
@@ -105,7 +105,7 @@ public sealed class ReleaseTests
         Assert.Equal((Slices, 1), (
             trash.GetProperty("unproven").GetInt32(), trash.GetProperty("fewest_copies_elsewhere").GetInt32()));
 
-        // What was given up stays so over a crash, and is not advertised again.
+        // Released slices stay released after a crash and are not advertised again.
         await swarm[1].KillAsync();
         await swarm[1].StartAgainAsync();
         await swarm.SeesAsync(swarm[1], 1);
@@ -114,16 +114,16 @@ public sealed class ReleaseTests
         Assert.Equal(0, after.GetProperty("slices_left").GetInt32());
         Assert.Equal(Slices, after.GetProperty("trash")[0].GetProperty("slices").GetInt32());
 
-        // Its owner changes his mind: what lies in the trash comes back, and nothing of it is fetched.
+        // Cancelling the drain restores the slices from the trash without downloading them.
         await swarm[1].AskAsync("drain", "cancel");
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        await swarm[1].LogsAsync("is taken back from the trash");
+        await swarm[1].LogsAsync(": restored slice ");
     }
 
     [Fact]
     public async Task Trim_TwoSurplusHolders_OnlyOneGoes()
     {
-        // Wanted are 3 and the margin is 2: of six copies one may go, and two nodes could let theirs go.
+        // With a target of 3 and a margin of 2, only one of six copies may be released, but two nodes could do it.
         await using var swarm = await Swarm.StartAsync(6, copies: 3, slice: "2MiB");
         for (var node = 1; node < 3; node++) await swarm.DonateAsync(node, "64MiB");
         await BeginAsync(swarm, copies: 3);
@@ -132,14 +132,14 @@ public sealed class ReleaseTests
         await using var watch = Watch(swarm[0], least: 5);
         await swarm.UntilAsync(
             async () => await Swarm.SlicesHeldAsync(swarm[1]) + await Swarm.SlicesHeldAsync(swarm[2]) == Slices,
-            "one of two copies of every slice to go", Model, _drain);
+            "one donated copy of every slice to be released", Model, _drain);
         await watch.EndAsync();
         await swarm.HasCopiesAsync(swarm[0], Model, 5);
     }
 
     private static async Task BeginAsync(Swarm swarm, int copies)
     {
-        // Slices of two pieces: both files have several, and one slice lies in both files.
+        // With two pieces per slice, both files have several slices, and one slice spans both files.
         ModelFolder.Write(swarm.At("model"), "a.bin", 9 * MiB, seed: 1);
         ModelFolder.Write(swarm.At("model"), "b.bin", 15 * MiB - 12_345, seed: 2);
         var added = await swarm.AddAsync(0, swarm.At("model"), Model);

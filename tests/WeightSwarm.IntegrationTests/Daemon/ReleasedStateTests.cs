@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A daemon of today takes over the state folder of the released one.</summary>
+/// <summary>The current daemon can use a state folder written by the released version.</summary>
 public sealed class ReleasedStateTests
 {
     [Fact]
@@ -17,7 +17,7 @@ public sealed class ReleasedStateTests
         Assert.True(network.GetProperty("founder").GetBoolean());
         await Eventually.True(
             async () => (await daemon.AskAsync("status")).GetProperty("slices_held").GetInt32() == 2,
-            TimeSpan.FromSeconds(60), () => $"both slices are held\n{daemon.LogTail}");
+            TimeSpan.FromSeconds(60), () => $"expected both slices to be held\n{daemon.LogTail}");
         foreach (var model in new[] { "org/theirs", "org/own" })
             await daemon.AskAsync("restore", model, work.At(model));
         ModelFolder.AssertSame(work.At("own"), work.At("org/own"));

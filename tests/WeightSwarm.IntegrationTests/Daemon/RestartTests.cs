@@ -79,8 +79,7 @@ public sealed class RestartTests
         ModelFolder.AssertSame(folder, swarm.At("restored"));
     }
 
-    /// <summary>One file to a slice, so that a file's time of change tells whether the slice was written
-    /// again.</summary>
+    /// <summary>One file per slice, so that a file's modification time shows whether the slice was rewritten.</summary>
     private static string MakeModel(Swarm swarm)
     {
         var folder = swarm.At("model");
@@ -97,6 +96,6 @@ public sealed class RestartTests
             .Where(path => names.Contains(Path.GetFileName(path))).ToDictionary(path => path, File.GetLastWriteTimeUtc);
     }
 
-    /// <summary>The slices that the node itself says it holds.</summary>
+    /// <summary>Returns the slices that the node itself reports holding.</summary>
     private static Task<SortedSet<int>> HeldAsync(DaemonProcess node) => HeldSlices.OfAsync(node, Model, node);
 }

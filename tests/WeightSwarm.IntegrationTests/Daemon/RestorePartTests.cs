@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A part of a model, what is there already, and trials.</summary>
+/// <summary>Partial restores, reuse of existing files, and restore drills.</summary>
 public sealed class RestorePartTests
 {
     private const string Model = "org/model";
@@ -23,7 +23,7 @@ public sealed class RestorePartTests
         await DrillsAsync(swarm);
     }
 
-    /// <summary>The node that is asked holds nothing of the model, and has no list of its files yet.</summary>
+    /// <summary>The queried node holds none of the model and does not have its file list yet.</summary>
     private static async Task FindsAFileAsync(Swarm swarm, string folder)
     {
         const string Shard = "model-00002-of-00003.bin";
@@ -41,7 +41,8 @@ public sealed class RestorePartTests
             Assert.Equal(sha256, file.GetProperty("sha256").GetString());
         }
         var text = await CommandLineUnderTest.RunAsync(["--state", swarm[1].State, "find", Shard]);
-        Assert.Contains($"1 copy, 1 online now\n  has {Shard}, 2.1 MB\n  weightswarm restore {Model}@", text.Output);
+        Assert.Contains(
+            $"1 copy, 1 online now\n  contains {Shard}, 2.1 MB\n  weightswarm restore {Model}@", text.Output);
         Assert.EndsWith($" DIR --files {Shard}\n", text.Output);
         (await swarm[1].RunAsync("find", "other.bin")).Failed(3, "not-found", "'other.bin'", "weightswarm add");
         (await swarm[1].RunAsync("find", folder)).Failed(2, "usage", "weightswarm adopt");
@@ -60,7 +61,7 @@ public sealed class RestorePartTests
             ["model-00002-of-00003.bin", "notes/empty", "notes/read me.txt"],
             ModelFolder.Fingerprint(target).Select(line => line[..^65]));
         Assert.Equal(3u, result.Files);
-        // The engine may ask for a block twice at the end; a second shard it must not touch.
+        // The engine may request a block twice at the end, but must not fetch a second shard.
         Assert.InRange((long)result.BytesFetched, 2 * ModelFolder.MiB, 3 * ModelFolder.MiB);
     }
 

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Donations;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>What stands in the way of a restore, and what `health` says when nobody is left.</summary>
+/// <summary>Restore errors, and the output of <c>health</c> when no holder is online.</summary>
 public sealed class RestoreRefusalTests
 {
     private const string Model = "org/model";
@@ -53,7 +53,7 @@ public sealed class RestoreRefusalTests
         await swarm[0].KillAsync();
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("status")).GetProperty("nodes_online").GetInt32() == 1,
-            "the holder's absence");
+            "the holder to go offline");
         var health = await swarm[1].RunAsync("health", Model);
         Assert.Equal(10, health.ExitCode);
         var summary = health.Json.GetProperty("summary");
@@ -61,7 +61,7 @@ public sealed class RestoreRefusalTests
         var result = await swarm[1].RunAsync("restore", Model, swarm.At("restored"));
         result.Failed(7, "incomplete", Model, "is online", "weightswarm why", "run the same command again");
 
-        // The same command goes on when the holder is back.
+        // The same command resumes once the holder is back.
         await swarm[0].StartAgainAsync();
         await swarm.SeesAsync(swarm[1], 2);
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Restores that are cut short, and go on.</summary>
+/// <summary>Interrupted restores resume.</summary>
 public sealed class RestoreResumeTests(ITestOutputHelper output)
 {
     private const string Model = "org/model";
@@ -62,13 +62,13 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
             {
-                // The daemon is still putting the first one away.
+                // The daemon is still cleaning up the first restore.
                 return false;
             }
         }, "the second restore");
         var again = (long)result!.BytesFetched - ((long)result.Bytes - done);
         output.WriteLine($"cancelled at {done}; the second run fetched {result.BytesFetched}: {again} again");
-        // What was under way: pieces that were begun and not finished.
+        // Only pieces that were in progress are fetched again.
         Assert.True(again < 4 * ModelFolder.MiB, $"{again} of {done} bytes were fetched again");
         ModelFolder.AssertSame(swarm.At("model"), target);
     }
@@ -102,7 +102,7 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
     }
 
     private static Task FetchesAsync(RestoreCall call, long bytes) => Eventually.True(
-        () => call.Fetched >= bytes || call.Ended.IsCompleted, _timeout, () => $"{call.Fetched} bytes came");
+        () => call.Fetched >= bytes || call.Ended.IsCompleted, _timeout, () => $"{call.Fetched} bytes arrived");
 
     private static string Fill(TmpfsVolume volume)
     {

@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A model's folder is away while its node has room elsewhere, and then it comes back.</summary>
+/// <summary>A model's folder disappears while the node has free space elsewhere, and later returns.</summary>
 public sealed class SecondPlaceTests
 {
     private const string Model = "org/model";
@@ -17,18 +17,18 @@ public sealed class SecondPlaceTests
         await swarm.DonateAsync(1, "50MB");
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         Directory.Move(folder, swarm.At("away"));
-        await HoldsAsync(held => held == 0, "the folder to be missed");
+        await HoldsAsync(held => held == 0, "the missing folder to be noticed");
         await swarm.DonateAsync(0, "3MB");
-        await HoldsAsync(held => held > 0, "another copy to be begun");
+        await HoldsAsync(held => held > 0, "a second copy to be started");
         await swarm[1].KillAsync();
 
         Directory.Move(swarm.At("away"), folder);
 
-        await HoldsAsync(held => held == slices, "the last whole copy to be served");
+        await HoldsAsync(held => held == slices, "the last complete copy to be served");
         await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
 
-        // Half the copy does not keep its donation from ending.
+        // The partial copy does not prevent the donation from ending.
         await swarm.DonateAsync(0, "0");
         await swarm[0].LogsAsync($"(served from {folder})");
         Assert.Empty((await swarm[0].AskAsync("donations")).GetProperty("donations").EnumerateArray());
@@ -53,7 +53,8 @@ public sealed class SecondPlaceTests
 
         await swarm.UntilAsync(
             async () => (await swarm[1].RunAsync("why", Model)).Output
-                .Contains("no room where the model lies already", StringComparison.Ordinal), "the rest to wait", Model);
+                .Contains("no space in the donation that holds this model", StringComparison.Ordinal),
+                "the remaining slices to wait for space", Model);
         Directory.Move(swarm.At("away"), swarm.DonationOf(1));
         await swarm[1].LogsAsync("is back");
         await swarm.DonateAsync(1, "50MB");

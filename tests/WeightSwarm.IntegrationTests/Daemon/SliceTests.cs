@@ -4,14 +4,14 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// A model larger than any donation: 1 GB and five donations of 350 MB with slices of 64 MiB, all of it at one eighth.
+/// A model larger than any donation: a 1 GB model, five 350 MB donations and 64 MiB slices, all scaled to one eighth.
 /// </summary>
 public sealed class SliceTests
 {
     private const string Model = "org/large";
     private const int Nodes = 5, Slices = 16, Quota = 44_000_000;
 
-    // Five slices of 8 MiB fit into one donation; the node that added the model needs none of its own.
+    // Five 8 MiB slices fit in each donation; the node that added the model does not use its own.
     private const int FittingCopies = Slices + (Nodes - 1) * 5;
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class SliceTests
         await KeepsTheQuotasAsync(swarm);
     }
 
-    /// <summary>Copies of each slice that are held, not only claimed.</summary>
+    /// <summary>Returns the number of copies of each slice that are held, not just claimed.</summary>
     private static async Task<int[]> CountsAsync(DaemonProcess node)
     {
         var why = await node.RunAsync("why", Model);
@@ -56,11 +56,11 @@ public sealed class SliceTests
         for (var node = 1; node < Nodes; node++)
         {
             var lines = (await swarm[node].AskAsync("plan")).GetProperty("lines").EnumerateArray().ToList();
-            Assert.Contains(lines, line => Text(line, "reason").Contains("room", StringComparison.Ordinal));
+            Assert.Contains(lines, line => Text(line, "reason").Contains("space", StringComparison.Ordinal));
         }
         var why = (await swarm[1].AskAsync("why", Model)).GetProperty("slices").EnumerateArray();
         foreach (var slice in why.Where(s => s.GetProperty("durable").GetInt32() < 3 && !IsHeldBy(s, swarm[1].Id)))
-            Assert.Contains("room", Text(slice, "next"), StringComparison.Ordinal);
+            Assert.Contains("space", Text(slice, "next"), StringComparison.Ordinal);
     }
 
     private static async Task KeepsTheQuotasAsync(Swarm swarm)

@@ -10,14 +10,14 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
 
     private readonly Swarm _swarm = fixture.Swarm;
 
-    /// <summary>A model in place on one node and preserved in the donation of another.</summary>
+    /// <summary>A model served in place by one node and from a donation by another.</summary>
     public sealed class Fixture : IAsyncLifetime
     {
         internal Swarm Swarm { get; private set; } = null!;
 
         internal string Torrent => Swarm.At("model.torrent");
 
-        /// <summary>For clients that cannot read a hybrid.</summary>
+        /// <summary>For clients that cannot read hybrid torrents.</summary>
         internal string Version1 => Swarm.At("model-v1.torrent");
 
         public async Task InitializeAsync()
@@ -100,7 +100,7 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
         await swarm.UntilAsync(
             async () =>
                 (await swarm[1].RunAsync("show", "org/other", "--torrent", torrent)).ExitCode == 0, "the .torrent");
-        // The only holder is gone before there is a place for a second copy.
+        // The only holder is killed before there is space for a second copy.
         await swarm[0].KillAsync();
         await swarm.DonateAsync(1, "50MB");
         var seeds = Directory.CreateDirectory(swarm.At("seeds")).FullName;
@@ -115,7 +115,7 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
         ModelFolder.AssertSame(Path.Combine(seeds, NameIn(torrent)), swarm.At("restored"));
     }
 
-    /// <summary>Every file is there, bit by bit; clients may add padding files and leave out empty ones.</summary>
+    /// <summary>Asserts that every file is identical. Clients may add padding files and skip empty ones.</summary>
     private void AssertFetched(string client)
     {
         var folder = Path.Combine(_swarm.At(client), NameIn(fixture.Torrent));

@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>SIGTERM ends a daemon soon and cleanly. How soon is measured, so nothing else runs beside it.</summary>
+/// <summary>SIGTERM stops a daemon quickly and cleanly. The test is timed, so it runs alone.</summary>
 [Collection(Alone.Name)]
 public sealed class StopTests
 {
@@ -19,12 +19,12 @@ public sealed class StopTests
         await swarm.DonateAsync(2, "200MB");
         await swarm.AddAsync(0, folder, Model);
         await swarm.UntilAsync(async () => (await swarm[1].RunAsync("show", Model)).ExitCode == 0, "the entry");
-        // One that fetches, or has just fetched; one that serves it; one with a restore under way.
+        // Stop a daemon that is fetching (or just finished), one that is restoring, and the one that serves them.
         await swarm[1].TerminateAsync(_stopWithin);
         var restoring = swarm[2].RunAsync("restore", Model, swarm.At("restored"));
         await swarm.UntilAsync(
             () => Task.FromResult(Directory.Exists(swarm.At("restored")) || restoring.IsCompleted),
-                "the restore's begin");
+                "the restore to start");
         await swarm[2].TerminateAsync(_stopWithin);
         await restoring;
         await swarm[0].TerminateAsync(_stopWithin);
