@@ -6,12 +6,13 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>Copies on nodes that are on probation: at most floor(N/3) count, where the others could do the
-/// rest.</summary>
+/// <summary>
+/// At most floor(N/3) copies on nodes on probation count, provided that other nodes could hold the rest.
+/// </summary>
 public sealed class ProbationTests
 {
     [Theory]
-    // Established holders, young holders, established that could take: counted, and wanted.
+    // Established holders, young holders, established candidates, copies counted, copies needed.
     [InlineData(0, 40, 10, 1, 4)]
     [InlineData(3, 40, 10, 4, 1)]
     [InlineData(4, 40, 10, 5, 0)]
@@ -32,7 +33,7 @@ public sealed class ProbationTests
         Assert.Equal((counted, need), (count.Durable, count.Need));
     }
 
-    /// <summary>The order of ids, which anybody can choose, does not decide whose copy counts in one network.</summary>
+    /// <summary>Anyone can choose an id, so id order must not decide whose copy counts within a subnet.</summary>
     [Fact]
     public void Count_OfAYoungAndAnEstablishedOfOneSubnet_CountsTheEstablished()
     {
@@ -64,7 +65,7 @@ public sealed class ProbationTests
         var count = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
         Assert.Equal((2, 2), (count.Claims, count.Need));
         Assert.Contains(count.Copies, c => c.Reason.StartsWith(
-            "not relied on: new for 3 min", StringComparison.Ordinal));
+            "download ignored: new node, on probation for another 3 min", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -76,10 +77,10 @@ public sealed class ProbationTests
         var reasons = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now).Copies.Select(c => c.Reason)
             .ToList();
         Assert.Equal(4, reasons.Count(r => r.EndsWith(
-            "of copies on such nodes only 1 of 5 may count", StringComparison.Ordinal)));
+            "at most 1 of 5 copies may be on such nodes", StringComparison.Ordinal)));
     }
 
-    /// <summary>A thousand who claim to be first in the order make nobody wait.</summary>
+    /// <summary>A thousand nodes on probation delay nobody, however they rank.</summary>
     [Fact]
     public void Plan_BesideAThousandYoungNodes_ActsInItsTurnAmongTheOthers()
     {
@@ -101,8 +102,9 @@ public sealed class ProbationTests
         Assert.Equal(relied, ReleaseRule.CountSeen(new ReleaseFacts { Target = 5, Holders = [.. holders] }));
     }
 
-    /// <summary>What ModelTally says that it proves, over drawn networks: the young vanish, so many copies are
-    /// left.</summary>
+    /// <summary>
+    /// Checks ModelTally's guarantee on random networks: enough copies remain if all young nodes disappear.
+    /// </summary>
     [Fact]
     public void Count_WithoutNeed_LeavesWhatTheEstablishedCouldHave()
     {
@@ -126,7 +128,7 @@ public sealed class ProbationTests
                         .SelectMany(h => view.Nodes[h].Subnets))
                 .Distinct().Count();
             Assert.True(left >= Math.Min(wanted - wanted / 3, could),
-                $"trial {trial}: {left} left of {wanted} wanted, {could} could be");
+                $"trial {trial}: {left} left of {wanted} wanted, {could} achievable");
         }
 
         int Draw(int below) => (int)random.NextBelow(below);

@@ -10,7 +10,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>A network of eight buckets; node 1 is the one that plans, node 9 the one that holds.</summary>
+/// <summary>A network of eight buckets. Node 1 plans and node 9 holds the data.</summary>
 public sealed class ShardedPlanTests
 {
     private const int Bits = 3;
@@ -48,11 +48,13 @@ public sealed class ShardedPlanTests
         var others = View(swarm, _ => [], watched: false);
         Assert.Empty(new Planner().Plan(others, own, SwarmFixture.Now).Steps);
         Assert.Empty(HealthReport.FromView(others, SwarmFixture.Now).Models);
-        // What is under way is not given up as if the model had left the catalogue.
+        // A running fetch is not cancelled as if the model had left the catalogue.
         Assert.Empty(new Planner().Plan(others, SwarmFixture.Own(fetching: SliceSet.All(1)), SwarmFixture.Now).Steps);
     }
 
-    /// <summary>A hundred nodes come before it in the order, but none hears of the model: its turn is now.</summary>
+    /// <summary>
+    /// Many nodes rank higher, but none subscribes to the model's bucket, so this node does not wait.
+    /// </summary>
     [Fact]
     public void Plan_WithTakersWhoDoNotHearOfTheModel_DoesNotWaitForThem()
     {
@@ -66,8 +68,7 @@ public sealed class ShardedPlanTests
         Assert.True(longer > waits + Timings.Drill.U1.StepMs, $"{longer} ms with them, {waits} ms without");
     }
 
-    /// <summary>The outlook gives the copies to those who hear of the model; to others only where none of them is
-    /// left.</summary>
+    /// <summary>The forecast places copies on unsubscribed nodes only when no subscribed node is left.</summary>
     [Theory]
     [InlineData(5, 0)]
     [InlineData(1, 1)]

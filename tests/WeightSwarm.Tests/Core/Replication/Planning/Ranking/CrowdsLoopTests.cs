@@ -3,10 +3,10 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Ranking;
 
-/// <summary>Planners in one loop, most of whose room is in one autonomous system.</summary>
+/// <summary>Closed-loop planning when most free space is in one autonomous system.</summary>
 public sealed class CrowdsLoopTests(ITestOutputHelper output)
 {
-    /// <summary>Sixteen nodes of twenty, and so four fifths of the room, in AS 1; two each in AS 2 and AS 3.</summary>
+    /// <summary>16 of 20 nodes (four fifths of the space) are in AS 1; AS 2 and AS 3 have two each.</summary>
     private static readonly ImmutableArray<(uint Asn, string Country)> _mostInOne =
         [.. Enumerable.Range(0, 20).Select(n => n < 16 ? (1u, "DE") : n < 18 ? (2u, "FR") : (3u, "NL"))];
 
@@ -48,11 +48,11 @@ public sealed class CrowdsLoopTests(ITestOutputHelper output)
             var loop = new ClosedLoop(Setting(seed, [.. Enumerable.Repeat((1u, "DE"), 20)]));
             loop.Run(120_000);
             Assert.True(loop.CopiesBySlice.All(c => c == 5), $"seed {seed}: {string.Join(' ', loop.CopiesBySlice)}");
-            Assert.True(loop.OpenClaims == 0, $"seed {seed}: does not stop");
+            Assert.True(loop.OpenClaims == 0, $"seed {seed}: the nodes keep claiming");
         }
     }
 
-    /// <summary>The only node outside takes what it can, and those in AS 1 make the rest.</summary>
+    /// <summary>The only node outside AS 1 takes one copy, and nodes in AS 1 make the rest.</summary>
     [Fact]
     public void Loop_NoRoomOutsideTheCrowdedSystem_MakesTheRestInIt()
     {

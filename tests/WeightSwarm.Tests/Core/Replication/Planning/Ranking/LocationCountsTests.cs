@@ -8,7 +8,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Ranking;
 
-/// <summary>The order of candidates by autonomous system and country, without time.</summary>
+/// <summary>Ranking of candidates by autonomous system and country.</summary>
 public sealed class LocationCountsTests
 {
     private static readonly string[] _countries = ["", "DE", "FR"];
@@ -35,7 +35,7 @@ public sealed class LocationCountsTests
         Assert.NotNull(Index(World(5).In(3, 1)).Locations);
     }
 
-    /// <summary>Under the rule "node" every node stands for itself.</summary>
+    /// <summary>Under the domain rule "node", every node is independent.</summary>
     [Fact]
     public void Of_UnderTheRuleNode_IsNull() =>
         Assert.Null(Index(World(5).Wanting(5, DomainRule.Node).In(3, 1, "DE")).Locations);
@@ -44,7 +44,7 @@ public sealed class LocationCountsTests
     public void Rank_NobodySaysWhereItIs_IsTheRendezvousOrder()
     {
         var byScore = Order(World(12));
-        // Node 1 holds it and is no candidate, so that nobody is crowded; but the other path is taken.
+        // Node 1 is a holder, not a candidate, so no candidate is crowded, but the location-aware path runs.
         Assert.Equal(byScore, Order(World(12).In(1, 7, "DE")));
         Assert.Equal(12, byScore.Count);
     }
@@ -64,9 +64,9 @@ public sealed class LocationCountsTests
         var byScore = Order(World(12));
         var swarm = World(12);
         foreach (var node in byScore[..9]) swarm.In(node, 7);
-        // Three of five; nobody holds a copy in it.
+        // The AS may have three of the five copies, and has none yet.
         Assert.Equal([.. byScore[..3], .. byScore[9..], .. byScore[3..9]], Order(swarm));
-        // The holder is in it, and then two are left.
+        // With the holder in the AS, only two more are allowed.
         Assert.Equal([.. byScore[..2], .. byScore[9..], .. byScore[2..9]], Order(swarm.In(1, 7)));
     }
 
@@ -79,7 +79,7 @@ public sealed class LocationCountsTests
         Assert.Equal([.. byScore[..4], .. byScore[9..], .. byScore[4..9]], Order(swarm));
     }
 
-    /// <summary>Relaxed last to first: the cap of the country gives way before that of the autonomous system.</summary>
+    /// <summary>The country limit is relaxed before the AS limit.</summary>
     [Fact]
     public void Rank_CrowdedInTheCountryAlone_ComesBeforeThoseInACrowdedSystem()
     {
@@ -92,7 +92,6 @@ public sealed class LocationCountsTests
             [.. byScore[..4], byScore[7], byScore[6], byScore[5], byScore[4]], Order(swarm));
     }
 
-    /// <summary>Who is crowded in its country uses up no place of its autonomous system.</summary>
     [Fact]
     public void Rank_OneThatWaitsForItsCountry_LeavesItsSystemToTheNext()
     {
@@ -104,7 +103,7 @@ public sealed class LocationCountsTests
         Assert.Equal([.. byScore[..4], byScore[7], byScore[4], byScore[5], byScore[6]], Order(swarm));
     }
 
-    /// <summary>Those behind keep their places when the first has claimed: that is what lets turns add up.</summary>
+    /// <summary>The others keep their order when the first claims, so that their turns stay consistent.</summary>
     [Fact]
     public void Rank_WhenTheFirstClaims_TheOthersMoveUpByOne()
     {
@@ -120,7 +119,7 @@ public sealed class LocationCountsTests
         }
     }
 
-    /// <summary>A copy that leaves keeps its place open to the one who replaces it.</summary>
+    /// <summary>A copy that is leaving does not block its own replacement.</summary>
     [Fact]
     public void Rank_CopyThatLeaves_KeepsNoPlace()
     {
@@ -132,14 +131,14 @@ public sealed class LocationCountsTests
         Assert.Equal([.. byScore[1..], byScore[0]], Order(swarm));
     }
 
-    /// <summary>Nobody waits for a node on probation, and it stands among the others where it would.</summary>
+    /// <summary>No node waits for a node on probation, which itself gets the rank it would normally have.</summary>
     [Fact]
     public void Rank_OfANodeOnProbation_TakesNobodysPlace()
     {
         var byScore = Order(World(10));
         Assert.Equal(1, RankOf(WithYoung(1).SeenBy(byScore[1])).Rank);
         Assert.Equal([byScore[0], .. byScore[2..4], .. byScore[5..], byScore[4]], Order(WithYoung(1)));
-        // Three of its autonomous system, and the five outside.
+        // Ahead of it are three nodes in its AS and the five outside.
         Assert.Equal(8, RankOf(WithYoung(3).SeenBy(byScore[3])).Rank);
 
         SwarmFixture WithYoung(int place)
@@ -150,7 +149,7 @@ public sealed class LocationCountsTests
         }
     }
 
-    /// <summary>What one node says is what all planners say, and the outlook.</summary>
+    /// <summary>Placement, which forecasts use, agrees with the ranks that the planners compute.</summary>
     [Fact]
     public void First_OfThePlacement_IsTheFirstInTheOrder()
     {
@@ -187,17 +186,19 @@ public sealed class LocationCountsTests
         swarm.Holds(10, 0).Holds(11, 0).Holds(12, 0);
         var last = Order(swarm)[^1];
         Assert.Equal(
-            "AS3320 has or fetches 3 of 3 copies that one AS may have of 5",
+            "AS3320 holds or is fetching 3 of 5 copies (limit per AS: 3)",
             RankOf(swarm.SeenBy(last)).Share?.Describe());
         for (var node = 2; node <= 13; node++) swarm.In(node, 0, "DE");
         last = Order(swarm)[^1];
         Assert.Equal(
-            "DE has or fetches 3 of 4 copies that one country may have of 5, and others in it come first",
+            "DE holds or is fetching 3 of 5 copies (limit per country: 4), and other nodes there rank higher",
             RankOf(swarm.SeenBy(last)).Share?.Describe());
         Assert.Null(RankOf(swarm.SeenBy(Order(swarm)[0])).Share);
     }
 
-    /// <summary>The turns of a hurried class are shorter than a pass: those outside look first.</summary>
+    /// <summary>
+    /// An urgent class has turns shorter than a planning pass, so nodes elsewhere must get time to plan first.
+    /// </summary>
     [Fact]
     public void Plan_OfACrowdedNode_WaitsForThoseOutside_AndSaysWhy()
     {
@@ -207,7 +208,8 @@ public sealed class LocationCountsTests
         var first = Order(swarm)[2];
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(first), SwarmFixture.Own(), SwarmFixture.Now).Steps);
         Assert.Equal(PlanAction.Wait, step.Action);
-        // Nodes 12 and 13 are outside, and two copies are wanted: its turn is the second, and later by two passes.
+        // Nodes 12 and 13 are outside the AS and two copies are needed, so this node has the second turn, delayed by
+        // two passes.
         var wait = step.DueInMs - Timings.Drill.GetAcquireDelays(step.Urgency).ConfirmMs;
         var least = Timings.Drill.GetAcquireDelays(step.Urgency).StepMs + (2 * Timings.Drill.PlanMs);
         Assert.InRange(wait, least, least + Timings.Drill.GetAcquireDelays(step.Urgency).StepMs);
@@ -216,8 +218,8 @@ public sealed class LocationCountsTests
         planner.Plan(swarm.SeenBy(first), SwarmFixture.Own(), SwarmFixture.Now);
         var later = new Instant(
             SwarmFixture.NowMs + Timings.Drill.GetAcquireDelays(step.Urgency).ConfirmMs, SwarmFixture.Now.UnixMs);
-        const string reason = "number 3 in the order, as AS7 has or fetches 3 of 3 copies that one AS may have of 5: "
-            + "acts when those before it do not";
+        const string reason = "number 3 in line because AS7 holds or is fetching 3 of 5 copies (limit per AS: 3): " +
+            "starts if the nodes ahead do not";
         Assert.Equal(reason, planner.Plan(swarm.SeenBy(first), SwarmFixture.Own(), later).Steps[0].Reason);
     }
 
@@ -233,12 +235,12 @@ public sealed class LocationCountsTests
         Assert.InRange(step.DueInMs, 0, waits.ConfirmMs + waits.StepMs - 1);
     }
 
-    /// <summary>Five copies wanted of one slice that node 1 holds, and so many candidates: nodes 2 and up.</summary>
+    /// <summary>One slice with a target of five, held by node 1. Candidates are numbered from 2.</summary>
     private static SwarmFixture World(int candidates) =>
         new SwarmFixture().Wanting(5, DomainRule.Subnet).With(SwarmFixture.Model(0, 1))
         .Node(1).Holds(1, 0).Nodes(2, candidates + 1);
 
-    /// <summary>Fourteen candidates, and where each says that it is.</summary>
+    /// <summary>Creates 14 candidates with random locations.</summary>
     private static SwarmFixture Drawn(SplitMix64 random)
     {
         var swarm = World(14);
@@ -249,7 +251,9 @@ public sealed class LocationCountsTests
 
     private static NodeIndex Index(SwarmFixture swarm) => new(swarm.SeenBy(99), SwarmFixture.Now);
 
-    /// <summary>The candidates by their own rank, each in its own view; of no two it is the same.</summary>
+    /// <summary>
+    /// Returns the candidates ordered by the rank that each computes for itself, and asserts that the ranks are unique.
+    /// </summary>
     private static List<int> Order(SwarmFixture swarm)
     {
         var ranks = new SortedDictionary<int, int>();

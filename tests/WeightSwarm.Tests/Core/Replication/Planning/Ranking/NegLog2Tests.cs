@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Core.Replication.Planning.Ranking;
 
 public sealed class NegLog2Tests
 {
-    // The straight line between 4,096 points is at most 1/4096^2 / (8 ln 2) = 1.0749e-8 too low; in units of 2^-40.
+    // Linear interpolation between 4,096 points is at most 1/4096^2 / (8 ln 2) = 1.0749e-8 too low. In units of 2^-40.
     private const int LineError = 11_819;
     private const int RoundingError = 2;
 
@@ -29,7 +29,7 @@ public sealed class NegLog2Tests
         var random = new SplitMix64(Seed);
         for (var i = 0; i < 4_000; i++)
         {
-            // Shifts spread the inputs over all magnitudes; the two in the middle of a step are the worst case.
+            // The shift spreads inputs over all magnitudes. The error is largest midway between two points.
             var uniform = (random.Next() | 1) >> (int)random.NextBelow(40);
             var error = (BigInteger)NegLog2.Compute(uniform) - Exact(uniform);
             Assert.True(error >= -RoundingError && error <= LineError + RoundingError,

@@ -25,7 +25,7 @@ public sealed class RendezvousTests
             var expected = (double)Draws * weights[i] / total;
             chiSquare += (wins[i] - expected) * (wins[i] - expected) / expected;
         }
-        // 27.9 is passed by one fair order in a thousand with nine degrees of freedom.
+        // With nine degrees of freedom, a fair draw exceeds 27.9 once in a thousand.
         Assert.True(chiSquare < 27.9, $"chi-square {chiSquare:F1} of 9 degrees; wins {string.Join(' ', wins)}");
     }
 

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Selection;
 
-/// <summary>How much may be claimed at once, and that a last copy waits for no other claim.</summary>
+/// <summary>Limits on concurrent claims. A claim for a last copy never waits for less urgent claims.</summary>
 public sealed class ClaimBudgetTests
 {
     private const long GiB = 1L << 30;

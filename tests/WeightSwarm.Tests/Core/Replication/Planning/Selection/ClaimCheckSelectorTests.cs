@@ -9,8 +9,10 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Selection;
 
-/// <summary>Who asks whom for proof. Node 1 holds the slice, node 2 claims it, and two copies are wanted; pace drill,
-/// where a claim on a last copy counts for ten seconds.</summary>
+/// <summary>
+/// Which nodes challenge a claimant. Node 1 holds the slice, node 2 claims it, and the target is two copies. With drill
+/// timings, a claim on a last copy times out after ten seconds.
+/// </summary>
 public sealed class ClaimCheckSelectorTests
 {
     private const int Claimant = 2, Last = 12;
@@ -40,7 +42,7 @@ public sealed class ClaimCheckSelectorTests
         Assert.Equal(ClaimCheckSelector.Challengers, askers.Count);
         Assert.DoesNotContain(1, askers);
         Assert.DoesNotContain(Claimant, askers);
-        // The same three stand first when the claim is not there.
+        // The same three nodes rank first without the claim.
         var without = new SwarmFixture().Wanting(2).With(_model).Nodes(1, Last).Holds(1, 0)
             .Nodes(Claimant, Claimant, free: 0);
         var order = Enumerable.Range(3, Last - 2).OrderBy(node => PlanOf(without.SeenBy(node)).Steps.Single().DueInMs);
@@ -96,7 +98,7 @@ public sealed class ClaimCheckSelectorTests
         var why = SliceCounter.Explain(
             With(view, claim => claim with { IsDisproved = true }).Models[0], 0, view, SwarmFixture.Now);
         Assert.Contains(why.Copies, copy => copy.Node == SwarmFixture.Id(Claimant) &&
-            copy.Reason.Contains("cannot show it", StringComparison.Ordinal));
+            copy.Reason.Contains("the node failed to prove it", StringComparison.Ordinal));
     }
 
     private static SwarmView With(SwarmView view, Func<SliceClaim, SliceClaim> change) =>

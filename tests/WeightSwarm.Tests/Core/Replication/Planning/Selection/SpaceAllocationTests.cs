@@ -3,7 +3,7 @@ using WeightSwarm.Core.Replication.Planning;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Selection;
 
-/// <summary>Who takes what where there is too little room for all copies that are wanted.</summary>
+/// <summary>Assignment of slices to nodes when there is not enough space for all the copies needed.</summary>
 public sealed class SpaceAllocationTests
 {
     private const long Slice = 64 << 20;
@@ -11,13 +11,14 @@ public sealed class SpaceAllocationTests
     [Fact]
     public void Plan_ShortOfRoom_GivesEachNodeASliceOfItsOwn()
     {
-        // Three nodes with room for one slice and a half, three slices, and two more copies wanted of each.
+        // Three nodes with space for 1.5 slices each, and three slices that each need two more copies.
         var swarm = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, 3)).Nodes(1, 3, free: Slice * 3 / 2)
             .Node(9).Holds(9, 0, 1, 2);
         var plans = Enumerable.Range(1, 3).Select(viewer => new Planner()
             .Plan(swarm.SeenBy(viewer), SwarmFixture.Own(Slice * 3 / 2), SwarmFixture.Now).Steps).ToList();
         Assert.Equal([0, 1, 2], plans.Select(steps => steps.MinBy(s => s.DueInMs)!.Slice).Order());
-        // Two passes for its own, so that claims that are out are seen; two more for those of the others to be seen.
+        // A node waits two passes for its assigned slice, to see existing claims, and two more for the other slices, to
+        // see the other nodes' claims.
         var (own, others) = (2 * Timings.Drill.PlanMs, 4 * Timings.Drill.PlanMs);
         Assert.All(plans, steps => Assert.InRange(steps.Min(s => s.DueInMs), own, own + Timings.Drill.U0.StepMs));
         Assert.All(plans, steps => Assert.Equal(2, steps.Count(s => s.DueInMs > others)));
@@ -26,7 +27,7 @@ public sealed class SpaceAllocationTests
     [Fact]
     public void Plan_ShortOfRoom_PlacesSecondCopiesBeforeThirdOnes()
     {
-        // Slices 0 and 1 have two copies, 2 and 3 one; two nodes have room for one slice each.
+        // Slices 0 and 1 have two copies, and slices 2 and 3 have one. Two nodes have space for one slice each.
         var swarm = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, 4)).Nodes(1, 2, free: Slice)
             .Node(8, free: 0).Node(9, free: 0).Holds(8, 0, 1).Holds(9, 0, 1, 2, 3);
         var first = Enumerable.Range(1, 2).Select(viewer => new Planner()
