@@ -11,7 +11,7 @@ using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
-/// <summary>The owner's order deletes a model; a withdrawal never does.</summary>
+/// <summary>A model is deleted at the owner's request, never because it was withdrawn.</summary>
 public sealed class ModelDeletionTests : IAsyncDisposable
 {
     private const long MonthMs = 30 * 86_400_000L;

@@ -8,8 +8,8 @@ using WeightSwarm.Tests.Node.Storage.Scrub;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>
-/// The order of effects, which is what keeps the last copy: nothing is advertised before it is on disk and recorded,
-/// and nothing changes on the disk before it is withdrawn.
+/// Tests the ordering that protects the last copy: nothing is advertised before it is on disk and recorded, and nothing
+/// changes on disk before it is withdrawn.
 /// </summary>
 public sealed class ReplicaLoopTests : IAsyncDisposable
 {
@@ -43,7 +43,9 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         Assert.DoesNotContain("core: lost 1", _rig.Steps);
     }
 
-    /// <summary>Pieces that are on their way would be dropped when the engine lets go of the next bad ones.</summary>
+    /// <summary>
+    /// In-flight pieces would be lost when the torrent is removed from the engine for the next bad slice.
+    /// </summary>
     [Theory]
     [InlineData(PieceFault.HashMismatch)]
     [InlineData(PieceFault.Unreadable)]
@@ -83,7 +85,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         Assert.DoesNotContain("core: lost 1", _rig.Steps);
     }
 
-    /// <summary>The slow scrub meets a bad piece; `verify` overtakes it, and has the piece mended.</summary>
+    /// <summary>A slow scrub finds a bad piece, but `verify` overtakes it and gets the piece repaired.</summary>
     [Fact]
     public async Task FoundBad_BeforeItWasRepaired_IsNotWithdrawnAgain()
     {
@@ -99,7 +101,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         Assert.Equal(1, _rig.Store.Scrubs.GetFaultsSince(0).Sum(fault => fault.BadPieces));
     }
 
-    /// <summary>Somebody reads a slice that was mended meanwhile, or never was bad.</summary>
+    /// <summary>A scrub reads a slice that has since been repaired, or was never bad.</summary>
     [Fact]
     public async Task FoundRight_WhileItIsHeld_ChangesNothing()
     {
@@ -146,8 +148,8 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// A backup of the store was put back. What it calls verified may have been given up since, and what it calls given
-    /// up may have been taken back: then it may be the last copy.
+    /// The store was restored from a backup. Slices it lists as verified may since have been released, and slices it
+    /// lists as released may have been restored and be the last copy.
     /// </summary>
     [Fact]
     public async Task Resumed_FromAStoreThatIsOlderThanTheFolder_IsReadBeforeItIsVouchedForOrDeleted()
@@ -172,7 +174,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         Directory.Move(old, now);
         _rig.Queue.Post(new FetchQueue.CheckInPlace(new LocalModelKey(_rig.Content.Entry.ModelId, old)));
         var warnings = _rig.Get<ReplicaWarnings>();
-        await _rig.UntilAsync(() => warnings.All.Count == 1, "a warning of the old place");
+        await _rig.UntilAsync(() => warnings.All.Count == 1, "a warning about the old location");
         await _rig.AddAsync(now);
         Assert.Empty(warnings.All);
         Assert.Equal([now], _rig.Store.Models.List().Select(local => local.Key.Folder));
@@ -183,10 +185,10 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         _rig.Get<IHeldModels>().ReportFindingAsync(new SliceFinding(_rig.Key, slice, [.. bad], IsComplete: true));
 }
 
-/// <summary>A donation that is full of what was given up: that makes room for what is wanted.</summary>
+/// <summary>When a donation is full of released slices, the trash is emptied to make space for new fetches.</summary>
 public sealed class ReplicaRoomTests : IAsyncDisposable
 {
-    // The model's files, and room for half a slice more.
+    // Enough for the model's files plus half a slice.
     private readonly ReplicaRig _rig = new(quota: 300_000);
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
@@ -202,16 +204,16 @@ public sealed class ReplicaRoomTests : IAsyncDisposable
         };
         _rig.GiveUp(1);
         _rig.Queue.Start(_rig.Content.Entry.ModelId, 0);
-        // Nothing of the model is left then, so that it begins anew; and this catalogue does not know it.
+        // Nothing of the model remains, so the fetch starts from scratch and fails: the model is not in this catalogue.
         await _rig.SeesAsync("core: failed 0");
         _rig.AssertOrder("core: held [1]", "core: trash []", "engine: Remove", "core: failed 0");
-        // It lets go once more when the folder goes, too.
+        // Remove is called a second time when the folder is deleted.
         Assert.True(there[0]);
         Assert.False(File.Exists(file));
         Assert.DoesNotContain("the daemon stops", _rig.Steps);
     }
 
-    /// <summary>Or the next fetches would fill more of the disk than its owner gave.</summary>
+    /// <summary>Otherwise later fetches would exceed the quota.</summary>
     [Fact]
     public async Task WhatAnEndedFetchLeaves_IsCounted()
     {
@@ -223,11 +225,11 @@ public sealed class ReplicaRoomTests : IAsyncDisposable
         await rig.ResumeAsync();
         var before = Donation();
         rig.Queue.Start(rig.Content.Entry.ModelId, 0);
-        await rig.UntilAsync(() => Donation().ReservedBytes > 0, "room for the slice");
+        await rig.UntilAsync(() => Donation().ReservedBytes > 0, "a reservation for the slice");
         File.WriteAllBytes(Path.Combine(rig.Key.Folder, ".n.parts"), new byte[Left]);
         rig.Queue.Stop(rig.Content.Entry.ModelId, 0);
         rig.Queue.Post(new FetchQueue.Refresh());
-        await rig.UntilAsync(() => Donation().ReservedBytes == 0, "room that is free again");
+        await rig.UntilAsync(() => Donation().ReservedBytes == 0, "the reservation to be released");
         Assert.InRange(Donation().UsedBytes - before.UsedBytes, Left, 2 * Left);
     }
 }

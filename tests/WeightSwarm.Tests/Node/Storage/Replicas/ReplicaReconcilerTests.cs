@@ -9,7 +9,7 @@ using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
-/// <summary>Custody follows the stored entries and the current network.</summary>
+/// <summary>Local replicas follow the stored entries and the current network.</summary>
 public sealed class ReplicaReconcilerTests : IAsyncDisposable
 {
     private readonly ReplicaRig _rig = new();
@@ -83,7 +83,7 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         await _rig.UntilAsync(() => !_rig.Loaded.IsScanningForStrays, "the scan");
         await _rig.StepsSoFarAsync();
         _rig.AssertOrder("core: held [1]", "core: dropped", $"core: held [{held}]");
-        // An unshare deletes a folder without slices immediately; a new entry must not make this one look so.
+        // Unsharing immediately deletes a folder that has no slices; a new entry must not make this one appear empty.
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: false);
 
         await _rig.ListAsync(ListingState.Catalogued);

@@ -26,8 +26,8 @@ using TempFolder = WeightSwarm.Tests.Node.State.Store.TempFolder;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>
-/// Custody with a real store and real files, a simulated engine and no network. It writes down, in order, what custody
-/// asks of the engine and what it tells the core. Time stands still.
+/// Runs the replica loop with a real store and real files, a simulated engine, no network and a frozen clock. Records,
+/// in order, the loop's calls to the engine and its inputs to the core.
 /// </summary>
 internal sealed class ReplicaRig : IAsyncDisposable
 {
@@ -42,7 +42,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private readonly ReplicaLoop _loop;
     private bool _started;
 
-    /// <summary>With one donation of so many bytes.</summary>
+    /// <summary>Creates a rig with one donation of <paramref name="quota"/> bytes.</summary>
     public ReplicaRig(long quota = 10_000_000)
     {
         (_engine, _seeder) = (new SimulatedTorrentEngine(_swarm), new SimulatedTorrentEngine(_swarm));
@@ -71,50 +71,50 @@ internal sealed class ReplicaRig : IAsyncDisposable
         _loop = Get<ReplicaLoop>();
     }
 
-    /// <summary>The listing that custody finds for the model; catalogued at first.</summary>
+    /// <summary>The listing returned for the model; initially catalogued.</summary>
     public Listing Listing { get; set; }
 
     public Donation Donation { get; }
 
-    /// <summary>The model, of <see cref="ScrubbedModel.Slices"/> slices.</summary>
+    /// <summary>The model, which has <see cref="ScrubbedModel.Slices"/> slices.</summary>
     public ModelContent Content { get; }
 
-    /// <summary>Where it lies in the donation.</summary>
+    /// <summary>The model's location in the donation.</summary>
     public LocalModelKey Key { get; }
 
     public NodeStore Store => Get<NodeStore>();
 
-    /// <summary>The model as it is loaded now.</summary>
+    /// <summary>The currently loaded replica.</summary>
     public LocalReplica Loaded => Get<ReplicaTable>().Models[Key.Model];
 
     public FetchQueue Queue => Get<FetchQueue>();
 
-    /// <summary>What custody did, such as "engine: Remove" and "core: lost 0".</summary>
+    /// <summary>The recorded steps, such as "engine: Remove" and "core: lost 0".</summary>
     public IReadOnlyList<string> Steps => [.. _steps];
 
-    /// <summary>The steps, those included that are on their way to the core.</summary>
+    /// <summary>Returns the steps, including those still queued for the core.</summary>
     public async Task<IReadOnlyList<string>> StepsSoFarAsync() =>
         await Get<SwarmInbox>().QueryAsync(_ => Steps, _stop.Token);
 
-    /// <summary>Told of every call of the engine, before it is made.</summary>
+    /// <summary>Invoked before each recorded engine call.</summary>
     public Action<string> Called { get; set; } = _ => { };
 
     public T Get<T>() where T : notnull => _services.GetRequiredService<T>();
 
-    /// <summary>One of the model's files, in the donation.</summary>
+    /// <summary>Returns the path of one of the model's files in the donation.</summary>
     public string FileOf(string path) => Path.Combine(Key.Folder, Content.Metainfo.Name, path);
 
-    /// <summary>A path that is this test's own.</summary>
+    /// <summary>Returns a path in the test's temporary folder.</summary>
     public string At(string name) => _folder.At(name);
 
-    /// <summary>Writes the model into the donation, and takes it up with those slices held.</summary>
+    /// <summary>Writes the model into the donation and loads it with the given slices held.</summary>
     public async Task HoldAsync(params int[] held)
     {
         await RecordAsync(held);
         await ResumeAsync();
     }
 
-    /// <summary>Writes the model into the donation, and those slices into the store.</summary>
+    /// <summary>Writes the model into the donation and records the given slices as verified.</summary>
     public async Task RecordAsync(params int[] held)
     {
         ScrubbedModel.Write(Path.Combine(Key.Folder, Content.Metainfo.Name));
@@ -123,21 +123,21 @@ internal sealed class ReplicaRig : IAsyncDisposable
         await Get<DonationLedger>().RecountAsync(Donation.Id, CancellationToken.None);
     }
 
-    /// <summary>Starts custody, with what the store has.</summary>
+    /// <summary>Starts the replica loop and reconciles it with the store.</summary>
     public async Task ResumeAsync()
     {
         await StartAsync();
         await Queue.ReconcileAsync();
     }
 
-    /// <summary>The owner adds the model from a folder.</summary>
+    /// <summary>Adds the model in place from a folder.</summary>
     public async Task AddAsync(string folder)
     {
         await StartAsync();
         await Queue.AdoptAsync(Content, folder, InPlaceFolder.ReadStamps(Content.Manifest, folder));
     }
 
-    /// <summary>Lets custody's engine know another that has all of the model.</summary>
+    /// <summary>Connects the engine to a seeder that has the complete model.</summary>
     public async Task SeedAsync()
     {
         var folder = _folder.At("seeder");
@@ -147,18 +147,18 @@ internal sealed class ReplicaRig : IAsyncDisposable
         await _engine.ConnectPeerAsync(key, new IPEndPoint(IPAddress.Loopback, _seeder.ListenPort), _stop.Token);
     }
 
-    /// <summary>The core gives a slice up, as the plan does when enough others have it.</summary>
+    /// <summary>Releases a slice, as the planner does when enough other nodes hold it.</summary>
     public void GiveUp(int slice, ReleaseReason reason = ReleaseReason.Trim) => Queue.MoveToTrash(
         new CoreOutput.MoveToTrash(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
 
-    /// <summary>The state of a slice as other parts of the daemon see it.</summary>
+    /// <summary>Returns a slice's state as seen by the rest of the daemon.</summary>
     public (bool Held, bool Trash) StateOf(int slice) =>
         Get<ReplicaTable>().GetSliceState(Content.Entry.ModelId, slice);
 
-    /// <summary>Returns when a step was made, and so many times.</summary>
+    /// <summary>Waits until a step has occurred at least <paramref name="times"/> times.</summary>
     public Task SeesAsync(string step, int times = 1) => UntilAsync(() => _steps.Count(s => s == step) >= times, step);
 
-    /// <summary>Lets second after second pass, until a step was made.</summary>
+    /// <summary>Advances time one second at a time until a step occurs.</summary>
     public Task TickUntilAsync(string step) => UntilAsync(
         () =>
         {
@@ -176,7 +176,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
         return Queue.ReconcileAsync();
     }
 
-    /// <summary>Changes the model's listing, and waits until custody has applied it.</summary>
+    /// <summary>Changes the model's listing and waits until the replica loop has applied it.</summary>
     public Task ListAsync(ListingState state, Entry? entry = null)
     {
         Listing = new Listing(state, state == ListingState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
@@ -190,7 +190,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public Task UntilAsync(Func<bool> condition, string what) =>
         Eventually.True(condition, _timeout, () => $"no '{what}' in\n{string.Join('\n', _steps)}");
 
-    /// <summary>The steps happened in this order, whatever else did.</summary>
+    /// <summary>Asserts that the steps occurred in this order, ignoring any others.</summary>
     public void AssertOrder(params string[] steps)
     {
         var at = 0;
@@ -217,7 +217,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
         return _loop.StartAsync(CancellationToken.None);
     }
 
-    /// <summary>In the place of the core: a node without a network, that writes down what it is told.</summary>
+    /// <summary>Stands in for the core: acts as a node without a network and records its inputs.</summary>
     private async Task ServeAsync(SwarmInbox inbox)
     {
         await foreach (var work in inbox.Reader.ReadAllAsync(_stop.Token))
@@ -247,7 +247,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
             ((EngineRecorder)engine).Begin(rig._engine, call =>
             {
                 rig.Called(call);
-                // In the queue it stands behind what the core was told before, and before what comes after.
+                // Go through the core's inbox, so that this step is ordered relative to the core's inputs.
                 _ = rig.Get<SwarmInbox>().QueryAsync(_ => Note($"engine: {call}"), rig._stop.Token);
             });
             return engine;
@@ -270,7 +270,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 }
 
-/// <summary>Passes every call on to an engine, and tells of it before.</summary>
+/// <summary>A proxy that forwards all calls to an engine, and first reports add, remove and flush calls.</summary>
 public class EngineRecorder : DispatchProxy
 {
     private ITorrentEngine? _engine;

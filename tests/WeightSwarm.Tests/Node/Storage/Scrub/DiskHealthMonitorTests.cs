@@ -97,7 +97,7 @@ public sealed class DiskHealthMonitorTests : IDisposable
     {
         for (var slice = 0; slice < 4; slice++)
         {
-            // The first bad piece is told of at once, all of them with the end of the slice.
+            // The first bad piece is reported immediately, and all of them at the end of the slice.
             Assert.False(Found(isWhole: false, PieceFault.HashMismatch, 0));
             Assert.False(Found(isWhole: true, PieceFault.HashMismatch, 0, 1, 2, 3));
         }
@@ -167,6 +167,6 @@ public sealed class DiskHealthMonitorTests : IDisposable
     private BadPiece Bad(PieceFault fault, int piece)
     {
         var path = piece < 5 ? "a" : "b";
-        return new BadPiece(piece, fault, path, $"{Path.Combine(_model.Root, path)} is so");
+        return new BadPiece(piece, fault, path, $"{Path.Combine(_model.Root, path)} is bad");
     }
 }

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Tests.Node.Storage.Scrub;
 
 /// <summary>
-/// Virtual time for one loop that waits for nothing else: a timer is due as soon as it is set, and time jumps there.
-/// From a given moment on it stands still.
+/// Virtual time for a single loop that waits only on timers: each timer fires as soon as it is set, and the clock jumps
+/// to its due time. The clock stops at the end of each run.
 /// </summary>
 internal sealed class JumpingTime(long unixMs) : TimeProvider
 {
@@ -12,7 +12,7 @@ internal sealed class JumpingTime(long unixMs) : TimeProvider
     private long _end = unixMs;
     private TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Asked before every jump: whether to stand still already.</summary>
+    /// <summary>Checked before every jump; returns true to stop the clock early.</summary>
     public Func<bool> StopWhen { get; set; } = () => false;
 
     public long UnixMs
@@ -26,13 +26,13 @@ internal sealed class JumpingTime(long unixMs) : TimeProvider
 
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(UnixMs);
 
-    /// <summary>Something takes so long.</summary>
+    /// <summary>Advances the clock without firing timers, to simulate a slow operation.</summary>
     public void Take(long ms)
     {
         lock (_lock) _now += ms;
     }
 
-    /// <summary>Lets so much time pass; done when it has.</summary>
+    /// <summary>Lets timers run for the given time, and completes when the clock stops.</summary>
     public Task RunAsync(long ms)
     {
         List<StoppedTimer> stopped;

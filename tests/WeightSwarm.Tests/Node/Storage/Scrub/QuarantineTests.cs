@@ -97,13 +97,13 @@ public sealed class QuarantineTests : IDisposable
     [Fact]
     public void Keep_AnOwnersBytes_TouchesNothing()
     {
-        _quarantine.Add(_model with { Donation = null }, [new BadPiece(1, PieceFault.NotAFile, "a", "it is so")]);
+        _quarantine.Add(_model with { Donation = null }, [new BadPiece(1, PieceFault.NotAFile, "a", "bad piece")]);
         Assert.Empty(Kept());
         Assert.True(File.Exists(Path.Combine(_model.Root, "a")));
     }
 
     private void Keep(PieceFault fault, int piece, string path) =>
-        _quarantine.Add(_model, [new BadPiece(piece, fault, path, "it is so")]);
+        _quarantine.Add(_model, [new BadPiece(piece, fault, path, "bad piece")]);
 
     private List<string> Kept() => Directory.Exists(_folder)
         ? [.. Directory.EnumerateFileSystemEntries(_folder).Order(StringComparer.Ordinal)]

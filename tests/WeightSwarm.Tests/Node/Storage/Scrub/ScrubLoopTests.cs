@@ -12,7 +12,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Scrub;
 
-/// <summary>The real loop over real files, under virtual time.</summary>
+/// <summary>Runs the real scrub loop over real files in virtual time.</summary>
 public sealed class ScrubLoopTests : IDisposable
 {
     private const long Second = 1000, Hour = 3600 * Second, Day = 24 * Hour, Start = 1_800_000_000_000;
@@ -93,7 +93,7 @@ public sealed class ScrubLoopTests : IDisposable
         var cursor = Assert.Single(_store.Scrubs.ListCursors());
         Restart();
         await RunAsync(31 * Day);
-        // Two pieces before, two after: no byte twice, none left out.
+        // Two pieces before the restart and two after: none is read twice or skipped.
         Assert.Equal(4, _reads.Select(read => (read.Path, read.Offset)).Distinct().Count());
         Assert.Equal(cursor.StartedMs, _store.Scrubs.ListReadTimes().Single(r => r.Slice == cursor.Slice).ReadMs);
     }
@@ -121,7 +121,7 @@ public sealed class ScrubLoopTests : IDisposable
         Assert.Equal(
             [(0, "1", false), (0, "1 3", true)],
             _holder.Findings.Select(f => (f.Slice, string.Join(' ', f.Bad.Select(b => b.Piece)), f.IsComplete)));
-        // Once a second time by itself, before it counts: nothing else was read before it was told.
+        // The bad piece is re-read once to confirm it, and reported before anything else is read.
         Assert.Equal(3, _holder.ReadsBefore[0]);
         Assert.Null(_store.Scrubs.ListReadTimes()[0].ReadMs);
     }

@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Holdings;
 
-/// <summary>Deletion is the one thing that cannot be undone: nothing but what was named may change.</summary>
+/// <summary>Deletion cannot be undone, so only the specified slices may change.</summary>
 public sealed class SliceEraserTests : IDisposable
 {
     private readonly TempFolder _folder = new();

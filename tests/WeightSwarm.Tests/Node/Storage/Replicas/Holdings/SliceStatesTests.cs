@@ -16,13 +16,15 @@ public class SliceStatesTests
         Assert.Equal(SliceState.Held, states[3]);
     }
 
-    /// <summary>What is vouched for was just brought to disk, or lay whole in the trash.</summary>
+    /// <summary>
+    /// A slice is advertised only after it has been flushed to disk, or restored intact from the trash.
+    /// </summary>
     [Fact]
     public void Held_IsReached_FromSecuringAndTrashAlone() => Assert.Equal(
         [SliceState.Securing, SliceState.Trash],
         Enum.GetValues<SliceState>().Where(from => SliceStates.CanTransition(from, SliceState.Held)));
 
-    /// <summary>Only what was given up can be deleted, and only what was held can be given up.</summary>
+    /// <summary>Only released slices can be deleted, and only held slices can be released.</summary>
     [Fact]
     public void Trash_IsReached_FromHeldAlone() => Assert.Equal(
         [SliceState.Held],

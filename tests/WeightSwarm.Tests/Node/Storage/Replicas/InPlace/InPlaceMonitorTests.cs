@@ -43,8 +43,9 @@ public sealed class InPlaceMonitorTests : IDisposable
         _owner.Dispose();
     }
 
-    /// <summary>The engine had complained, custody withdrew the model, and the owner put the file back at
-    /// once.</summary>
+    /// <summary>
+    /// The engine reported an error, the model was withdrawn, and the owner put the file back immediately.
+    /// </summary>
     [Fact]
     public async Task FileThatIsBack_BeforeTheWatchMissedIt_IsToldToReplica()
     {
