@@ -27,7 +27,8 @@ public sealed class ManifestTests
     public void Disagreement_OtherTorrents_NamesWhatDiffers()
     {
         var manifest = Sample(out _);
-        Assert.Contains("3 files, the .torrent 4", Differs(manifest, ("a", [1]), ("b", [2]), ("c", [3]), ("d", [4])),
+        Assert.Contains(
+            "3 files, but the .torrent has 4", Differs(manifest, ("a", [1]), ("b", [2]), ("c", [3]), ("d", [4])),
             StringComparison.Ordinal);
         Assert.Contains("'a' where the .torrent has 'A'", Differs(manifest, ("A", [1]), ("b/c", [2]), ("d", [])),
             StringComparison.Ordinal);
@@ -43,10 +44,10 @@ public sealed class ManifestTests
         var bytes = Sample(out _).ToBytes().ToArray();
         Refused([], "no file");
         Refused([.. bytes, 0x12, 0x00], "unknown field");
-        Refused(bytes[..^1], "refused");
+        Refused(bytes[..^1], "is invalid");
         Refused([.. bytes, .. bytes], "not in torrent order");
-        Refused([0x0A, 0x80, 0x80, 0x80, 0x80, 0x08], "refused");
-        // An unknown field inside a file would make two manifests of the same files.
+        Refused([0x0A, 0x80, 0x80, 0x80, 0x80, 0x08], "is invalid");
+        // An unknown field inside a file entry would allow two different manifests for the same files.
         Refused(Files(f => f.MergeFrom(ByteString.CopyFrom(0x28, 0x01).CreateCodedInput())), "canonical");
     }
 
@@ -55,7 +56,7 @@ public sealed class ManifestTests
     {
         Refused(Files(f => f.Path = "../x"), "'..'");
         Refused(Files(f => f.Path = ""), "is empty");
-        Refused(Files(f => f.Bytes = ulong.MaxValue), "too many");
+        Refused(Files(f => f.Bytes = ulong.MaxValue), "too large");
         Refused(Files(f => f.Sha256 = ByteString.CopyFrom(new byte[31])), "SHA-256");
         Refused(Files(f => f.PiecesRoot = ByteString.Empty), "pieces root");
         Refused(Files(f => f.Bytes = 0), "pieces root");

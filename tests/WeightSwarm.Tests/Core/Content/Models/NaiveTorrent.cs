@@ -7,7 +7,7 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Tests.Core.Content.Models;
 
 /// <summary>
-/// The slow, obvious way to hash a model: everything in memory, every rule of BEP 3, 47 and 52 spelled out.
+/// A slow, simple reference for hashing a model: all in memory, with each rule of BEP 3, 47 and 52 written out.
 /// </summary>
 internal static class NaiveTorrent
 {
@@ -23,7 +23,7 @@ internal static class NaiveTorrent
         return (result, bytes);
     }
 
-    /// <summary>All files behind each other, each filled up to whole pieces unless it is the only one.</summary>
+    /// <summary>Concatenates the files, padding each to a piece boundary unless it is the only one.</summary>
     public static byte[] Stream(byte[][] contents, int pieceLength)
     {
         var stream = new MemoryStream();

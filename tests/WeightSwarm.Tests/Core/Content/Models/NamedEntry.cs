@@ -3,12 +3,12 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Tests.Core.Content.Models;
 
-/// <summary>Catalogue entries of which only the names matter.</summary>
+/// <summary>Creates catalogue entries for tests in which only the names matter.</summary>
 internal static class NamedEntry
 {
-    /// <param name="model">ORG/MODEL.</param>
-    /// <param name="revision">Any text.</param>
-    /// <param name="id">All bytes of both its info-hashes.</param>
+    /// <param name="model">The name, as ORG/MODEL.</param>
+    /// <param name="revision">The revision; any text.</param>
+    /// <param name="id">The byte that fills both info-hashes.</param>
     public static Entry Of(string model, string revision, byte id) => new()
     {
         ModelId = new Hash256([.. Enumerable.Repeat(id, 32)]),

@@ -31,8 +31,8 @@ public sealed class OriginTests
     [InlineData("https://me:pass@hub.example/", "a user name or password")]
     [InlineData("https://hub.example/?a=1", "a query or a fragment")]
     [InlineData("https://hub.example/#a", "a query or a fragment")]
-    [InlineData("https://hub.example/ü/", "characters that a URL must escape")]
-    [InlineData("https://hub.example/\u001b[31m", "characters that a URL must escape")]
+    [InlineData("https://hub.example/ü/", "must be escaped in a URL")]
+    [InlineData("https://hub.example/\u001b[31m", "must be escaped in a URL")]
     public void Parse_WhatIsNoOrigin_SaysWhatIsWrong(string text, string fault)
     {
         Assert.Null(Origin.Parse(text, out var found));

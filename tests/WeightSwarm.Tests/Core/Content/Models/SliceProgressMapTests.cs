@@ -34,7 +34,7 @@ public sealed class SliceProgressMapTests
         var pieces = new bool[2 * SliceProgressMap.MaxParts + 3];
         pieces.AsSpan(0, 5).Fill(true);
         pieces[^1] = true;
-        // Three pieces to a part: 0 to 2 are whole, 3 to 5 are not; the last part is two pieces, one of them here.
+        // Three pieces per part: 0 to 2 are complete, 3 to 5 are not. The last part has two pieces; one is present.
         Assert.Equal(Map(0), SliceProgressMap.FromPieces(pieces));
         pieces[^2] = true;
         Assert.Equal(Map(0, 683), SliceProgressMap.FromPieces(pieces));

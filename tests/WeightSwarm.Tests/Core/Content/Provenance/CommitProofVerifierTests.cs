@@ -3,7 +3,9 @@ using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Tests.Core.Content.Provenance;
 
-/// <summary>A proof holds when every hash from the commit to the files is right, and else says what is not.</summary>
+/// <summary>
+/// A proof is valid if every hash from the commit to the files matches; otherwise the mismatch is reported.
+/// </summary>
 public sealed class CommitProofVerifierTests
 {
     private const long Gigabyte = 1_000_000_000;
@@ -11,7 +13,7 @@ public sealed class CommitProofVerifierTests
     [Fact]
     public void Objects_HaveGitsIds()
     {
-        // As `git hash-object -t tree /dev/null` and `echo hello | git hash-object --stdin` print them.
+        // The output of `git hash-object -t tree /dev/null` and `echo hello | git hash-object --stdin`.
         Assert.Equal("4b825dc642cb6eb9a060e54bf8d69288fbee4904", GitObject.ComputeId("tree", []));
         Assert.Equal("ce013625030ba8dba906f756967f9e9ca394464a", GitObject.ComputeId("blob", "hello\n"u8));
         Assert.Equal("ce013625030ba8dba906f756967f9e9ca394464a", GitObject.ComputeBlobId(new MemoryStream([
@@ -36,7 +38,7 @@ public sealed class CommitProofVerifierTests
         Assert.Equal(5, chain.Files.Length);
         Assert.Equal(
             GitObject.ComputeId("blob", "deep"u8), chain.Files.Single(file => file.File.Path == "a.b/c.txt").Id);
-        // The root folder and two others: what is left out of the model is no part of its proof.
+        // The root folder and two others: folders that the model omits are not part of its proof.
         Assert.Equal(3, repository.Proof().Trees.Length);
         Assert.Equal(
             new GitCommit(
@@ -83,9 +85,9 @@ public sealed class CommitProofVerifierTests
     }
 
     [Theory]
-    [InlineData("../../etc/passwd", "leads out of the commit")]
-    [InlineData("/etc/passwd", "leads out of the commit")]
-    [InlineData("link", "again and again")]
+    [InlineData("../../etc/passwd", "points outside the commit")]
+    [InlineData("/etc/passwd", "points outside the commit")]
+    [InlineData("link", "too many levels of symbolic links")]
     [InlineData("nothing", "is not in the commit")]
     public void Links_ThatLeadNowhere_BindNothing(string target, string problem)
     {
@@ -102,19 +104,20 @@ public sealed class CommitProofVerifierTests
 
         AssertRefused(repository, proof, new string('0', 40), revision);
         AssertRefused(repository, proof, "v1", "v1");
-        AssertRefused(repository, proof with { Trees = proof.Trees[..1] }, revision, "'a/config.json' lies in");
+        AssertRefused(
+            repository, proof with { Trees = proof.Trees[..1] }, revision, "'a/config.json' is in the folder");
         AssertRefused(repository, proof with { Trees = [] }, revision, "root folder");
-        // One byte of a tree is another: its id is, too.
+        // Changing one byte of a tree changes its ID.
         var forged = proof.Trees[0].ToArray();
         forged[^1] ^= 1;
         AssertRefused(repository, proof with { Trees = proof.Trees.SetItem(0, forged) }, revision, "root folder");
         AssertRefused(
             repository.InModel("model.bin", Hash256.Compute("another"u8), 8 * Gigabyte), proof, revision,
-            "'model.bin' is another file in the commit");
+            "'model.bin' differs from the file in the commit");
         repository.InModel("model.bin", Hash256.Compute("model.bin"u8), 8 * Gigabyte);
         AssertRefused(
             repository.InModel("tools/x", Hash256.Compute("x"u8), 1), proof, revision,
-            "'tools/x' lies in what is no folder");
+            "'tools/x' has a parent that is not a folder");
     }
 
     [Fact]
@@ -132,7 +135,7 @@ public sealed class CommitProofVerifierTests
             for (var i = random.Next(1, 4); i > 0; i--) spoilt[random.Next(spoilt.Length)] = (byte)random.Next(256);
             if (spoilt.AsSpan().SequenceEqual(bytes)) continue;
             if (CommitProof.Parse(spoilt) is not { } proof) continue;
-            // Whatever its own id is, the files are not bound by it.
+            // Even when checked against its own commit ID, a corrupted proof must not verify with a wrong root tree.
             var revision = GitObject.ComputeId("commit", proof.Commit.Span);
             var chain = CommitProofVerifier.Verify(proof, revision, manifest).Chain;
             Assert.True(

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Content.Provenance;
 
-/// <summary>An entry may name a proof, and is an entry without one.</summary>
+/// <summary>An entry's proof hash is optional.</summary>
 public sealed class EntryProofTests
 {
     [Fact]
@@ -20,7 +20,8 @@ public sealed class EntryProofTests
 
         body.ProofHash = ByteString.CopyFrom(1, 2, 3);
         Assert.Null(Back(body).ProofHash);
-        Assert.True(EntryBodies.IsValid(body, body.InfoHashV2.Span), "an entry is refused for its proof");
+        Assert.True(
+            EntryBodies.IsValid(body, body.InfoHashV2.Span), "the entry was rejected because of its proof hash");
     }
 
     private static Entry Back(V1.Entry body) => EntryBodies.Map(V1.Entry.Parser.ParseFrom(body.ToByteArray()));

@@ -8,19 +8,19 @@ using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Tests.Core.Content.Provenance;
 
-/// <summary>A repository in memory: what git would make of some files.</summary>
+/// <summary>An in-memory git repository.</summary>
 internal sealed class TestRepository
 {
     private readonly Dictionary<string, byte[]> _trees = [], _blobs = [];
     private readonly List<ManifestFile> _files = [];
     private readonly SortedDictionary<string, (string Mode, string Id)> _items = new(StringComparer.Ordinal);
 
-    /// <summary>Text between the root folder and the committer.</summary>
+    /// <summary>The commit's parent header lines.</summary>
     public string Parents { get; init; } = "";
 
     public string Signature { get; init; } = "";
 
-    /// <summary>A file that the repository has itself.</summary>
+    /// <summary>Adds a file that is stored in the repository itself.</summary>
     public TestRepository Small(string path, string text, string mode = "100644", bool isInModel = true)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
@@ -29,7 +29,7 @@ internal sealed class TestRepository
         return this;
     }
 
-    /// <summary>A file for which a pointer stands in the repository.</summary>
+    /// <summary>Adds a file that is stored as a Git LFS pointer.</summary>
     public TestRepository Large(string path, long bytes, string mode = "100644")
     {
         var sha256 = Hash256.Compute(Encoding.UTF8.GetBytes(path));
@@ -38,14 +38,13 @@ internal sealed class TestRepository
         return this;
     }
 
-    /// <summary>Another repository's commit in a folder's place.</summary>
     public TestRepository Submodule(string path)
     {
         _items[path] = ("160000", new string('a', 40));
         return this;
     }
 
-    /// <summary>What the model has at a path, whatever the repository has there.</summary>
+    /// <summary>Sets the model's file at a path without changing the repository.</summary>
     public TestRepository InModel(string path, Hash256 sha256, long bytes)
     {
         _files.RemoveAll(file => file.Path == path);
@@ -97,7 +96,7 @@ internal sealed class TestRepository
     private void Add(string path, Hash256 sha256, long bytes) =>
         _files.Add(new ManifestFile(path, bytes, sha256, sha256));
 
-    // In git's order: a folder stands where its name with a slash would.
+    // Entries are in git's order: a folder sorts as its name followed by a slash.
     private string Tree(string folder)
     {
         var here = new SortedDictionary<string, (string Mode, string Id)>(StringComparer.Ordinal);

@@ -38,7 +38,7 @@ public sealed class MerkleTreeTests
     [Fact]
     public void LargeFileRoot_PieceLayer_EqualsRootOverLeaves()
     {
-        // 3 pieces of 4 leaves, the last with 2: the layer is filled up with hashes of empty pieces.
+        // Three pieces of four leaves, the last with only two: the layer is padded with hashes of empty pieces.
         var leaves = Row(10);
         var layer = leaves.Chunk(4).SelectMany(p => MerkleTree.ComputePieceHash(Flat(p), 4 << 14).ToArray()).ToArray();
         Assert.Equal(MerkleTree.ComputeRoot(Flat(leaves), 4, default), MerkleTree.ComputeLargeFileRoot(layer, 4 << 14));

@@ -5,9 +5,7 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Content.Torrents;
 
-/// <summary>
-/// Damaged torrents by the hundred thousand: every one is read or refused with a reason, none throws.
-/// </summary>
+/// <summary>Fuzzes the torrent parser: every input is parsed or rejected with a reason, and none throws.</summary>
 public sealed class MetainfoMutationTests(ITestOutputHelper output)
 {
     private const int K = 16384;
@@ -33,8 +31,8 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
             accepted++;
             AssertWhole(result.Metainfo);
         }
-        output.WriteLine($"{accepted} accepted, {refused} refused");
-        // Changed names, v1 hashes and ignored keys make other good torrents; everything else must be noticed.
+        output.WriteLine($"{accepted} accepted, {refused} rejected");
+        // Changes to names, v1 hashes and ignored keys give other valid torrents; all others must be detected.
         Assert.InRange(accepted, 1, 60_000);
         Assert.InRange(refused, 60_000, 120_000);
     }
@@ -103,7 +101,7 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
         bytes.InsertRange(at, part.ToArray());
     }
 
-    // The next run of digits becomes an extreme or a near number.
+    // Replaces the next run of digits with a boundary value or a plausible one.
     private static void ChangeNumber(List<byte> bytes, int at, Random random)
     {
         var start = bytes.FindIndex(at, b => b is >= (byte)'0' and <= (byte)'9');

@@ -9,7 +9,7 @@ public sealed class MetainfoTests
 {
     private const int K = 16384;
 
-    // What libtorrent 2.0.8 makes of these files (name "n", pieces of 32 KiB).
+    // Files whose info-hashes are known from libtorrent 2.0.8 (name "n", 32 KiB pieces).
     private static readonly (string, byte[])[] _golden =
     [
         ("b", Repeat('x', (K * 3) + 5)), ("a", Repeat('y', 1)), ("dir/z", Repeat('z', 2 * K)), ("dir.x", []),
@@ -80,7 +80,7 @@ public sealed class MetainfoTests
     [Fact]
     public void Parse_WithoutPaddingBehindTheLastFile_IsAccepted()
     {
-        // As libtorrent up to 2.0.7 made it. The last piece's SHA-1 covers the file's bytes alone.
+        // libtorrent up to 2.0.7 omitted this padding. The last piece's SHA-1 covers only the file's bytes.
         var (_, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)), ("b", Repeat('b', 7)));
         var old = Replace(bytes, "d4:attr1:p6:lengthi32761e4:pathl4:.pad5:32761eee", "e");
         var metainfo = Good((Metainfo.Parse(old), old));
@@ -97,7 +97,7 @@ public sealed class MetainfoTests
     }
 
     [Fact]
-    public void Parse_V2AloneWithFileNamedAsTorrent_IsRefused() => Refused(V2Alone("n"), "must lie in a folder");
+    public void Parse_V2AloneWithFileNamedAsTorrent_IsRefused() => Refused(V2Alone("n"), "must be in a folder");
 
     [Fact]
     public void ToEngineBytes_WithTrackersAndWebSeeds_LeavesThemOut()
@@ -138,15 +138,15 @@ public sealed class MetainfoTests
     [InlineData("4:name1:n", "4:name2:..", "has the segment '..'")]
     [InlineData("4:name1:n", "4:name3:a/b", "U+002F")]
     [InlineData("4:name1:n", "4:name0:", "empty segment")]
-    [InlineData("12:meta versioni2e", "", "v1 alone")]
+    [InlineData("12:meta versioni2e", "", "v1 only")]
     [InlineData("12:meta versioni2e", "12:meta versioni3e", "meta version")]
     [InlineData("12:piece lengthi32768e", "12:piece lengthi32767e", "piece length is 32767")]
     [InlineData("12:piece lengthi32768e", "12:piece lengthi8192e", "piece length is 8192")]
     [InlineData("12:piece lengthi32768e", "12:piece lengthi-32768e", "piece length is -32768")]
     [InlineData("12:piece lengthi32768e", "12:piece lengthi1073741824e", "piece length is 1073741824")]
     [InlineData("12:piece lengthi32768e", "12:piece lengthi65536e", "pad")]
-    [InlineData("6:pieces40:", "6:source1:x6:pieces40:", "strict bencoding")]
-    [InlineData("12:piece lengthi32768e6:pieces", "12:piece lengthi32768e7:privatei1e6:pieces", "strict bencoding")]
+    [InlineData("6:pieces40:", "6:source1:x6:pieces40:", "canonical bencoding")]
+    [InlineData("12:piece lengthi32768e6:pieces", "12:piece lengthi32768e7:privatei1e6:pieces", "canonical bencoding")]
     [InlineData("4:name1:n", "4:name1:n9:name.utf81:n", "key 'name.utf8'")]
     [InlineData("6:lengthi5e11:pieces root", "6:lengthi0e11:pieces root", "0 bytes and a pieces root")]
     [InlineData("6:lengthi5e11:pieces root", "6:lengthi-1e11:pieces root", "no length")]
@@ -156,11 +156,11 @@ public sealed class MetainfoTests
     [InlineData("d6:lengthi5e4:pathl1:aee", "d6:lengthi5e4:pathlee", "v1 files differ")]
     [InlineData("d6:lengthi5e4:pathl1:aee", "d4:attr1:x6:lengthi5e4:pathl1:aee", "v1 files differ")]
     [InlineData("d6:lengthi7e4:pathl1:b1:ceed4:attr1:p6:lengthi32761e4:pathl4:.pad5:32761eee", "e", "v1 files end")]
-    [InlineData("l4:.pad5:32761eee", "l4:.pad5:32761eed6:lengthi0e4:pathl1:zeee", "v1 files are more")]
+    [InlineData("l4:.pad5:32761eee", "l4:.pad5:32761eed6:lengthi0e4:pathl1:zeee", "more v1 files than its file tree")]
     [InlineData("4:pathl1:b1:ce", "4:pathl3:b/ce", "v1 files differ")]
-    [InlineData("d4:attr1:p6:lengthi32763e4:pathl4:.pad5:32763ee", "", "lack 32763 bytes of padding")]
-    [InlineData("5:filesld6", "5:filesle6:length1:xd6", "strict bencoding")]
-    [InlineData("12:piece layersd", "12:piece layersd1:x1:y", "not strings under pieces roots")]
+    [InlineData("d4:attr1:p6:lengthi32763e4:pathl4:.pad5:32763ee", "", "missing 32763 bytes of padding")]
+    [InlineData("5:filesld6", "5:filesle6:length1:xd6", "canonical bencoding")]
+    [InlineData("12:piece layersd", "12:piece layersd1:x1:y", "not strings keyed by pieces root")]
     [InlineData("12:piece layersd", "12:piece layersd32:00000000000000000000000000000000" + "0:", "belongs to no file")]
     public void Parse_OneThingChanged_IsRefusedWithReason(string from, string to, string because)
     {
@@ -186,7 +186,7 @@ public sealed class MetainfoTests
     {
         var (result, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", NaiveTorrent.Content(1, 5 * K)));
         var layer = Encoding.Latin1.GetString(Good((result, bytes)).GetPieceLayer(result.Metainfo!.Files[0]));
-        Refused(Replace(bytes, layer, layer[..95] + (char)(layer[95] ^ 1)), "does not lead to its pieces root");
+        Refused(Replace(bytes, layer, layer[..95] + (char)(layer[95] ^ 1)), "does not match its pieces root");
         Refused(Replace(bytes, "96:" + layer, "64:" + layer[..64]), "has 64 bytes, not 3 hashes");
         var root = Encoding.Latin1.GetString(result.Metainfo!.Files[0].PiecesRoot.ToArray());
         Refused(Replace(bytes, $"d32:{root}96:{layer}e", "de"), "has no piece layer");
@@ -210,7 +210,7 @@ public sealed class MetainfoTests
     [InlineData("D/x", "d/y", "upper and lower case")]
     [InlineData("É", "é", "upper and lower case")]
     [InlineData("d", "D/y", "upper and lower case")]
-    [InlineData("d", "d/y", "strict bencoding")]
+    [InlineData("d", "d/y", "canonical bencoding")]
     public void Parse_CollidingPaths_IsRefused(string one, string other, string because) =>
         Refused(NaiveTorrent.Build("n", 2 * K, (one, Repeat('a', 5)), (other, Repeat('b', 5))).Bytes, because);
 
@@ -251,7 +251,7 @@ public sealed class MetainfoTests
     [InlineData("le")]
     [InlineData("d4:infodee")]
     [InlineData("d4:infoi1ee")]
-    public void Parse_NoTorrent_IsRefused(string text) => Refused(NaiveTorrent.Ascii(text), "the .torrent is refused");
+    public void Parse_NoTorrent_IsRefused(string text) => Refused(NaiveTorrent.Ascii(text), "the .torrent is invalid");
 
     internal static byte[] Repeat(char value, int count) => [.. Enumerable.Repeat((byte)value, count)];
 

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Tests.Core.Content.Torrents;
 
-/// <summary>What strangers write into torrents and magnet links.</summary>
+/// <summary>Parsing of untrusted third-party torrents and magnet links.</summary>
 public class PublishedTorrentTests
 {
     private const string Sha1 = "0123456789abcdef0123456789abcdef01234567";

@@ -16,7 +16,7 @@ public sealed class AddressBookTests
         public bool IsBad { get; set; }
     }
 
-    /// <summary>One source of addresses, however many it names, fills 64 buckets of 64 at most.</summary>
+    /// <summary>A single source fills at most 64 buckets of 64 addresses, however many it announces.</summary>
     [Fact]
     public void Add_OfAHundredThousandFromOneSource_KeepsFourThousand()
     {
@@ -32,7 +32,7 @@ public sealed class AddressBookTests
         Assert.InRange(_book.Count, 40_000, 1024 * 64);
     }
 
-    /// <summary>A thousand hosts of one network that answer weigh no more than eight buckets.</summary>
+    /// <summary>Responding hosts in one subnet fill at most eight buckets, however many there are.</summary>
     [Fact]
     public void Answered_OfAWholeNetwork_FillsEightBuckets()
     {
@@ -57,8 +57,7 @@ public sealed class AddressBookTests
         Assert.Equal(1, _book.Count);
     }
 
-    /// <summary>Ninety of a hundred addresses come from one source; a draw is not ninety times in a hundred one of
-    /// them.</summary>
+    /// <summary>90% of the addresses are in one subnet, but far fewer than 90% of the draws are.</summary>
     [Fact]
     public void Draw_BesideACrowdOfOneNetwork_FindsTheOthersOften()
     {
@@ -81,7 +80,7 @@ public sealed class AddressBookTests
         Assert.Null(_book.Draw(_random, e => e == wanted));
     }
 
-    /// <summary>Without the secret nobody can tell where an address will stand.</summary>
+    /// <summary>An address's slot cannot be predicted without the secret.</summary>
     [Fact]
     public void Add_WithAnotherSecret_HasOtherPlaces()
     {
@@ -101,7 +100,8 @@ public sealed class AddressBookTests
         for (var i = 0; ; i++)
         {
             var entry = At(i);
-            if (!_book.Add(entry, null)) throw new InvalidOperationException("the place was free");
+            if (!_book.Add(entry, null))
+                throw new InvalidOperationException("could not add an address to an empty book");
             var place = entry.Place!.Value;
             _book.Remove(entry);
             if (places.TryGetValue(place, out var first)) return (first, entry);
@@ -109,7 +109,7 @@ public sealed class AddressBookTests
         }
     }
 
-    /// <summary>256 in each /16.</summary>
+    /// <summary>Creates the address with the given index; there are 256 in each /16.</summary>
     private static Entry At(int i) => new($"{20 + i / 65_536}.{i / 256 % 256}.{i % 256}.1");
 
     private static byte[] Secret(byte first) => [first, .. new byte[31]];
