@@ -10,7 +10,7 @@ internal static class Help
     private const string Jobs = "  --jobs N          concurrent runs (1)";
     private const string Json = "  --json FILE       also writes the figures to FILE, for compare";
 
-    private static readonly (string Verb, string Summary, string Options)[] _verbs =
+    private static readonly (string Usage, string Summary, string Options)[] _verbs =
     [
         ("list", "lists the scenarios", ""),
         ("run NAME", "runs one scenario or a group (gossip, planner, all) and checks the invariants", $"""
@@ -65,7 +65,7 @@ internal static class Help
             if (verb.Split(' ')[0] == name)
                 return $"usage: tests/simulate {verb}{(options.Length > 0 ? " [options]" : "")}\n{summary}\n{options}";
         return "usage: tests/simulate COMMAND; tests/simulate COMMAND --help lists its options\n"
-            + string.Join('\n', _verbs.Select(verb => $"  {verb.Verb,-22} {verb.Summary}"));
+            + string.Join('\n', _verbs.Select(verb => $"  {verb.Usage,-22} {verb.Summary}"));
     }
 
     // Five names per line fit the help layout.

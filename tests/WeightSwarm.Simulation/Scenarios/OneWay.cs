@@ -22,7 +22,7 @@ internal sealed class OneWay : RealScenario
             for (var b = 0; b < world.Nodes.Length; b++)
                 if (a != b && world.Random.NextBelow(10) == 0)
                     Spoil(world, a, b);
-        world.Net.Settle();
+        world.Net.DeliverWaiting();
         var before = world.Metrics.FetchesStarted;
         NobodyIsMissed(world, Day, 2 * Minute);
         figures["needless copies"] = world.Metrics.FetchesStarted - before;

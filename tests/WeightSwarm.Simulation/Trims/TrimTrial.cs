@@ -10,8 +10,9 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Simulation.Trims;
 
 /// <summary>
-/// All holders of one slice decide at about the same time whether to give it up. The trial moves intents, holdings and
-/// challenges between them with the hazards of its setting, runs the product's rule in each, and counts what is left.
+/// One trial in which all holders of a slice decide at about the same time whether to release it. Delivers intents,
+/// holdings and challenges with the setting's faults, runs the product's rule in each holder, and counts the remaining
+/// replicas.
 /// </summary>
 internal sealed class TrimTrial
 {
@@ -54,7 +55,7 @@ internal sealed class TrimTrial
 
     public TrimOutcome Run()
     {
-        // Of two drains the later needs N others only; where everybody trims, N + h.
+        // The floor is N if any holder drains, and N + h if all trim.
         var wanted = _setting.Copies +
             (_holders.All(h => h.Reason == ReleaseReason.Trim) ? ReleaseRule.TrimMargin : 0);
         var floor = Math.Min(Intact, wanted);
@@ -126,7 +127,7 @@ internal sealed class TrimTrial
                 return;
         }
         if (next.Phase != before) WakeAt(holder, next.DueMs);
-        // Half way through the wait it looks again, as the product does at every tick.
+        // Re-evaluate halfway through the wait; the product does so on every tick.
         if (act == ReleaseAction.Announce) At(_now + _setting.Timings.ReleaseWaitMs / 2, () => Step(holder));
     }
 
@@ -136,7 +137,7 @@ internal sealed class TrimTrial
     private void Challenge(TrimHolder asker, TrimHolder holder)
     {
         var ticket = asker.Release.Ticket;
-        // An answer is true when it is given, and may be as old as the receipts may be when it is used.
+        // A response is true when sent, but may be used until the proof's validity period ends.
         At(_now + _random.NextBelow(_setting.Timings.ProofValidityMs), () =>
         {
             if (!asker.Holds || asker.Release.Ticket != ticket) return;
@@ -196,7 +197,7 @@ internal sealed class TrimTrial
     private bool Hears(TrimHolder one, TrimHolder other, long atMs) =>
         one.Side == other.Side || atMs < _cutFromMs || atMs >= _cutToMs;
 
-    /// <summary>When what one says at a time is known to another; across a partition after its end.</summary>
+    /// <summary>Returns when a published record reaches another holder. A partition delays it until it heals.</summary>
     private long ArrivesAt(TrimHolder from, TrimHolder to, long saidMs)
     {
         if (saidMs == Never) return Never;

@@ -5,26 +5,26 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// Challenges of audits and their answers. An answer is what the holder's disk says at that moment: a slice that rotted
-/// or was never there cannot be proved, and who claims it all the same sends other bytes. Nothing is hashed.
+/// Simulates audit challenges. The outcome follows from the holder's disk at that moment: a holder that advertises a
+/// corrupt or missing slice sends wrong data. Nothing is hashed.
 /// </summary>
 internal sealed class Audits(SimWorld world)
 {
     private const int ProofMs = 300, HashMs = 500;
 
-    // Of its own, so that audits do not move the dice of anything else.
+    // A separate random source, so that audits do not affect other random draws.
     private readonly SplitMix64 _random = new(world.Seed ^ 0x6175_6469_7473);
 
-    /// <summary>Of a thousand challenges so many are lost on the way.</summary>
+    /// <summary>Challenges lost in transit, per thousand.</summary>
     public int LostPerMille { get; set; }
 
-    /// <summary>Challenges answered so far, by how they ended.</summary>
+    /// <summary>Completed challenges by outcome.</summary>
     public SortedDictionary<ChallengeOutcome, long> Outcomes { get; } = [];
 
-    /// <summary>Leaves that holders have shown.</summary>
+    /// <summary>Number of leaves that holders have proven.</summary>
     public long LeavesShown { get; private set; }
 
-    /// <summary>Told of every challenge that ends.</summary>
+    /// <summary>Called when a challenge ends.</summary>
     public Action<SimNode, CopyKey, ChallengeOutcome>? Ended { get; set; }
 
     public void Challenge(SimNode asker, CoreOutput.RequestAudit ask)
@@ -47,7 +47,7 @@ internal sealed class Audits(SimWorld world)
         if (outcome == ChallengeOutcome.Proven) LeavesShown += ask.Leaves;
         Ended?.Invoke(asker, ask.Copy, outcome);
         asker.Handle(new CoreInput.AuditEnded(
-            ask.Copy, ask.Nonce, outcome, outcome == ChallengeOutcome.Failed ? "other bytes" : ""), EventKind.Audit);
+            ask.Copy, ask.Nonce, outcome, outcome == ChallengeOutcome.Failed ? "wrong data" : ""), EventKind.Audit);
     }
 
     private ChallengeOutcome AnswerOf(SimNode asker, SimNode holder, CopyKey copy)
@@ -63,19 +63,21 @@ internal sealed class Audits(SimWorld world)
         return held ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
     }
 
-    /// <summary>Timed challenges answered so far, by how they ended.</summary>
+    /// <summary>Completed timed challenges by outcome.</summary>
     public SortedDictionary<TimedOutcome, long> Timed { get; } = [];
 
-    /// <summary>These answer from the disks of others: rightly, and late.</summary>
+    /// <summary>Nodes that respond with data fetched from others: correctly, but slowly.</summary>
     public SortedSet<int> Outsourcers { get; } = [];
 
-    /// <summary>What one of them shows: any holder has it for them, the one who asks not excepted.</summary>
+    /// <summary>Returns an outsourcer's outcome. It can use any reachable holder, including the challenger.</summary>
     public ChallengeOutcome Fetched(SimNode outsourcer, Core.Common.Values.Hash256 model, int slice) =>
         world.Oracle.Holders(model, slice).Any(n => world.Nodes[n].Awake && world.Net.Reaches(n, outsourcer.Number))
             ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
 
-    /// <summary>Spans are not hashed either: whether the two disks have the same says it, and the time that it
-    /// takes to fetch what is not there.</summary>
+    /// <summary>
+    /// Simulates a timed hash. Nothing is hashed: the outcome follows from the two disks' contents and from whether the
+    /// holder must first fetch the data.
+    /// </summary>
     public void Time(SimNode asker, CoreOutput.RequestTimedHash ask)
     {
         var life = asker.Life;

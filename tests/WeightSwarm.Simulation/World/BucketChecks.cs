@@ -2,13 +2,13 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>Questions about a world that is parted into buckets.</summary>
+/// <summary>Checks for a sharded network.</summary>
 internal static class BucketChecks
 {
     /// <summary>
-    /// Who lacks what it should have, or has what it should not, in words; null for nobody. A node has the newest value
-    /// of every register that goes to everybody, that is its own, or that belongs to a bucket of its own; what was
-    /// signed a moment ago may be under way.
+    /// Describes the first node with a missing or unexpected record, or returns null. A node must have the latest value
+    /// of every register that is global, its own, or in one of its buckets. Recently signed records may still be in
+    /// transit.
     /// </summary>
     public static string? WhoIsWrong(this SimWorld world, long underWayMs)
     {
@@ -30,7 +30,7 @@ internal static class BucketChecks
         return null;
     }
 
-    /// <summary>Buckets in which each running node hears what others say, together.</summary>
+    /// <summary>Returns the total number of bucket subscriptions of all running nodes.</summary>
     public static long Subscriptions(this SimWorld world) =>
         world.Live.Sum(n => n.Core.Buckets?.Count ?? world.Buckets.Count);
 

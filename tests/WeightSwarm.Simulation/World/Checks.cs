@@ -5,13 +5,13 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>Questions that scenarios ask about the state of the world.</summary>
+/// <summary>Queries about the state of the world, for use in scenarios.</summary>
 internal static class Checks
 {
-    /// <summary>Every running node has the same records (L1).</summary>
+    /// <summary>Whether all running nodes have the same records (L1).</summary>
     public static bool ViewsEqual(this SimWorld world) => world.Live.Select(RecordsOf).Distinct().Count() <= 1;
 
-    /// <summary>How the record sets differ, in words.</summary>
+    /// <summary>Describes how the nodes' record sets differ.</summary>
     public static string HowViewsDiffer(this SimWorld world)
     {
         var sets = world.Live.ToDictionary(n => n.Number, n => n.Core.Records.ToDictionary(r => r.Key));
@@ -22,50 +22,48 @@ internal static class Checks
         return string.Join("\n  ", lines.Take(12).Prepend($"{sets.Count} nodes, {all.Count} registers, these differ:"));
     }
 
-    /// <summary>Intact copies of the slice that has the fewest, on running nodes.</summary>
+    /// <summary>Returns the lowest number of intact replicas of any slice on running nodes.</summary>
     public static int FewestCopies(this SimWorld world) =>
         SlicesOf(world).Min(s => world.Oracle.Copies(s.Model, s.Slice));
 
-    /// <summary>All intact copies on running nodes.</summary>
+    /// <summary>Counts the intact replicas on running nodes.</summary>
     public static int TotalCopies(this SimWorld world) =>
         SlicesOf(world).Sum(s => world.Oracle.Copies(s.Model, s.Slice));
 
-    /// <summary>Slices with no intact copy on any disk, running or not, that may come back.</summary>
+    /// <summary>Counts slices with no intact replica on any surviving node, running or not.</summary>
     public static int LostSlices(this SimWorld world, Func<SimNode, bool> survives) =>
         SlicesOf(world).Count(s => !world.Nodes.Any(n => survives(n) && n.Disk.Has(s.Model, s.Slice)));
 
-    /// <summary>Copies beyond the target, on running nodes.</summary>
+    /// <summary>Counts the replicas above the target on running nodes.</summary>
     public static int SurplusCopies(this SimWorld world) => SlicesOf(world).Sum(s =>
         Math.Max(0, world.Oracle.Copies(s.Model, s.Slice) - TargetOf(world, s.Model)));
 
-    /// <summary>Copies by number: "2 x 12, 3 x 4".</summary>
+    /// <summary>Formats a histogram of replica counts: "2 copies x 12, 3 copies x 4".</summary>
     public static string CopiesInWords(this SimWorld world) => string.Join(", ", SlicesOf(world)
         .GroupBy(s => world.Oracle.Copies(s.Model, s.Slice)).OrderBy(g => g.Key)
         .Select(g => $"{g.Key} copies x {g.Count()}"));
 
-    /// <summary>The health of the worst model as one node sees it.</summary>
+    /// <summary>Returns the health of the model most at risk, in this node's view.</summary>
     public static ModelHealth? WorstHealth(this SimNode node) => node.Core.View is { Models.Length: > 0 } view
         ? HealthReport.FromView(view, node.Now).Models.MaxBy(m => m.Risk)
         : null;
 
-    /// <summary>A node's plan in words.</summary>
     public static string PlanInWords(this SimNode node) => string.Join("; ", node.Core.Plan.Steps
         .Where(s => s.Action != PlanAction.Keep).GroupBy(s => (s.Action, s.Reason))
         .Select(g => $"{g.Key.Action} x {g.Count()}: {g.Key.Reason}"));
 
-    /// <summary>Whether a node sees another as absent.</summary>
     public static bool Misses(this SimNode node, NodeId other) => node.Core.GetAbsentSinceMs(other) is not null;
 
-    /// <summary>Whether a running node takes another one for absent that runs and is awake.</summary>
+    /// <summary>Whether any awake node considers another awake node absent.</summary>
     public static bool AnyFalselyMissed(this SimWorld world) => world.WhoIsFalselyMissed() is not null;
 
-    /// <summary>Who takes whom wrongly for absent, in words; null for nobody.</summary>
+    /// <summary>Describes the first false absence, or returns null.</summary>
     public static string? WhoIsFalselyMissed(this SimWorld world)
     {
         foreach (var node in world.Live)
             foreach (var other in world.Live)
                 if (node.Awake && other.Awake && node.Misses(other.Id))
-                    return $"n{node.Number} takes n{other.Number} for absent, which runs";
+                    return $"n{node.Number} considers running node n{other.Number} absent";
         return null;
     }
 

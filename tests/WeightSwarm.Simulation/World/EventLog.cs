@@ -5,9 +5,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// Everything that happens goes through one SHA-256: two runs with equal hashes were the same run. Of a frame the log
-/// has the moment, the stream, the kind and the size; of a record that is kept or forgotten its id, and with it every
-/// signed byte. What a core decides at a tick shows in what it sends and does.
+/// Feeds every event into one SHA-256, so equal hashes mean identical runs. A frame contributes its time, stream, kind
+/// and size. A stored or deleted record contributes its id, which covers every signed byte. A core's decisions show in
+/// its outputs.
 /// </summary>
 internal sealed class EventLog(TextWriter? trace) : IDisposable
 {
@@ -15,10 +15,9 @@ internal sealed class EventLog(TextWriter? trace) : IDisposable
     private readonly byte[] _buffer = new byte[1 << 16];
     private int _used;
 
-    /// <summary>Events so far.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Whether somebody reads along; then details may be put into words.</summary>
+    /// <summary>Whether tracing is on, so that details are worth formatting.</summary>
     public bool Traced => trace is not null;
 
     public void Add(long nowMs, int node, EventKind kind, ReadOnlySpan<byte> detail)
@@ -51,7 +50,7 @@ internal sealed class EventLog(TextWriter? trace) : IDisposable
         _used += 24;
     }
 
-    /// <summary>A line for whoever reads along; not part of the hash.</summary>
+    /// <summary>Writes a trace line, which is not part of the hash.</summary>
     public void Say(long nowMs, int node, string line) =>
         trace?.WriteLine($"{nowMs / 1000,8}.{nowMs % 1000:000} {(node < 0 ? "world" : $"n{node}"),-6} {line}");
 
@@ -71,7 +70,7 @@ internal sealed class EventLog(TextWriter? trace) : IDisposable
     }
 }
 
-/// <summary>What happened; the numbers are part of the hash.</summary>
+/// <summary>Event types. The numeric values are part of the hash.</summary>
 internal enum EventKind
 {
     Start = 1, Stop, Opened, Closed, Frame, DialFailed, Publish, Room, Progress, Verified, FetchFailed, Fault,

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>Every good record once, for all nodes: by the array that holds its bytes.</summary>
+/// <summary>Cache of validated records shared by all nodes, keyed by the array that holds their bytes.</summary>
 internal sealed class KnownRecords : IKnownRecords
 {
     private readonly Dictionary<byte[], Record> _records = new(ReferenceEqualityComparer.Instance);

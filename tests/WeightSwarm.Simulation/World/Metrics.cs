@@ -5,7 +5,7 @@ using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>Counts what the reports show.</summary>
+/// <summary>Collects the measurements for the reports.</summary>
 internal sealed class Metrics(SimWorld world)
 {
     private const long ForgetAfterMs = 10 * 60_000;
@@ -16,7 +16,7 @@ internal sealed class Metrics(SimWorld world)
     private readonly SortedDictionary<RecordKind, (long Count, long Bytes)> _received = [];
     private readonly Dictionary<Hash256, (long AtMs, long Lives)> _born = [];
     private readonly Queue<(long AtMs, Hash256 Id)> _order = new();
-    // By the millisecond up to 100 s, by the second above.
+    // Histogram with 1 ms bins up to 100 s and 1 s bins above.
     private readonly long[] _delays = new long[FineMs + MaxSeconds];
     private readonly SortedDictionary<string, long> _closes = [];
     private long _delaysCount;
@@ -27,24 +27,23 @@ internal sealed class Metrics(SimWorld world)
     public long FetchesStopped { get; private set; }
     public long FetchesWithoutRoom { get; private set; }
     public long FetchedBytes { get; private set; }
-    /// <summary>Of all fetches, whatever became of them.</summary>
+    /// <summary>Bytes transferred by all fetches, completed or not.</summary>
     public long MovedBytes { get; private set; }
-    /// <summary>Fetched for slices that were given up, bytes.</summary>
+    /// <summary>Bytes transferred by cancelled fetches.</summary>
     public long WastedBytes { get; private set; }
     public IEnumerable<(Frame.KindOneofCase Kind, long Count, long Bytes)> ByKind => _byKind
         .Select((sum, kind) => ((Frame.KindOneofCase)kind, sum.Count, sum.Bytes)).Where(k => k.Count > 0);
     public IReadOnlyDictionary<string, long> Closes => _closes;
-    /// <summary>Records that nodes have newly accepted from others.</summary>
+    /// <summary>New records that nodes have accepted from others.</summary>
     public IReadOnlyDictionary<RecordKind, (long Count, long Bytes)> Received => _received;
 
-    /// <summary>Bytes sent by the node that so many percent do not exceed.</summary>
+    /// <summary>Returns the given percentile of bytes sent per node.</summary>
     public long BytesOfNode(int percent)
     {
         var sorted = _bytes.Order().ToArray();
         return sorted[Math.Min(sorted.Length - 1, sorted.Length * percent / 100)];
     }
 
-    /// <summary>Bytes that a node has sent.</summary>
     public long BytesOf(int node) => _bytes[node];
 
     public void Sent(int node, int bytes, Frame.KindOneofCase kind)
@@ -55,9 +54,9 @@ internal sealed class Metrics(SimWorld world)
         sum = (sum.Count + 1, sum.Bytes + bytes);
     }
 
-    /// <summary>Ticks, and those of them that made a plan.</summary>
+    /// <summary>Number of ticks, and of ticks that ran the planner.</summary>
     public (long All, long Plans) Ticks { get; private set; }
-    /// <summary>Real time of the ticks that made a plan.</summary>
+    /// <summary>Real time spent in ticks that ran the planner.</summary>
     public TimeSpan PlannerTime { get; private set; }
 
     public void Ticked(TimeSpan? planned)
@@ -75,7 +74,7 @@ internal sealed class Metrics(SimWorld world)
     public void Fetched(long bytes) => FetchedBytes += bytes;
 
     /// <summary>
-    /// The delay of a broadcast: from its author's own acceptance to that of each node that has been up since.
+    /// Records the broadcast delay from the author's acceptance to this node's, unless a node has started in between.
     /// </summary>
     public void Accepted(SimNode node, Record record)
     {
@@ -98,7 +97,7 @@ internal sealed class Metrics(SimWorld world)
         }
     }
 
-    /// <summary>The delay that so many percent of the receptions stay within, ms; -1 for none.</summary>
+    /// <summary>Returns the given percentile of broadcast delay in ms, or -1 if there are no samples.</summary>
     public long DelayMs(int percent)
     {
         if (_delaysCount == 0) return -1;

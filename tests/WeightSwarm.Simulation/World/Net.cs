@@ -8,11 +8,10 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// The network between the nodes. A stream is reliable and ordered while it lasts, as TCP is: a frame that is lost is
-/// sent again and holds up those behind it, and after some losses in a row the stream breaks; across a cut the frames
-/// wait, and arrive when the cut heals if both ends still keep the stream. Frames overtake each other, and the same
-/// record comes twice, only by way of different streams. Latencies are fixed per pair and jitter per frame. Who
-/// reaches whom, and who can be dialled, is the <see cref="Terrain"/>'s.
+/// The simulated network. Like TCP, a stream is reliable and ordered: a lost frame is retransmitted and delays later
+/// ones, and several consecutive losses break the stream. Frames wait across a partition and arrive when it heals, if
+/// both ends are still open. Reordering and duplicates occur only across different streams. Latency is fixed per pair,
+/// with jitter per frame. <see cref="Terrain"/> determines who can reach and dial whom.
 /// </summary>
 internal sealed class Net(SimWorld world, SplitMix64 random)
 {
@@ -23,7 +22,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     private static readonly long[] _callGapsMs = [1_000, 2_000, 4_000, 3_000];
 
     private readonly Dictionary<long, Stream> _streams = [];
-    // Something arrived on it last: most frames are answered at once.
+    // The stream that last delivered a frame, cached because most frames get an immediate reply.
     private Stream? _latest;
     private readonly Dictionary<int, IPAddress> _settled = [];
     private readonly Dictionary<IPAddress, int> _settlers = [];
@@ -35,11 +34,11 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     private int _lastPort = 40_000;
 
     public Terrain Terrain { get; } = new(world.Nodes.Length);
-    /// <summary>One-way latency, shortest and longest, ms.</summary>
-    public (int Least, int Most) LatencyMs { get; set; } = (5, 80);
-    /// <summary>One-way latency of a pair, ms, where it is not to be drawn from <see cref="LatencyMs"/>.</summary>
+    /// <summary>Range of one-way latencies.</summary>
+    public (int Min, int Max) LatencyMs { get; set; } = (5, 80);
+    /// <summary>Optional one-way latency of a pair in ms, overriding <see cref="LatencyMs"/>.</summary>
     public Func<int, int, int>? LatencyOf { get; set; }
-    /// <summary>Frames that are lost and sent again, per thousand.</summary>
+    /// <summary>Frames lost and retransmitted, per thousand.</summary>
     public int LostPerThousand { get; set; }
 
     private sealed class Stream(long id, int dialler, int acceptor)
@@ -59,7 +58,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         public bool Open { get; set; } = true;
         public long LastArrivalMs { get; set; }
         public uint Carried { get; set; }
-        /// <summary>What cannot get through to it yet; null while nothing has had to wait.</summary>
+        /// <summary>Frames that cannot be delivered to this end yet; null until needed.</summary>
         public Queue<(Frame Frame, int Size)>? Waiting { get; set; }
         public void Wait(Frame frame, int size) => (Waiting ??= new()).Enqueue((frame, size));
     }
@@ -68,21 +67,21 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
 
     public int OpenStreams => _streams.Count;
 
-    /// <summary>Where a node listens: 10.x.y.1, unless the scenario has settled it elsewhere.</summary>
+    /// <summary>Returns a node's listen address: 10.x.y.1 unless the scenario assigned another.</summary>
     public IPEndPoint AddressOf(int node) =>
         new(_settled.GetValueOrDefault(node) ?? new IPAddress([10, (byte)(node >> 8), (byte)node, 1]), GossipPort);
 
-    /// <summary>Gives a node an address of its own; before it starts.</summary>
+    /// <summary>Assigns an address to a node. Call before the node starts.</summary>
     public void Settle(int node, IPAddress address)
     {
         _settled[node] = address;
         _settlers[address] = node;
     }
 
-    /// <summary>Whether two nodes can exchange data, as a transfer does.</summary>
+    /// <summary>Whether data can flow in both directions, as a transfer requires.</summary>
     public bool Reaches(int a, int b) => Terrain.Passes(a, b) && Terrain.Passes(b, a);
 
-    /// <summary>Whether one of two nodes can dial the other.</summary>
+    /// <summary>Whether either node can dial the other.</summary>
     public bool Connects(int a, int b) => Terrain.CanDial(a, b) || Terrain.CanDial(b, a);
 
     public void Dial(int from, IPEndPoint address, NodeId? peer)
@@ -92,8 +91,8 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     }
 
     /// <summary>
-    /// A dead host does not answer; a live one without the daemon refuses at once. While nobody answers the kernel
-    /// calls again after one, two and four seconds, and the daemon gives up after ten.
+    /// Attempts a connection. A dead host does not respond, and a live host without a daemon refuses immediately. The
+    /// kernel retries after one, two and four seconds, and the daemon times out after ten.
     /// </summary>
     private void Call(Dialling dial, int calls)
     {
@@ -113,7 +112,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         else Deliver(from, n => n.Handle(new CoreInput.DialFailed(dial.Address), EventKind.DialFailed));
     }
 
-    /// <summary>Somebody tries the way back to a peer that dialled him.</summary>
+    /// <summary>Dials back a peer that connected to this node.</summary>
     public void Knock(int from, CoreOutput.DialBack knock)
     {
         var to = world.NodeOf(knock.Peer).Number;
@@ -132,14 +131,15 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         var size = frame.CalculateSize();
         var most = frame.KindCase == Frame.KindOneofCase.ContentPart ? MaxContentBytes : MaxFrameBytes;
         if (size > most)
-            throw new ScenarioFailedException($"I5: node {from} sends a {frame.KindCase} of {size} bytes, not {most}");
+            throw new ScenarioFailedException(
+                $"I5: node {from} sends a {frame.KindCase} of {size} bytes; the limit is {most}");
         world.Metrics.Sent(from, size + FrameOverheadBytes, frame.KindCase);
         var stream = _latest?.Id == id ? _latest : _streams.GetValueOrDefault(id.Value);
         if (stream is null) return;
         Carry(stream, 1 - stream.SideOf(from), frame, size);
     }
 
-    /// <summary>One end closes; the other hears of it when word gets through.</summary>
+    /// <summary>Closes one end. The other end is notified once data can reach it.</summary>
     public void Close(int from, SessionId id, string reason)
     {
         if (!_streams.TryGetValue(id.Value, out var stream)) return;
@@ -151,7 +151,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         Sweep(stream);
     }
 
-    /// <summary>All streams of a node end; without warning nobody hears of it until the host is back.</summary>
+    /// <summary>Closes all of a node's streams. Without a warning, peers notice only when the host is back.</summary>
     public void Vanish(int node, bool warned)
     {
         foreach (var stream in StreamsOf(node))
@@ -163,7 +163,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         }
     }
 
-    /// <summary>A host is up again: what is still sent on its old streams is answered with a reset.</summary>
+    /// <summary>Resets the old streams of a host that has come back up.</summary>
     public void Reset(int node)
     {
         foreach (var stream in StreamsOf(node))
@@ -173,7 +173,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         }
     }
 
-    /// <summary>Breaks one stream, drawn at random, at both ends.</summary>
+    /// <summary>Breaks a random stream at both ends.</summary>
     public void BreakOne()
     {
         if (_streams.Count == 0) return;
@@ -181,15 +181,14 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         Break(_streams[ids[(int)random.NextBelow(ids.Count)]]);
     }
 
-    /// <summary>Cuts or heals: nodes with equal sides reach each other.</summary>
+    /// <summary>Partitions or heals the network: only nodes on the same side reach each other.</summary>
     public void Cut(Func<int, int> sideOf)
     {
         for (var node = 0; node < Terrain.Side.Length; node++) Terrain.Side[node] = sideOf(node);
-        Settle();
-    }
+        DeliverWaiting(); }
 
-    /// <summary>The terrain has changed, or a host woke up: what waited for it goes on its way.</summary>
-    public void Settle()
+    /// <summary>Delivers waiting frames after the topology changed or a host woke up.</summary>
+    public void DeliverWaiting()
     {
         foreach (var stream in _streams.Values.OrderBy(s => s.Id).ToList())
             for (var to = 0; to < 2; to++)
@@ -214,8 +213,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         Terrain.CanDial(from, to) && world.Nodes[to] is { HostUp: true, Asleep: false };
 
     /// <summary>
-    /// Data gets to that side: packets pass, and the host is awake to take them. (What is acknowledged does not matter
-    /// for as long as a stream may last without.)
+    /// Whether data reaches the given side: packets pass and the host is awake. Acknowledgements are not modelled.
     /// </summary>
     private bool Flows(Stream stream, int to) =>
         Terrain.Passes(stream[1 - to].Node, stream[to].Node) && !world.Nodes[stream[to].Node].Asleep;
@@ -227,7 +225,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     {
         var id = new SessionId(++_lastStream);
         var ephemeral = new IPEndPoint(AddressOf(from).Address, _lastPort++ % 20_000 + 40_000);
-        // A node that dials itself has two ends of its own, which one session id cannot name.
+        // A self-connection has both ends on one node, which a single session id cannot represent.
         if (from != to)
         {
             Add(new Stream(id.Value, from, to));
@@ -257,11 +255,11 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         world.At(atMs, arrival);
     }
 
-    /// <summary>When a frame gets there, with the times that it is sent again; null when the stream gives up.</summary>
+    /// <summary>Returns a frame's arrival time including retransmissions, or null if the stream breaks.</summary>
     private long? ArrivalMs(Stream stream, int to)
     {
         var latency = Latency(stream[0].Node, stream[1].Node);
-        // Of the stream's own: what else goes on at the same moment does not matter.
+        // Jitter is seeded per stream, so it does not depend on other simultaneous events.
         var number = (ulong)(2 * stream.Id.Value + to) << 32 | stream[to].Carried++;
         var jitter = new SplitMix64(_jitterSeed ^ SplitMix64.Mix(number));
         var at = world.NowMs + latency + jitter.NextBelow(latency / 4 + 1);
@@ -309,7 +307,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         Sweep(stream);
     }
 
-    /// <summary>To a node that is asleep things come when it has woken up.</summary>
+    /// <summary>Delivers an event, deferring it while the node is asleep.</summary>
     private void Deliver(int node, Action<SimNode> what)
     {
         if (!world.Nodes[node].Asleep) what(world.Nodes[node]);
@@ -339,10 +337,10 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         if (LatencyOf is not null) return LatencyOf(a, b);
         var (low, high) = a < b ? (a, b) : (b, a);
         var draw = SplitMix64.Mix(_latencySeed ^ ((ulong)low << 32 | (uint)high));
-        return LatencyMs.Least + (long)(draw % (ulong)(LatencyMs.Most - LatencyMs.Least + 1));
+        return LatencyMs.Min + (long)(draw % (ulong)(LatencyMs.Max - LatencyMs.Min + 1));
     }
 
-    /// <summary>A frame on its way.</summary>
+    /// <summary>A frame in transit.</summary>
     private sealed class Arrival(Net net) : Due
     {
         public Stream? Stream { get; set; }

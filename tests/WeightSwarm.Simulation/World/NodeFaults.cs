@@ -3,22 +3,24 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>What has gone wrong with a node that its core cannot know yet.</summary>
+/// <summary>Faults of a node that its core cannot know about yet.</summary>
 internal sealed class NodeFaults
 {
     private readonly SortedSet<(Hash256 Model, int Slice)> _hidden = [], _rotten = [];
 
-    /// <summary>A backup was put back: registers may begin again below what the node had accepted.</summary>
+    /// <summary>
+    /// Whether a backup was restored, so that registers may restart below previously accepted values.
+    /// </summary>
     public bool HasOldRecords { get; set; }
 
-    /// <summary>Slices that rotted or vanished and that the node has not read since.</summary>
+    /// <summary>Slices that are corrupt or missing and that the node has not read since.</summary>
     public IReadOnlyCollection<(Hash256 Model, int Slice)> Hidden => _hidden;
 
     public void Hide(Hash256 model, int slice) => _hidden.Add((model, slice));
 
     public bool IsHidden(Hash256 model, int slice) => _hidden.Contains((model, slice));
 
-    /// <summary>A bit of it flipped: hidden, and the rest of it lies there.</summary>
+    /// <summary>Marks a slice as having an undetected flipped bit. The rest of its data is still on disk.</summary>
     public void Rot(Hash256 model, int slice)
     {
         Hide(model, slice);

@@ -6,18 +6,14 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// Sees every disk and every accepted record, and fails the run at the first broken invariant. Nothing is sampled: each
-/// invariant is checked at every event that could break it, and at no other.
-/// <list type="bullet">
-/// <item>I1 and I2, at every slice that software gives up: no slice is lost by it, and the copies that were wanted
-/// are left (<see cref="Releases.GiveUp"/>).</item>
-/// <item>I3, at every holding that a node signs or renews, for all its slices: each is intact, and none is in doubt; a
-/// slice that a fault takes is watched until its node has found it out.</item>
-/// <item>I4, at every record that any node accepts: no register goes back, none is of another network or over.</item>
-/// <item>I5, at every frame (size), at every change of a disk or a fetch (bytes, fetches), and at every tick that has
-/// something to do (streams).</item>
-/// <item>I6, at every fetch and every release: a node acts on what its own core says, there is no other way.</item>
-/// </list>
+/// Observes every disk and accepted record, and fails the run at the first broken invariant. There is no sampling: each
+/// invariant is checked at exactly the events that could break it. <list type="bullet"> <item>I1 and I2, on every
+/// release: no slice is lost and the replica target is still met (<see cref="Releases.GiveUp"/>).</item> <item>I3, on
+/// every holding that a node signs or renews: each slice is intact and not suspect. A slice damaged by a fault is
+/// exempt until its node detects that.</item> <item>I4, on every accepted record: no register is rolled back, and no
+/// record is expired or from another network.</item> <item>I5, on every frame (size), disk or fetch change (bytes,
+/// fetches) and non-idle tick (streams).</item> <item>I6, on every fetch and release: by construction, a node acts only
+/// on its own core's outputs.</item> </list>
 /// </summary>
 internal sealed class Oracle
 {
@@ -25,10 +21,10 @@ internal sealed class Oracle
     private const long BorderMs = 2 * 10 * 60_000;
 
     private readonly SimWorld _world;
-    // By node and register; 0 for none yet.
+    // Sequence numbers by node and register; 0 if none yet.
     private readonly ulong[][] _seqs;
     private readonly Dictionary<(Hash256, int), SortedSet<int>> _holders = [];
-    // By author and short id: Unix milliseconds at the author's clock.
+    // Lease end by author and short id, in Unix milliseconds on the author's clock.
     private readonly Dictionary<(NodeId, ulong), long> _renewedUntil = [];
 
     public Oracle(SimWorld world)
@@ -39,11 +35,11 @@ internal sealed class Oracle
             node.Disk.Intact.Changed = (model, slice, here) => Moved(node, model, slice, here);
     }
 
-    /// <summary>Nodes whose disks have an intact copy, running or not, in order of their numbers.</summary>
+    /// <summary>Returns the nodes, running or not, that have an intact replica, in ascending order.</summary>
     public IReadOnlyCollection<int> Holders(Hash256 model, int slice) =>
         _holders.TryGetValue((model, slice), out var holders) ? holders : [];
 
-    /// <summary>Intact copies of a slice on all disks, or on those of running nodes.</summary>
+    /// <summary>Counts a slice's intact replicas on running nodes, or on all disks.</summary>
     public int Copies(Hash256 model, int slice, bool upOnly = true)
     {
         if (!_holders.TryGetValue((model, slice), out var holders)) return 0;
@@ -55,14 +51,14 @@ internal sealed class Oracle
         return copies;
     }
 
-    /// <summary>Told of every record that a node accepts.</summary>
+    /// <summary>Called for every record that a node accepts.</summary>
     public Action<SimNode, Record>? Seen { get; set; }
 
     public void Accepted(SimNode node, Record record)
     {
         Seen?.Invoke(node, record);
         Monotone(node, record);
-        // One of an earlier life that comes back from the network is not its word of now.
+        // A record from before a restore that returns from the network does not describe the current disk.
         var isOwn = record.Author == node.Id && !(node.Faults.HasOldRecords && record.IssuedMs < node.StartedUnixMs);
         if (isOwn && record.Kind == RecordKind.Holding) Truth(node, record);
         if (isOwn && record.Kind == RecordKind.Renewal) Renewed(node, record);
@@ -80,24 +76,24 @@ internal sealed class Oracle
 
     private static long EndOf(Record record) => record.IssuedMs + record.TtlMs;
 
-    /// <summary>I5: what grows without bound would show here.</summary>
+    /// <summary>I5: checks that the number of streams is bounded.</summary>
     public static void AfterTick(SimNode node)
     {
         var peers = node.Core.SessionCount;
         if (peers > MaxPeers) throw new ScenarioFailedException($"I5: node {node.Number} has {peers} streams");
     }
 
-    /// <summary>I5 of a disk and of the fetches to it.</summary>
+    /// <summary>I5: checks that disk usage and the number of fetches are bounded.</summary>
     public static void Bounds(SimNode node)
     {
         if (node.Disk.UsedBytes > Math.Max(node.Disk.QuotaBytes, node.Disk.MaxBytes))
             throw new ScenarioFailedException(
                 $"I5: node {node.Number} uses {node.Disk.UsedBytes} of {node.Disk.QuotaBytes} bytes");
         if (node.Transfers.Count > MaxFetches)
-            throw new ScenarioFailedException($"I5: node {node.Number} has {node.Transfers.Count} fetches under way");
+            throw new ScenarioFailedException($"I5: node {node.Number} has {node.Transfers.Count} fetches in progress");
     }
 
-    /// <summary>The lives of a node share one numbering.</summary>
+    /// <summary>Returns the highest sequence number the node has accepted from an author, across restarts.</summary>
     public ulong HighestSeq(int node, NodeId author) =>
         _seqs[node].Where((seq, number) => seq > 0 && _world.Registers[number].Author == author)
             .DefaultIfEmpty().Max();
@@ -110,7 +106,7 @@ internal sealed class Oracle
         _world.Repairs.Look(model, slice);
     }
 
-    /// <summary>I3: a slice that a node advertises is intact on its disk, or it cannot know better yet.</summary>
+    /// <summary>I3: every advertised slice is intact on disk, unless the damage is still undetected.</summary>
     private static void Truth(SimNode node, Record record)
     {
         var model = RecordBodies.GetModel(record);
@@ -118,14 +114,15 @@ internal sealed class Oracle
         foreach (var slice in said.Slices)
             if (node.Disk.Doubted.Contains((model, slice)))
                 throw new ScenarioFailedException(
-                    $"I3: node {node.Number} advertises slice {slice}, which is in doubt and was not read");
+                    $"I3: node {node.Number} advertises suspect slice {slice} without re-verifying it");
             else if (!node.Disk.Has(model, slice) && !node.Faults.IsHidden(model, slice))
                 throw new ScenarioFailedException(
                     $"I3: node {node.Number} advertises slice {slice}, which its disk does not have");
     }
 
     /// <summary>
-    /// I4: no register goes back, whatever was forgotten in between, and nothing is accepted long after its lease.
+    /// I4: no register is rolled back, even after its record was deleted, and no record is accepted long after its
+    /// lease ends.
     /// </summary>
     private void Monotone(SimNode node, Record record)
     {
@@ -133,12 +130,12 @@ internal sealed class Oracle
         if (record.Seq < seq && !node.Faults.MayForget(record.Key))
             throw new ScenarioFailedException(
                 $"I4: node {node.Number} accepts {TraceWords.Of(_world, record)} after seq {seq % 1_000_000_000}");
-        // A clock that is ahead of the true time makes nothing old: peers tell their own.
+        // A fast clock does not expire records early, because peers report their own time.
         var nowMs = Math.Min(node.Now.UnixMs, SimWorld.EpochUnixMs + _world.NowMs);
         if (EndOf(record) + BorderMs < nowMs &&
             _renewedUntil.GetValueOrDefault((record.Author, record.Id.Prefix)) + BorderMs < nowMs)
             throw new ScenarioFailedException(
-                $"I4: node {node.Number} accepts {TraceWords.Of(_world, record)}, whose lease is over");
+                $"I4: node {node.Number} accepts {TraceWords.Of(_world, record)}, whose lease has expired");
         seq = record.Seq;
     }
 }

@@ -6,29 +6,29 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// Challenges to claimants and their answers. An answer is what the claimant's disk says at that moment of one of the
-/// parts that it is asked for, drawn by the nonce; nothing is hashed.
+/// Simulates progress challenges to claimants. The nonce selects one of the requested parts, and the outcome follows
+/// from the claimant's disk at that moment. Nothing is hashed.
 /// </summary>
 internal sealed class Progress(SimWorld world)
 {
     private const int ProofMs = 300, ChallengeBytes = 300, ProofBytes = 17_400;
 
-    // Of its own, so that it does not move the dice of anything else.
+    // A separate random source, so that these challenges do not affect other random draws.
     private readonly SplitMix64 _random = new(world.Seed ^ 0x7072_6f67_7265_7373);
 
-    /// <summary>Of a thousand challenges so many are lost on the way.</summary>
+    /// <summary>Challenges lost in transit, per thousand.</summary>
     public int LostPerMille { get; set; }
 
-    /// <summary>How those answer who are no honest nodes.</summary>
+    /// <summary>Determines a hostile node's response.</summary>
     public Func<SimNode, ChallengeOutcome> Lies { get; set; } = _ => ChallengeOutcome.Offline;
 
-    /// <summary>Challenges that ended, by how.</summary>
+    /// <summary>Completed challenges by outcome.</summary>
     public SortedDictionary<ChallengeOutcome, long> Outcomes { get; } = [];
 
-    /// <summary>Challenges by whose claim, and of what.</summary>
+    /// <summary>Number of challenges per claim.</summary>
     public SortedDictionary<CopyKey, long> Asked { get; } = [];
 
-    /// <summary>Of challenges and answers.</summary>
+    /// <summary>Total size of challenges and responses.</summary>
     public long Bytes => Outcomes.Values.Sum() * ChallengeBytes +
         Outcomes.GetValueOrDefault(ChallengeOutcome.Proven) * ProofBytes;
 

@@ -2,10 +2,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>
-/// Numbers all registers of the world in the order of their first mention, so that what is kept for each of them and
-/// each node stands in plain arrays.
-/// </summary>
+/// <summary>Numbers the world's registers in order of first use, so that per-node state fits in plain arrays.</summary>
 internal sealed class Registers
 {
     private readonly Dictionary<RecordKey, int> _numbers = [];
@@ -21,7 +18,7 @@ internal sealed class Registers
         return number;
     }
 
-    /// <summary>The place for a register in an array that grows with their number.</summary>
+    /// <summary>Returns a reference to a register's element, growing the array if necessary.</summary>
     public ref T At<T>(ref T[] array, RecordKey key)
     {
         var number = NumberOf(key);

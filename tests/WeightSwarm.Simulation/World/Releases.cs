@@ -6,17 +6,17 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// Challenges and their answers, and the end of released slices. An answer is what the holder's disk and core say at
-/// that moment, as its daemon would.
+/// Simulates release challenges and the deletion of released slices. As in the daemon, a response follows from the
+/// holder's disk and core at that moment.
 /// </summary>
 internal sealed class Releases(SimWorld world)
 {
     private const int ProofMs = 300;
 
-    /// <summary>So many failure domains have nothing but nodes that prove what they fetch from others.</summary>
+    /// <summary>Number of failure domains that contain only outsourcing nodes.</summary>
     public int Feigned { get; set; }
 
-    /// <summary>Slices given up with receipts, and without.</summary>
+    /// <summary>Number of slices released with and without proofs of possession.</summary>
     public (int Proven, int Unproven) Given { get; private set; }
 
     public void Challenge(SimNode asker, CoreOutput.RequestProof ask)
@@ -37,12 +37,12 @@ internal sealed class Releases(SimWorld world)
         });
     }
 
-    /// <summary>I1 and I2: what is given up with receipts leaves the copies that were wanted.</summary>
+    /// <summary>Releases a slice and checks I1 and I2: a proven release must leave the replica target met.</summary>
     public void GiveUp(SimNode node, CoreOutput.MoveToTrash release)
     {
         var key = (release.Model, release.Slice);
         world.Log.Add(world.NowMs, node.Number, EventKind.Released, release.Slice);
-        world.Log.Say(world.NowMs, node.Number, $"gives up slice {release.Slice}: {release.Reason}");
+        world.Log.Say(world.NowMs, node.Number, $"releases slice {release.Slice}: {release.Reason}");
         Discard(node, key);
         Oracle.Bounds(node);
         Given = release.Unproven ? (Given.Proven, Given.Unproven + 1) : (Given.Proven + 1, Given.Unproven);
@@ -50,9 +50,9 @@ internal sealed class Releases(SimWorld world)
         var wanted = world.Entry(release.Model).Copies > 0 ? world.Entry(release.Model).Copies : world.Policy.Copies;
         if (!release.Unproven && left < wanted - Feigned)
             throw new ScenarioFailedException(
-                $"I2: node {node.Number} gives up slice {release.Slice} and leaves {left} of {wanted} copies");
+                $"I2: node {node.Number} releases slice {release.Slice} and leaves {left} of {wanted} copies");
         var life = node.Life;
-        // What is too much by the quota is not kept: the owner waits for the room.
+        // Data over the quota is deleted immediately, because the owner is waiting for the space.
         var restMs = node.Disk.UsedBytes > node.Disk.QuotaBytes ? 0 : world.Timings.TrashMs;
         world.In(restMs, () =>
         {
@@ -60,7 +60,9 @@ internal sealed class Releases(SimWorld world)
         });
     }
 
-    /// <summary>A rotten copy goes like any other, and is no copy less; a lie cannot be given up.</summary>
+    /// <summary>
+    /// A corrupt replica can be released and does not lower the count. One never held cannot be released.
+    /// </summary>
     private static void Discard(SimNode node, (Hash256 Model, int Slice) key)
     {
         node.Disk.Trash.Remove(key);
@@ -68,7 +70,7 @@ internal sealed class Releases(SimWorld world)
         else if (node.Faults.IsRotten(key.Model, key.Slice)) node.Faults.Found(key.Model, key.Slice);
         else
             throw new ScenarioFailedException(
-                $"node {node.Number} gives up slice {key.Slice}, which it does not have");
+                $"node {node.Number} releases slice {key.Slice}, which it does not have");
     }
 
     private static void Empty(SimNode node, (Hash256 Model, int Slice) key)

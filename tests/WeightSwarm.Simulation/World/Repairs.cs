@@ -3,44 +3,43 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// How long repairs take: from the moment at which a slice that once had its copies has fewer of them on running nodes,
-/// to each copy that is fetched and verified until it has them again. What heals because its holder comes back is no
-/// repair.
+/// Measures repair time: from when a slice that had met its target falls below it on running nodes, to each replica
+/// fetched and verified until it meets it again. A holder's return does not count as a repair.
 /// </summary>
 internal sealed class Repairs(SimWorld world)
 {
     private readonly Dictionary<(Hash256 Model, int Slice), long?> _deficits = [];
     private readonly List<long> _tookMs = [];
 
-    /// <summary>Copies that were fetched for slices in deficit.</summary>
+    /// <summary>Number of replicas fetched for under-replicated slices.</summary>
     public int Count => _tookMs.Count;
 
-    /// <summary>The time that so many percent of the repairs stay within, ms.</summary>
+    /// <summary>Returns the given percentile of repair time.</summary>
     public long TookMs(int percent)
     {
         var sorted = _tookMs.Order().ToList();
         return sorted[Math.Min(sorted.Count - 1, sorted.Count * percent / 100)];
     }
 
-    /// <summary>A fetched copy is about to count.</summary>
+    /// <summary>Call just before a fetched replica is counted.</summary>
     public void Fetched(Hash256 model, int slice)
     {
         if (_deficits.GetValueOrDefault((model, slice)) is { } sinceMs) _tookMs.Add(world.NowMs - sinceMs);
     }
 
-    /// <summary>A node came up or went down.</summary>
+    /// <summary>Updates the deficits after a node started or stopped.</summary>
     public void Look(SimNode node)
     {
         foreach (var (model, slice) in node.Disk.Intact.Keys) Look(model, slice);
     }
 
-    /// <summary>A copy came or went.</summary>
+    /// <summary>Updates a slice's deficit after a replica was added or removed.</summary>
     public void Look(Hash256 model, int slice)
     {
         if (!world.IsCatalogued(model)) return;
         var isWhole = world.Oracle.Copies(model, slice) >= world.TargetOf(model);
         if (isWhole) _deficits[(model, slice)] = null;
-        // What has never had its copies is being placed, not repaired.
+        // A slice that never met its target is being placed, not repaired.
         else if (_deficits.TryGetValue((model, slice), out var sinceMs))
             _deficits[(model, slice)] = sinceMs ?? world.NowMs;
     }

@@ -5,16 +5,16 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// What the daemon reads before it vouches for it, one slice after the other: what its store has in doubt, what lies in
-/// the donation and a new store does not know, and what it is told to fetch and finds there. What is right is
-/// advertised; of what is not, only the rest is fetched.
+/// Simulates the daemon re-verifying slices one at a time before it advertises them: suspect slices, slices in the
+/// donation that a new database does not know, and slices it is told to fetch but finds on disk. Intact slices are
+/// advertised; for damaged ones only the missing data is fetched.
 /// </summary>
 internal sealed class Rereads(SimWorld world, SimNode node)
 {
     private (Hash256 Model, int Slice)? _reading;
     private readonly SortedSet<(Hash256 Model, int Slice)> _wanted = [];
 
-    /// <summary>A run begins.</summary>
+    /// <summary>Resets the queue when the node starts.</summary>
     public void Begin()
     {
         _reading = null;
@@ -22,7 +22,7 @@ internal sealed class Rereads(SimWorld world, SimNode node)
         if (node.Disk.Doubted.Count > 0 || node.Disk.HasNewStore) Next();
     }
 
-    /// <summary>The plan wants a slice that is there, or may be; false if it is not.</summary>
+    /// <summary>Queues a planned slice if it may already be on disk. Returns false otherwise.</summary>
     public bool Take((Hash256 Model, int Slice) key)
     {
         if (!node.Disk.Doubted.Contains(key) && !node.Disk.Unknown.Contains(key)) return false;
@@ -50,7 +50,7 @@ internal sealed class Rereads(SimWorld world, SimNode node)
         foreach (var key in node.Disk.Doubted) return key;
         foreach (var key in _wanted) return key;
         if (!node.Disk.HasNewStore || node.Disk.Unknown.Count == 0) return null;
-        // A folder is told apart from any other by an entry of the catalogue.
+        // A model's folder can be recognised only once its catalogue entry is known.
         foreach (var key in node.Disk.Unknown)
             if (node.Core.View?.Models.Any(m => m.Entry.ModelId == key.Model) == true)
                 return key;
@@ -66,7 +66,7 @@ internal sealed class Rereads(SimWorld world, SimNode node)
     {
         _wanted.Remove(key);
         var isRight = node.Disk.Has(key.Model, key.Slice);
-        world.Log.Say(world.NowMs, node.Number, $"reads slice {key.Slice}: {(isRight ? "right" : "not right")}");
+        world.Log.Say(world.NowMs, node.Number, $"reads slice {key.Slice}: {(isRight ? "intact" : "damaged")}");
         if (!isRight)
         {
             node.Disk.NotRight(key);

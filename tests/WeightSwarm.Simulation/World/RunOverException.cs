@@ -1,4 +1,4 @@
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>A run has come to the end that its caller set, before that of its story: nothing is wrong.</summary>
+/// <summary>The run reached the caller's time limit before the scenario ended. This is not a failure.</summary>
 internal sealed class RunOverException : Exception;

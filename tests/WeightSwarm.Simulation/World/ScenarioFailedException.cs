@@ -1,4 +1,4 @@
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>An invariant is broken, or something that must come did not come in time.</summary>
+/// <summary>An invariant was violated, or an expected condition was not met in time.</summary>
 public sealed class ScenarioFailedException(string message) : Exception(message);

@@ -2,24 +2,22 @@ using System.Numerics;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>Something that is to happen at a moment of virtual time; in one schedule at most once at a time.</summary>
+/// <summary>An event in virtual time. An instance can be scheduled only once at a time.</summary>
 internal abstract class Due
 {
     internal Due? Next { get; set; }
     internal long AtMs { get; set; }
 
-    /// <summary>Ticks come before all else that is due at the same moment, in order of this; the rest has
-    /// none.</summary>
+    /// <summary>Order among simultaneous events, lowest first. Only ticks have a rank, so they run first.</summary>
     public virtual int Rank => int.MaxValue;
 
     public abstract void Run();
 }
 
 /// <summary>
-/// Virtual time: what is to happen when. Things due at the same moment happen in the order they were planned,
-/// after the ticks of that moment. What is
-/// near stands in a wheel with a slot for each millisecond, where coming and going cost next to nothing; what is far
-/// stands in a heap, and moves to the wheel before anything else can be planned for its slot.
+/// Event queue in virtual time. Simultaneous events run in scheduling order, after that moment's ticks. Near events are
+/// kept in a timing wheel with one slot per millisecond, for cheap insertion and removal. Distant events wait in a heap
+/// and move to the wheel before anything else can be scheduled for their slot.
 /// </summary>
 internal sealed class Schedule
 {
@@ -31,17 +29,17 @@ internal sealed class Schedule
     private long _order;
     private int _near;
 
-    /// <summary>What is due at one moment, as a list.</summary>
+    /// <summary>Linked list of the events due at one moment.</summary>
     private struct Slot
     {
         public Due? First { get; set; }
         public Due? Last { get; set; }
     }
 
-    /// <summary>Milliseconds since the beginning of the world.</summary>
+    /// <summary>Milliseconds since the simulation started.</summary>
     public long NowMs { get; private set; }
 
-    /// <summary>Things that are planned.</summary>
+    /// <summary>Number of scheduled events.</summary>
     public int Count => _near + _far.Count;
 
     public void In(long ms, Action action) => At(NowMs + Math.Max(0, ms), new Deed(action));
@@ -54,7 +52,7 @@ internal sealed class Schedule
     }
 
     /// <summary>
-    /// Runs the next thing that is due by then; false, with the time set to then, when there is none.
+    /// Runs the next event due by the given time. If there is none, advances to that time and returns false.
     /// </summary>
     public bool Step(long untilMs)
     {

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// The two clocks of one host. One crystal drives both; the wall clock may be set besides. While the host sleeps the
-/// monotonic clock stands still, as Linux's CLOCK_MONOTONIC does, unless it counts sleep too, as CLOCK_BOOTTIME does.
+/// A host's wall clock and monotonic clock. Both run at the same rate, and the wall clock can also be set. During sleep
+/// the monotonic clock either stops (like CLOCK_MONOTONIC) or keeps counting (like CLOCK_BOOTTIME).
 /// </summary>
 internal sealed class SimClock
 {
@@ -13,7 +13,7 @@ internal sealed class SimClock
     private long _sinceMs, _monotonicMs, _unixMs = SimWorld.EpochUnixMs;
     private long? _asleepMs;
 
-    /// <summary>How much faster than true time it runs, millionths.</summary>
+    /// <summary>How much faster than true time the clocks run, in parts per million.</summary>
     public long FastByPpm { get; private set; }
 
     public Instant At(long nowMs)
@@ -22,7 +22,7 @@ internal sealed class SimClock
         return new Instant(_monotonicMs + passed, _unixMs + passed);
     }
 
-    /// <summary>The first true time at which the monotonic clock shows so much.</summary>
+    /// <summary>Returns the earliest true time at which the monotonic clock reaches the given value.</summary>
     public long TrueMs(long monotonicMs)
     {
         var wanted = Math.Max(0, monotonicMs - _monotonicMs);
@@ -30,21 +30,21 @@ internal sealed class SimClock
             : (long)(((Int128)wanted * Million + Million + FastByPpm - 1) / (Million + FastByPpm)));
     }
 
-    /// <summary>The host starts: its monotonic clock begins somewhere.</summary>
+    /// <summary>Restarts the monotonic clock at the given value.</summary>
     public void Boot(long nowMs, long monotonicMs)
     {
         Settle(nowMs);
         _monotonicMs = monotonicMs;
     }
 
-    /// <summary>The wall clock is set forward or back.</summary>
+    /// <summary>Moves the wall clock forward or back.</summary>
     public void Jump(long nowMs, long byMs)
     {
         Settle(nowMs);
         _unixMs += byMs;
     }
 
-    /// <summary>The wall clock is set right.</summary>
+    /// <summary>Sets the wall clock to the true time.</summary>
     public void SetRight(long nowMs)
     {
         Settle(nowMs);

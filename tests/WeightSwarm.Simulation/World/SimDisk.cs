@@ -7,15 +7,14 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// What survives the end of a node's process: its sequence, its kept records and its slices; and what becomes of them
-/// when the power or the store is lost. What the store says and the bytes that are there may differ: a slice may be
-/// called verified and be gone, or be there and known to nobody.
+/// A node's persistent state (sequence number, records and slices), and the effect of losing power or the database. The
+/// database and the files can disagree: a slice may be recorded as verified but missing, or present but unrecorded.
 /// </summary>
 internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
 {
     private const int MaxReached = 64;
 
-    /// <summary>As the daemon's store has it: what was verified so long before the last one is in doubt.</summary>
+    /// <summary>As in the daemon: after power loss, slices verified this close to the last one are suspect.</summary>
     private const long DoubtMs = 10 * 60_000;
 
     private readonly Dictionary<NodeId, long> _met = [];
@@ -26,13 +25,13 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     private LyingCache? _lyingFiles, _lyingStore;
     private bool _lostPower;
 
-    /// <summary>The disk of a node that is alone.</summary>
+    /// <summary>Creates the disk of a standalone node.</summary>
     public SimDisk(long quotaBytes)
         : this(new Registers(), quotaBytes)
     {
     }
 
-    /// <summary>What the next run is told of the others.</summary>
+    /// <summary>Peer state to load at the next start.</summary>
     public SavedPeerState Earlier => _earlier with
     {
         Known = [.. _met.Select(m => (m.Key, m.Value))],
@@ -41,7 +40,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
 
     public void Keep(IReadOnlyList<Anchor> anchors) => _earlier = _earlier with { Anchors = [.. anchors] };
 
-    /// <summary>Keeps the last 64, the latest at the end.</summary>
+    /// <summary>Records a reached peer. Keeps the last 64, oldest first.</summary>
     public void Reached(Anchor peer)
     {
         if (_reached.FindIndex(r => r.Node == peer.Node) is >= 0 and var known) _reached.RemoveAt(known);
@@ -51,7 +50,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
 
     public void Meet(NodeId node, long unixMs) => _met.TryAdd(node, unixMs);
 
-    /// <summary>What audits found.</summary>
+    /// <summary>Audit results.</summary>
     public SortedDictionary<CopyKey, CopyAudits> Audits { get; } = [];
 
     public void Keep(CoreOutput.SaveAudits kept)
@@ -60,27 +59,24 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         else Audits.Remove(kept.Copy);
     }
 
-    /// <summary>The largest number given out or jumped over.</summary>
+    /// <summary>The highest sequence number issued or skipped.</summary>
     public ulong LastSeq { get; set; }
 
-    /// <summary>Kept records, ordered by register.</summary>
+    /// <summary>Stored records, ordered by register.</summary>
     public IEnumerable<Record> Records => _records.OfType<Record>().OrderBy(r => r.Key);
 
-    /// <summary>
-    /// Slices of which every byte is good, with the bytes that each takes of the donation (0: in place).
-    /// </summary>
+    /// <summary>Intact slices, with the donation bytes each uses (0 if stored in place).</summary>
     public SliceStore Intact { get; } = new();
 
-    /// <summary>Slices that were given up and are not deleted yet, with the bytes that each takes.</summary>
+    /// <summary>Released slices that are not yet deleted, with their sizes.</summary>
     public SliceStore Trash { get; } = new();
 
-    /// <summary>Bytes donated.</summary>
     public long QuotaBytes { get; set; } = quotaBytes;
 
-    /// <summary>Bytes of the donation that finished slices, parts of others and the trash take.</summary>
+    /// <summary>Donation bytes used by complete slices, partial slices and the trash.</summary>
     public long UsedBytes => Intact.Bytes + Trash.Bytes + Parts.Values.Sum();
 
-    /// <summary>What may lie in it: the quota, or after its owner made that smaller, what lay in it then.</summary>
+    /// <summary>Usage allowed above the quota: the usage at the time the owner reduced the quota.</summary>
     public long MaxBytes { get; set; }
 
     public bool Has(Hash256 model, int slice) => Intact.Contains((model, slice));
@@ -120,10 +116,10 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         kept = null;
     }
 
-    /// <summary>The kept record of a register, or null.</summary>
+    /// <summary>Returns a register's stored record, or null.</summary>
     public Record? Find(RecordKey key) => registers.At(ref _records, key);
 
-    /// <summary>Other records and another sequence take the place of these, as when a backup is put back.</summary>
+    /// <summary>Replaces the records and the sequence number, as restoring a backup does.</summary>
     public void PutBack(IReadOnlyCollection<Record> records, ulong lastSeq)
     {
         Array.Clear(_records);
@@ -131,50 +127,50 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         LastSeq = lastSeq;
     }
 
-    /// <summary>The time of the world, ms.</summary>
+    /// <summary>Returns the simulation time.</summary>
     public Func<long> NowMs { get; init; } = () => 0;
 
-    /// <summary>From now on it says that it has flushed what it has not.</summary>
+    /// <summary>Makes the disk acknowledge flushes that it has not performed.</summary>
     public void Lie() => (_lyingFiles, _lyingStore) = (new LyingCache(), new LyingCache());
 
     public bool Lies => _lyingFiles is not null;
 
-    /// <summary>It has said of some slice that it is written, and may lose it yet.</summary>
+    /// <summary>Whether a slice reported as flushed could still be lost.</summary>
     public bool HidesSlices => _lyingFiles?.Count(NowMs()) > 0;
 
-    /// <summary>The volume of the donation is there.</summary>
+    /// <summary>Whether the donation's volume is available.</summary>
     public bool Mounted { get; set; } = true;
 
-    /// <summary>The volume has no space left, whatever the quota says.</summary>
+    /// <summary>Whether the volume is out of space, regardless of the quota.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>Right bytes of slices that are not whole, left by fetches that were cut short.</summary>
+    /// <summary>Valid bytes of incomplete slices, left by interrupted fetches.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), long> Parts { get; } = [];
 
-    /// <summary>Called verified by the store, and gone.</summary>
+    /// <summary>Slices recorded as verified but missing.</summary>
     public SortedSet<(Hash256 Model, int Slice)> Vanished { get; } = [];
 
-    /// <summary>Whole, and unknown to the store.</summary>
+    /// <summary>Complete slices that the database does not know.</summary>
     public SortedSet<(Hash256 Model, int Slice)> Unknown { get; } = [];
 
-    /// <summary>By the store's own word to be read before they are advertised again.</summary>
+    /// <summary>Slices that must be re-verified before they are advertised again.</summary>
     public SortedSet<(Hash256 Model, int Slice)> Doubted { get; } = [];
 
-    /// <summary>The store was lost: it does not know which models lie in which folders.</summary>
+    /// <summary>Whether the database was lost, and with it the mapping of models to folders.</summary>
     public bool HasNewStore { get; private set; }
 
-    /// <summary>A slice may be served: its bytes are there and vouched for, be it in the trash.</summary>
+    /// <summary>Whether a slice can be served: it is present and verified, or in the trash.</summary>
     public bool Serves((Hash256 Model, int Slice) key) => Reaches(key) && (Trash.Contains(key) ||
         Intact.Contains(key) && !Doubted.Contains(key) && !Unknown.Contains(key));
 
-    /// <summary>Not on a volume that is away; files in place are on another one.</summary>
+    /// <summary>Whether a slice's volume is available. In-place files are not on the donation's volume.</summary>
     public bool Reaches((Hash256 Model, int Slice) key) => Mounted || Intact.Contains(key) && Intact[key] == 0;
 
-    /// <summary>What the store calls verified and not in doubt, whether or not it is there.</summary>
+    /// <summary>Slices recorded as verified and not suspect, whether or not they are present.</summary>
     public IEnumerable<(Hash256 Model, int Slice)> Recorded =>
         Intact.Keys.Concat(Vanished).Where(key => !Unknown.Contains(key) && !Doubted.Contains(key)).Order();
 
-    /// <summary>Every piece is right and flushed; the store records it, and only then may anybody be told.</summary>
+    /// <summary>Records a verified, flushed slice. It may be advertised only after this.</summary>
     public void Secure((Hash256 Model, int Slice) key, long bytes, long unixMs, SplitMix64 random)
     {
         Intact.Add(key, bytes);
@@ -191,7 +187,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         });
     }
 
-    /// <summary>The store says so, from now on.</summary>
+    /// <summary>Records a slice as verified.</summary>
     public void Verified((Hash256 Model, int Slice) key, long unixMs)
     {
         _verifiedMs[key] = unixMs;
@@ -199,7 +195,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         Doubted.Remove(key);
     }
 
-    /// <summary>A slice was read and is not right; it is no longer called verified.</summary>
+    /// <summary>Clears the record of a slice that failed verification.</summary>
     public void NotRight((Hash256 Model, int Slice) key)
     {
         Doubted.Remove(key);
@@ -213,7 +209,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         _lyingStore?.LoseEnd(NowMs(), random);
     }
 
-    /// <summary>The database is deleted, or damaged and put aside: all that it said is gone, and no byte is.</summary>
+    /// <summary>Simulates a deleted or corrupt database: all metadata is lost, but no slice data.</summary>
     public void LoseStore()
     {
         Array.Clear(_records);
@@ -233,8 +229,8 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     }
 
     /// <summary>
-    /// What the daemon's store does when it is opened: after the power has failed, what was verified shortly before is
-    /// withdrawn and to be read. Files in place are not this program's.
+    /// Simulates opening the database. After power loss, recently verified slices become suspect. In-place files are
+    /// exempt, because the daemon did not write them.
     /// </summary>
     public void Open()
     {
