@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>An `add` that was killed goes on where it was.</summary>
+/// <summary>An `add` that was killed resumes where it stopped.</summary>
 public sealed class AddAgainTests
 {
     [Fact]
@@ -12,17 +12,18 @@ public sealed class AddAgainTests
         await using var swarm = await Swarm.StartAsync(nodes: 1, slice: "1GiB");
         var folder = swarm.At("model");
         ModelFolder.Write(folder, "a.bin", 257 * ModelFolder.MiB, seed: 1);
-        // Many times as long, so that the first `add` is killed in the middle of it; sparse, to be kind to the disk.
+        // Much larger, so that the first `add` is killed while hashing it. Sparse, to save disk space.
         using (var sparse = File.Create(Path.Combine(folder, "b.bin"))) sparse.SetLength(3L << 30);
         var adding = swarm[0].RunAsync("add", folder, "--name", "org/model", "--licence", "MIT");
-        await swarm.UntilAsync(() => Task.FromResult(KeptFiles(swarm[0].State) == 1), "one finished file in the store");
+        await swarm.UntilAsync(
+            () => Task.FromResult(KeptFiles(swarm[0].State) == 1), "one hashed file in the database");
         await swarm[0].KillAsync();
         Assert.NotEqual(0, (await adding).ExitCode);
 
         await swarm[0].StartAgainAsync();
         var added = await swarm.AddAsync(0, folder, "org/model");
         var notes = added.GetProperty("notes").EnumerateArray().Select(note => note.GetString());
-        Assert.Contains(notes, note => note!.Contains("not read again", StringComparison.Ordinal));
+        Assert.Contains(notes, note => note!.Contains("did not need to be read again", StringComparison.Ordinal));
         Assert.Equal(0, KeptFiles(swarm[0].State));
     }
 

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>What `add` does with files that lie among a model's and are no part of it.</summary>
+/// <summary>How `add` treats files in a model's folder that are not part of the model.</summary>
 public sealed class AddLitterTests
 {
     [Fact]
@@ -23,7 +23,7 @@ public sealed class AddLitterTests
         var theirs = ModelFolder.Make(swarm.At("theirs"), seed: 1, shards: 1, 5000);
         ModelFolder.Write(theirs, ".DS_Store", 100, seed: 4);
         Assert.True((await swarm.AddAsync(0, theirs, "org/model")).GetProperty("existing").GetBoolean());
-        // Nor does it need a name, since it is catalogued.
+        // A catalogued model needs no --name either.
         var nameless = ModelFolder.Make(swarm.At("nameless"), seed: 1, shards: 1, 5000);
         var joined = await swarm[0].AskAsync("add", nameless);
         Assert.Equal("org/model", joined.GetProperty("model").GetProperty("name").GetString());

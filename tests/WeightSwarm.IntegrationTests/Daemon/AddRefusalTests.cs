@@ -2,14 +2,16 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>What `add` refuses: with an exit code and a message each, and nothing is lost by it.</summary>
+/// <summary>
+/// Input that `add` rejects. Each case has an exit code and a message, and leaves existing models untouched.
+/// </summary>
 public sealed class AddRefusalTests(AddRefusalTests.Fixture fixture) : IClassFixture<AddRefusalTests.Fixture>
 {
     private const string Good = "org/good";
 
     private readonly Swarm _swarm = fixture.Swarm;
 
-    /// <summary>A founder with one model in place, and a node that is no curator.</summary>
+    /// <summary>A founder with one model in place, and a node that is not a curator.</summary>
     public sealed class Fixture : IAsyncLifetime
     {
         internal Swarm Swarm { get; private set; } = null!;
@@ -155,7 +157,7 @@ public sealed class AddRefusalTests(AddRefusalTests.Fixture fixture) : IClassFix
     [Fact]
     public async Task Add_OfAnUnreadableFile_IsRefused()
     {
-        // Root may read everything; without these two capabilities it is held to the modes as anybody is.
+        // Root can read everything. Without these two capabilities, file modes apply to it too.
         await using var daemon = await DaemonProcess.StartAsync(_swarm.At("bound"), new DaemonStart
         {
             Through = Environment.IsPrivilegedProcess

@@ -3,8 +3,8 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// The owner adds a model in place while this node's own plan is about to fetch it: what is prepared for the fetch
-/// comes after the owner's files are served, and must not take their place.
+/// The owner adds a model in place while the node is about to fetch it. The fetch preparation finishes after the
+/// owner's files are being served, and must not replace them.
 /// </summary>
 public sealed class AddWhileTakenTests
 {
@@ -18,11 +18,12 @@ public sealed class AddWhileTakenTests
             .Select(n => ModelFolder.Make(swarm.At($"model{n}"), seed: 1, shards: 2, ModelFolder.MiB)).ToList();
         await swarm.AddAsync(0, folders[0], Model);
         await swarm.HasCopiesAsync(swarm[1], Model, 1);
-        // Whoever has the manifest is silent, so that what is prepared takes until it goes on.
+        // Freeze the only node with the manifest, so that the preparation blocks until it resumes.
         await swarm[0].SignalAsync("STOP");
         await swarm.DonateAsync(1, "100MB");
         await swarm.UntilAsync(
-            async () => await FetchingAsync(swarm[1]) > 0 || await MissesAsync(swarm[1]), "the plan to want the model");
+            async () => await FetchingAsync(swarm[1]) > 0 || await MissesAsync(swarm[1]),
+            "the planner to select the model");
         await swarm[1].AskAsync("add", folders[1], "--name", Model);
         await swarm[0].SignalAsync("CONT");
 

@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Models that other programs keep: shared where they lie, for as long as they do.</summary>
+/// <summary>Models stored by other tools are shared in place for as long as their files exist.</summary>
 public sealed class AdoptTests
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
@@ -50,11 +50,11 @@ public sealed class AdoptTests
         Assert.Equal("org/Tiny", joined.GetProperty("model").GetProperty("name").GetString());
         await swarm.HasCopiesAsync(swarm[0], "org/Tiny", 2);
 
-        // Ollama touches what it uses.
+        // Ollama updates the timestamps of the blobs it uses.
         var blob = ToolStores.OllamaBlob(swarm.At("hub"), weights);
         File.SetLastWriteTimeUtc(blob, DateTime.UnixEpoch);
         await swarm.UntilAsync(
-            () => Task.FromResult(swarm[1].Log.Contains("are the same: served on", StringComparison.Ordinal)),
+            () => Task.FromResult(swarm[1].Log.Contains("are unchanged; still serving them", StringComparison.Ordinal)),
             "the touched file to be recognised", "org/Tiny");
         Assert.True(await Swarm.SlicesHeldAsync(swarm[1]) > 0);
         File.Delete(blob);
@@ -62,7 +62,7 @@ public sealed class AdoptTests
             async () => await Swarm.SlicesHeldAsync(swarm[1]) == 0
                 && (await swarm[1].AskAsync("status")).GetProperty("warnings").ToString()
                     .Contains($"{blob} is gone", StringComparison.Ordinal),
-            "it to be withdrawn, and said", "org/Tiny");
+            "the model to be withdrawn, with a warning", "org/Tiny");
         Assert.Equal("model.gguf", (await StandingAsync(swarm, 1)).GetProperty("missing")[0].GetString());
         await swarm[1].AskAsync("unshare", "org/Tiny");
         Assert.Empty(Directory.EnumerateFileSystemEntries(Path.Combine(swarm[1].State, "adopted")));
@@ -85,22 +85,23 @@ public sealed class AdoptTests
         Assert.True(await Swarm.SlicesHeldAsync(swarm[1]) > 0);
         Assert.Equal("shared", (await StandingAsync(swarm, 1)).GetProperty("standing").GetString());
 
-        // Now only both together have all of it.
+        // After the deletion, only the two nodes together have the complete model.
         await swarm.HasCopiesAsync(swarm[2], "org/m", 1);
         File.Delete(original);
         await swarm.UntilAsync(
             async () => (await Swarm.HealthAsync(swarm[2], "org/m")).GetProperty("slices_below_target").GetInt32() > 0
-                && await Swarm.SlicesHeldAsync(swarm[0]) <= 1, "the first to withdraw the file", "org/m");
+                && await Swarm.SlicesHeldAsync(swarm[0]) <= 1, "the first node to withdraw the file", "org/m");
         await swarm[1].TerminateAsync(TimeSpan.FromSeconds(30));
         await swarm[1].StartAgainAsync();
-        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[1]) > 0, "the part to be back", "org/m");
+        await swarm.UntilAsync(
+            async () => await Swarm.SlicesHeldAsync(swarm[1]) > 0, "the partial copy to be held again", "org/m");
         Assert.Equal("shared", (await StandingAsync(swarm, 1)).GetProperty("standing").GetString());
     }
 
     private static async Task<JsonElement> StandingAsync(Swarm swarm, int node) =>
         Assert.Single((await AdoptAsync(swarm, node, "adopt", "--scan")).GetProperty("models").EnumerateArray());
 
-    /// <summary>Runs the command as a user whose programs keep their models in the folder "hub".</summary>
+    /// <summary>Runs a command with HF_HUB_CACHE set to the "hub" folder.</summary>
     private static async Task<JsonElement> AdoptAsync(Swarm swarm, int node, params string[] verb) =>
         (await CommandLineUnderTest.RunAsync(
             ["--state", swarm[node].State, "--json", .. verb],

@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A volume that is not there, and a state folder that is older than the volume.</summary>
+/// <summary>An unavailable volume, and a state folder that is older than the volume.</summary>
 public sealed class AwayTests
 {
     private const string Model = "org/model";
@@ -14,7 +14,7 @@ public sealed class AwayTests
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         await AddAsync(swarm);
         var (donation, aside) = (swarm.DonationOf(1), swarm.At("aside"));
-        // What of it is read comes from the disk, and not from a file that was open before.
+        // Restart, so that reads go to the disk and not through a file that is already open.
         await swarm[1].KillAsync();
         await swarm[1].StartAgainAsync();
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
@@ -22,11 +22,11 @@ public sealed class AwayTests
         await StateIsAsync(swarm, "away");
         Assert.Equal(Slices, await Swarm.SlicesHeldAsync(swarm[1]));
         await swarm.UntilAsync(
-            async () => (await WhyAsync(swarm[0])).Contains("on a volume that is away", StringComparison.Ordinal),
-            "the other node to hear of it", Model);
-        Assert.False(Directory.Exists(donation), "something was made in the place of the volume");
+            async () => (await WhyAsync(swarm[0])).Contains("volume unavailable for", StringComparison.Ordinal),
+            "the other node to report the volume as unavailable", Model);
+        Assert.False(Directory.Exists(donation), "the daemon recreated the missing volume's folder");
 
-        // Nor is an empty folder in its place taken for it.
+        // An empty folder at the same path is not mistaken for the volume.
         Directory.CreateDirectory(donation);
         await StateIsAsync(swarm, "away");
         Assert.Empty(Directory.EnumerateFileSystemEntries(donation));
@@ -61,7 +61,7 @@ public sealed class AwayTests
         await AddAsync(swarm);
         await swarm[1].KillAsync();
         await CopyAsync(swarm[1].State, swarm.At("backup"));
-        // A later run gave one file up, of which the backup knows nothing.
+        // A later run loses one file, which the backup still lists.
         await swarm[1].StartAgainAsync();
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         var id = swarm[1].Id;
@@ -75,9 +75,10 @@ public sealed class AwayTests
         Assert.Equal(id, swarm[1].Id);
         await swarm[1].LogsAsync("the store is older than");
         await swarm.UntilAsync(
-            async () => await Swarm.SlicesHeldAsync(swarm[1]) == Slices - ShardMiB, "what is there to be read", Model);
+            async () => await Swarm.SlicesHeldAsync(swarm[1]) == Slices - ShardMiB,
+            "the remaining files to be verified", Model);
         await swarm[0].SignalAsync("CONT");
-        // First here: the other node still shows what it knew before it was stopped.
+        // Check this node first: the other still shows its state from before it was stopped.
         await swarm.UntilAsync(
             async () => await Swarm.SlicesHeldAsync(swarm[1]) == Slices, "the lost file to be fetched", Model);
         await swarm.HasCopiesAsync(swarm[0], Model, 2);

@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Nodes that move, that nobody can dial, that stop reading, and that have IPv6 alone.</summary>
+/// <summary>Nodes that change address, cannot be dialled, stop reading, or have only IPv6.</summary>
 public sealed class BadLinkTests
 {
     private const string Model = "org/model", Later = "org/later";
@@ -32,10 +32,10 @@ public sealed class BadLinkTests
             await nodes[1].StartAgainAsync();
 
             foreach (var other in new[] { nodes[0], nodes[2] }) await SeesAtAsync(other, nodes[1], address);
-            // Who knows it only by its new record dials it there: the others are told what the record says.
+            // Invites carry addresses from node records, so this shows that the new record has spread.
             await Eventually.True(
                 async () => AddressesIn(await InviteAsync(nodes[2])).Contains(address), _timeout,
-                () => $"{address} is in no invite\n{nodes[2].LogTail}");
+                () => $"{address} is missing from the invite\n{nodes[2].LogTail}");
         }
         finally
         {
@@ -61,21 +61,20 @@ public sealed class BadLinkTests
         await Eventually.True(
             async () => await VerifiedAsync(reader) >= 2, _timeout,
             () => $"no second copy\n{hidden.LogTail}\n{founder.LogTail}");
-        // It knows that nobody can dial it, and says so: an invite has the address of another.
+        // The node detects that it cannot be dialled, so its invites list other nodes' addresses.
         await Eventually.True(
             async () => !AddressesIn(await InviteAsync(hidden)).Contains(PrivateInternet.V4(2)), _timeout,
-            () => $"it still thinks that it can be dialled\n{hidden.LogTail}");
+            () => $"the node still lists its own address in invites\n{hidden.LogTail}");
         var seen = await ConnectedAsync(reader, hidden) && await ConnectedAsync(founder, hidden);
-        Assert.True(seen, "the hidden node keeps no stream to its monitors");
+        Assert.True(seen, "the node behind NAT has no stream to its monitors");
 
-        // The only copy that is left has to come from it.
+        // The only remaining copy is on the node behind NAT.
         await founder.KillAsync();
         await reader.AskAsync("restore", Model, work.At("restored"));
 
         ModelFolder.AssertSame(model, work.At("restored"));
     }
 
-    /// <summary>Where a firewall takes no UDP, TCP is tried.</summary>
     [NamespaceFact]
     public async Task UdpThatIsBlocked_LeavesTcp()
     {
@@ -99,7 +98,7 @@ public sealed class BadLinkTests
     {
         using var work = new WorkFolder();
         await using var internet = await PrivateInternet.MakeAsync(machines: 3);
-        // One on all addresses, the others on one each.
+        // One node listens on all addresses, the others on a single address each.
         await using var founder = await DaemonProcess.StartAsync(
             work.At("n0"), internet.Daemon(0, PrivateInternet.V6(0)));
         await using var holder = await DaemonProcess.StartAsync(work.At("n1"), internet.Daemon(1, "::"));
@@ -143,7 +142,7 @@ public sealed class BadLinkTests
 
         await swarm.UntilAsync(
             async () => await NamesAsync(swarm[2]) == await NamesAsync(swarm[0]),
-            "the node that slept to know all models");
+            "the resumed node to know all models");
         Assert.Equal($"{Later} org/m0 org/m1 org/m2", await NamesAsync(swarm[2]));
         await swarm.SeesAsync(swarm[2], 2);
         await swarm.SeesAsync(swarm[0], 2);

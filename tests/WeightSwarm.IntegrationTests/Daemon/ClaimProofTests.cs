@@ -2,7 +2,9 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A daemon fetches a last copy slowly; who would fetch in its place has it show what it has.</summary>
+/// <summary>
+/// A daemon fetches a last copy slowly, and the node that would take over challenges it for proof of progress.
+/// </summary>
 [Collection(Alone.Name)]
 public sealed class ClaimProofTests
 {
@@ -20,12 +22,12 @@ public sealed class ClaimProofTests
         }
         await swarm.AddAsync(0, swarm.At("model"), Model);
         await swarm.UntilAsync(
-            async () => await CountAsync(swarm, "claims_shown") >= 3, "progress that is shown", Model);
-        // Whoever asks goes on to wait: it has claimed nothing itself.
+            async () => await CountAsync(swarm, "claims_shown") >= 3, "three proofs of progress", Model);
+        // The challenger keeps waiting and has made no claim of its own.
         Assert.Equal(1, await CountingAsync(swarm, "slices_fetching"));
         Assert.InRange(await UnansweredAsync(swarm), 0, 1);
         Assert.All(
-            swarm.Nodes, node => Assert.DoesNotContain("shows something else", node.Log, StringComparison.Ordinal));
+            swarm.Nodes, node => Assert.DoesNotContain("sent an invalid proof", node.Log, StringComparison.Ordinal));
     }
 
     private static async Task<int> CountAsync(Swarm swarm, string name)
@@ -36,7 +38,7 @@ public sealed class ClaimProofTests
         return sum;
     }
 
-    /// <summary>Both counts of a node are of one moment: they go on rising.</summary>
+    /// <summary>Reads both counters from one status reply, because they keep rising.</summary>
     private static async Task<int> UnansweredAsync(Swarm swarm)
     {
         var sum = 0;

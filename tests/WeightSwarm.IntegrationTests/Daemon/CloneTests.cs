@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A machine is cloned, or a state folder copied: two daemons speak with one key.</summary>
+/// <summary>Two daemons use the same key because a machine was cloned or a state folder was copied.</summary>
 public sealed class CloneTests
 {
     private const string Model = "org/model";
@@ -18,9 +18,9 @@ public sealed class CloneTests
         await using var copy = await DaemonProcess.StartAsync(swarm.At("copy"));
         Assert.Equal(swarm[2].Id, copy.Id);
         await swarm.UntilAsync(
-            async () => await SeesAsync(swarm[2]) && await SeesAsync(copy), "both to see that they are two");
+            async () => await SeesAsync(swarm[2]) && await SeesAsync(copy), "both daemons to detect the clone");
 
-        // Three copies are wanted, and it has room: but not while it may be two.
+        // The target is three copies and the node has free space, but it takes nothing while it has a clone.
         await swarm.DonateAsync(2, "100MB");
         await swarm.AddAsync(0, ModelFolder.Make(swarm.At("model"), seed: 5, shards: 1, ModelFolder.MiB), Model);
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
@@ -34,7 +34,8 @@ public sealed class CloneTests
 
     private static async Task<bool> SeesAsync(DaemonProcess node) =>
         (await node.AskAsync("status")).GetProperty("warnings").EnumerateArray()
-            .Any(w => w.GetString()!.Contains("Another node runs with this node's key", StringComparison.Ordinal));
+            .Any(w => w.GetString()!.Contains(
+                "Another node is running with this node's key", StringComparison.Ordinal));
 
     private static void CopyFolder(string from, string to)
     {

@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A daemon takes its settings from a file, and reads it again while it runs.</summary>
+/// <summary>A daemon reads its settings from a file and reloads them while running.</summary>
 public sealed class ConfigurationTests : IDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
@@ -18,7 +18,7 @@ public sealed class ConfigurationTests : IDisposable
     {
         var file = _work.At("weightswarm.toml");
         await File.WriteAllTextAsync(file, "[limits]\nupload = \"5 MB/s\"\n");
-        // What nohup has started ignores SIGHUP, and so does all that it starts, these tests included.
+        // Processes started under nohup, including these tests, inherit an ignored SIGHUP.
         await using var daemon = await DaemonProcess.StartAsync(
             _work.At("state"), new DaemonStart { Config = file, Through = ["env", "--default-signal=HUP"] });
         Assert.Equal((5_000_000, "file"), await UploadAsync());
@@ -32,9 +32,9 @@ public sealed class ConfigurationTests : IDisposable
         await File.WriteAllTextAsync(file, "[limits]\nupload = 7 MB/s\n");
         var refused = await daemon.RunAsync("config", "reload");
         Assert.Equal(2, refused.ExitCode);
-        Assert.Contains($"{file}:2: a text needs quotes", refused.Error, StringComparison.Ordinal);
+        Assert.Contains($"{file}:2: text must be quoted", refused.Error, StringComparison.Ordinal);
         Assert.Equal((6_000_000, "file"), await UploadAsync());
-        await daemon.LogsAsync("what held before holds on");
+        await daemon.LogsAsync("the previous settings remain in effect");
         Assert.Contains("configuration-refused", await DiagnosticsAsync());
 
         await File.WriteAllTextAsync(file, "[limits]\nupload = \"7 MB/s\"\n");
@@ -61,7 +61,7 @@ public sealed class ConfigurationTests : IDisposable
         await using var daemon = await DaemonProcess.StartAsync(
             _work.At("state"), new DaemonStart { Config = file });
         await Eventually.True(async () => (await ShownAsync()).GetProperty("problem").GetString()?
-            .Contains("there is no folder", StringComparison.Ordinal) == true, _timeout, () => daemon.LogTail);
+            .Contains("does not exist: create it", StringComparison.Ordinal) == true, _timeout, () => daemon.LogTail);
         Directory.CreateDirectory(disk);
         await ReloadAsync("40MB", 40_000_000);
         await ReloadAsync("50MB", 50_000_000);

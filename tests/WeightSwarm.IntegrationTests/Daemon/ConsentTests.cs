@@ -3,7 +3,9 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Volunteers decline models: the swarm goes round them, and says so when nobody is left.</summary>
+/// <summary>
+/// Volunteers can decline models. Copies go to other nodes, and the swarm reports when no node is left.
+/// </summary>
 public sealed class ConsentTests
 {
     private const string Model = "org/model";
@@ -21,7 +23,7 @@ public sealed class ConsentTests
         Assert.Equal((0, 0), (await Swarm.SlicesHeldAsync(swarm[1]), await Swarm.SlicesHeldAsync(swarm[2])));
         Assert.True(await Swarm.SlicesHeldAsync(swarm[3]) > 0);
 
-        // The third wants no more of it either; what it holds stays, and is served and counted.
+        // The third volunteer declines too. The slices it holds stay, and are still served and counted.
         var rule = await DeclineAsync(swarm, 3);
         Assert.Equal(Model, Assert.Single(Items(rule, "held")).GetProperty("model").GetString());
         var wide = ModelFolder.Make(swarm.At("wide"), seed: 2, shards: 2, ModelFolder.MiB);
@@ -30,15 +32,16 @@ public sealed class ConsentTests
         await NobodyWantsAsync(swarm, 1, "org/wide", "3 decline it (3 by licence MIT: we cannot)");
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         var why = (await swarm[1].AskAsync("why", "org/wide")).GetProperty("slices")[0].GetProperty("next").GetString();
-        Assert.Contains("nobody takes a copy: of 3 other nodes 3 decline it", why, StringComparison.Ordinal);
-        // The plan is made at intervals, and may be of before the model was known.
+        Assert.Contains("no node will take a copy: of 3 other nodes, 3 decline it", why, StringComparison.Ordinal);
+        // The plan is computed periodically and may predate the model.
         await swarm.UntilAsync(
             async () => Items(await swarm[1].AskAsync("plan"), "lines").Any(line =>
                 line.GetProperty("reason").GetString()!.StartsWith(
-                    "declined by its owner: licence MIT: we cannot; nobody takes a copy: ", StringComparison.Ordinal)),
-            "node 1 to plan without the model that it declines", "org/wide");
+                    "declined by this node's owner: licence MIT: we cannot; no node will take a copy: ",
+                    StringComparison.Ordinal)),
+            "node 1's plan to show the model as declined", "org/wide");
 
-        // One relents, and then the copies are made; its rules are gone after a restart too.
+        // One node removes its rule and takes a copy. Another node's rule survives a restart.
         await swarm[2].AskAsync("accept", "1");
         await swarm.HasCopiesAsync(swarm[0], "org/wide", 2);
         Assert.True(await Swarm.SlicesHeldAsync(swarm[2]) > 0);
@@ -54,14 +57,15 @@ public sealed class ConsentTests
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         (await swarm[0].RunAsync("decline", "--licence", "cc-by-nc"))
             .Failed(2, "bad-licence", "cc-by-nc", "CC-BY-NC-*");
-        (await swarm[0].RunAsync("decline", "--licence", "MIT OR Apache-2.0")).Failed(2, "bad-licence", "each of them");
+        (await swarm[0].RunAsync("decline", "--licence", "MIT OR Apache-2.0"))
+            .Failed(2, "bad-licence", "decline each one separately");
         (await swarm[0].RunAsync("decline", "--name", "acme")).Failed(2, "bad-name", "acme", "ORG/MODEL");
         (await swarm[0].RunAsync("decline", "--hazard", "ugly")).Failed(2, "bad-hazard", "ugly", "contains-pickle");
         (await swarm[0].RunAsync("decline", "--name", "a/*", "--reason", new string('x', 129)))
             .Failed(2, "bad-reason", "129");
         for (var n = 0; n < 32; n++) await swarm[0].AskAsync("decline", "--name", $"org{n}/*");
         (await swarm[0].RunAsync("decline", "--name", "more/*")).Failed(5, "too-many-rules", "32", "accept");
-        // The same once more is no rule more.
+        // Repeating a rule does not add another.
         var again = await swarm[0].AskAsync("decline", "--name", "org5/*");
         Assert.Equal((6, 32), (again.GetProperty("number").GetInt32(), Items(again, "rules").Count));
     }
@@ -79,7 +83,7 @@ public sealed class ConsentTests
             var why = (await Swarm.HealthAsync(swarm[node], model)).GetProperty("wanted_by_nobody").GetString();
             return why?.Contains(words, StringComparison.Ordinal) == true;
         },
-        $"node {node} to say that {words}", model);
+        $"node {node} to report '{words}'", model);
 
     private static List<JsonElement> Items(JsonElement reply, string name) =>
         [.. reply.GetProperty(name).EnumerateArray()];

@@ -3,8 +3,8 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// A damaged database is set aside by the next start, which goes on from the copy, or without one from what can be read
-/// and what the folders hold; what was held is read, and then held again.
+/// At startup, a damaged database is moved aside and recovered from its backup or, without one, from its readable
+/// remains and the node's folders. Slices are verified before they are held again.
 /// </summary>
 public sealed class CorruptDatabaseTests
 {
@@ -22,7 +22,7 @@ public sealed class CorruptDatabaseTests
         await swarm.DonateAsync(1, "50MB");
         await swarm.HasCopiesAsync(swarm[2], Model, 2);
 
-        // Nobody else has the bytes while one of them starts anew, so they can only come from its own disk.
+        // No other holder is running during each recovery, so the data can only come from the node's own disk.
         await swarm[0].TerminateAsync(TimeSpan.FromSeconds(30));
         await swarm[1].TerminateAsync(TimeSpan.FromSeconds(30));
         await StartDamagedAsync(swarm[1], hasCopy);
@@ -47,7 +47,7 @@ public sealed class CorruptDatabaseTests
     private static async Task StartDamagedAsync(DaemonProcess node, bool hasCopy)
     {
         var (id, database) = (node.Id, Path.Combine(node.State, "weightswarm.db"));
-        Assert.True(File.Exists($"{database}.copy"), "no copy was made");
+        Assert.True(File.Exists($"{database}.copy"), "the database has no backup");
         if (!hasCopy) File.Delete($"{database}.copy");
         using (var file = File.OpenWrite(database)) file.SetLength(file.Length - 5 * 4096);
         var damaged = ModelFolder.HashOf(database);
@@ -59,6 +59,6 @@ public sealed class CorruptDatabaseTests
         var warnings = (await node.AskAsync("status")).GetProperty("warnings").EnumerateArray()
             .Select(w => w.GetString()!);
         Assert.Contains(warnings, w => w.StartsWith("The database was damaged", StringComparison.Ordinal)
-            && w.Contains(hasCopy ? "its copy of" : "what could be read", StringComparison.Ordinal));
+            && w.Contains(hasCopy ? "its backup of" : "its readable remains", StringComparison.Ordinal));
     }
 }

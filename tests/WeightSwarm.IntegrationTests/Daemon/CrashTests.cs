@@ -5,9 +5,9 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// SIGKILL at random moments of downloading, verifying, publishing, releasing and mending. After each: what the store
-/// calls verified is right on the disk, what was advertised was recorded, no last copy is gone, and nothing that was
-/// recorded is fetched again. WEIGHTSWARM_SEED repeats a run; WEIGHTSWARM_KILLS says how many kills the long one has.
+/// Sends SIGKILL at random points while downloading, verifying, publishing, releasing and repairing. After each kill:
+/// slices recorded as verified are intact, advertised slices were recorded, no last copy is lost, and nothing recorded
+/// is fetched again. WEIGHTSWARM_SEED repeats a run; WEIGHTSWARM_KILLS sets the number of kills in the long test.
 /// </summary>
 public sealed class CrashTests(ITestOutputHelper output)
 {
@@ -17,7 +17,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     public Task Victim_KilledAFewTimes_VouchesForNothingElseThanItHas() =>
         RunAsync(kills: 8, Number("WEIGHTSWARM_SEED") ?? 1);
 
-    /// <summary>As long as it says: about 5 s to a kill.</summary>
+    /// <summary>Takes about 5 s per kill.</summary>
     [Fact]
     [Trait("takes", "long")]
     public Task Victim_KilledAThousandTimes_VouchesForNothingElseThanItHas() =>
@@ -48,7 +48,8 @@ public sealed class CrashTests(ITestOutputHelper output)
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             var logs = round.Swarm.Nodes.Select(
-                (node, at) => $"-- node {at}: {(node.IsRunning ? "runs" : $"ended {node.ExitCode}")}\n{node.LogTail}");
+                (node, at) =>
+                    $"-- node {at}: {(node.IsRunning ? "running" : $"exit {node.ExitCode}")}\n{node.LogTail}");
             Assert.Fail($"seed {seed}, kill {number - first} of its round: {e}\n{string.Join('\n', logs)}");
         }
         tally.Add(round);

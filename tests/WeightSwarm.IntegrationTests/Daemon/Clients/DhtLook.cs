@@ -1,9 +1,9 @@
 namespace WeightSwarm.IntegrationTests.Daemon.Clients;
 
-/// <summary>A stranger who looks in the DHT for whoever has a torrent.</summary>
+/// <summary>Looks up a torrent's peers in the DHT as a third-party client.</summary>
 internal static class DhtLook
 {
-    // Prints every address that was named; looks again while nobody is.
+    // Retries until the lookup finds peers, then prints their addresses.
     private const string Script = """
         import sys, time, libtorrent as lt
         host, port = sys.argv[1].rsplit(":", 1)
@@ -21,10 +21,10 @@ internal static class DhtLook
         print(" ".join(sorted(found)))
         """;
 
-    /// <summary>The arguments of a program that prints the addresses of those who announced the torrent.</summary>
-    /// <param name="entrance">HOST:PORT of a node of the DHT.</param>
+    /// <summary>Returns a command that prints the addresses of the peers that announced the torrent.</summary>
+    /// <param name="entrance">HOST:PORT of a DHT bootstrap node.</param>
     /// <param name="infoHash">20 bytes in hexadecimal.</param>
-    /// <param name="seconds">How long it looks while there is nobody.</param>
+    /// <param name="seconds">How long to keep retrying while no peers are found.</param>
     public static string[] Command(string entrance, string infoHash, int seconds) =>
         ["/usr/bin/python3", "-c", Script, entrance, infoHash, $"{seconds}"];
 }

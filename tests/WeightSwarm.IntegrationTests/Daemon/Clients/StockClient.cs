@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Clients;
 
-/// <summary>A BitTorrent client that no one here wrote, running until it is disposed.</summary>
+/// <summary>A third-party BitTorrent client that runs until disposed.</summary>
 internal sealed class StockClient : IAsyncDisposable
 {
     private readonly Process _process;
@@ -23,34 +23,36 @@ internal sealed class StockClient : IAsyncDisposable
 
     public static StockClient Start(string program, params string[] arguments) => new(program, arguments);
 
-    /// <summary>libtorrent's own client, which seeds a folder to one peer; returns when it has checked the
-    /// files.</summary>
+    /// <summary>
+    /// Starts a libtorrent client that seeds a folder to one peer. Returns once it has checked the files.
+    /// </summary>
     public static async Task<StockClient> SeedAsync(string torrent, string folder, int peerPort)
     {
         var client = Start("/usr/bin/python3", Script(), "seed", torrent, folder, Text(peerPort));
         await Eventually.True(
             () => client._said.Contains("seeding", StringComparison.Ordinal) || client._process.HasExited,
-            TimeSpan.FromSeconds(60), () => "the seeder does not seed");
-        Assert.False(client._process.HasExited, "the seeder has ended");
+            TimeSpan.FromSeconds(60), () => "the seeder has not started seeding");
+        Assert.False(client._process.HasExited, "the seeder has exited");
         return client;
     }
 
-    /// <summary>libtorrent's own client, which seeds a folder to whoever comes.</summary>
+    /// <summary>Starts a libtorrent client that seeds a folder to any peer.</summary>
     public static async Task<StockClient> ServeAsync(string torrent, string folder, int port = 0)
     {
         var client = Start("/usr/bin/python3", Script(), "serve", torrent, folder, Text(port));
         await Eventually.True(
             () => client._said.Contains('\n', StringComparison.Ordinal) || client._process.HasExited,
-            TimeSpan.FromSeconds(60), () => "the seeder does not seed");
-        Assert.False(client._process.HasExited, "the seeder has ended");
+            TimeSpan.FromSeconds(60), () => "the seeder has not started seeding");
+        Assert.False(client._process.HasExited, "the seeder has exited");
         return client;
     }
 
-    /// <summary>Of one that serves: where peers reach it.</summary>
+    /// <summary>The listening port of a client started with <see cref="ServeAsync"/>.</summary>
     public int Port => int.Parse(_said.Split(' ', '\n')[1], CultureInfo.InvariantCulture);
 
-    /// <summary>libtorrent's own client, which downloads from one peer; answers which versions its torrent
-    /// has.</summary>
+    /// <summary>
+    /// Downloads from one peer with a libtorrent client, and returns the torrent's protocol versions.
+    /// </summary>
     public static async Task<string> FetchAsync(string source, string folder, int peerPort) =>
         (await RunResult.OfAsync("/usr/bin/python3", [Script(), "fetch", source, folder, Text(peerPort)])).Succeeded()
             .Output.Trim();
@@ -71,7 +73,7 @@ internal sealed class StockClient : IAsyncDisposable
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>A script beside this file; its first lines say what it does.</summary>
+    /// <summary>Returns the path of a script next to this file. Each script is described in its header.</summary>
     public static string Script(string name = "libtorrent_client.py") => Path.Combine(Folder(), name);
 
     private static string Folder([CallerFilePath] string here = "") => Path.GetDirectoryName(here)!;

@@ -5,8 +5,7 @@ using System.Text;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Clients;
 
-/// <summary>The smallest HTTP tracker (BEP 3, compact as in BEP 23): whoever asks hears of the same
-/// peers.</summary>
+/// <summary>A minimal HTTP tracker (BEP 3, with BEP 23 compact peers) that always returns the same peers.</summary>
 internal sealed class Tracker : IAsyncDisposable
 {
     private readonly TcpListener _listener;
@@ -14,13 +13,13 @@ internal sealed class Tracker : IAsyncDisposable
     private readonly Task _serving;
     private readonly byte[] _answer;
 
-    /// <summary>Of peers on loopback.</summary>
+    /// <summary>Creates a tracker that lists peers on loopback.</summary>
     public Tracker(params int[] peerPorts)
         : this(IPAddress.Loopback, [.. peerPorts.Select(port => new IPEndPoint(IPAddress.Loopback, port))])
     {
     }
 
-    /// <summary>Of peers with IPv4 addresses.</summary>
+    /// <summary>Creates a tracker that lists the given IPv4 peers.</summary>
     public Tracker(IPAddress listen, params IPEndPoint[] peers)
     {
         _listener = new TcpListener(listen, 0);
@@ -38,7 +37,7 @@ internal sealed class Tracker : IAsyncDisposable
 
     public string Url { get; }
 
-    /// <summary>The .torrent with this tracker in it; its info-hash stays the same.</summary>
+    /// <summary>Returns the .torrent with this tracker added. The info-hash is unchanged.</summary>
     public byte[] AddTo(byte[] torrent) =>
         [.. Encoding.ASCII.GetBytes($"d8:announce{Url.Length}:{Url}"), .. torrent.AsSpan(1)];
 
