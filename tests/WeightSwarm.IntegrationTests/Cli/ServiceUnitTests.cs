@@ -3,14 +3,14 @@ using WeightSwarm.Cli.Service;
 
 namespace WeightSwarm.IntegrationTests.Cli;
 
-/// <summary>What systemd itself says of the unit.</summary>
+/// <summary>Checks the unit file with <c>systemd-analyze verify</c>.</summary>
 public class ServiceUnitTests
 {
     [Fact]
     public async Task Unit_PassesSystemdsVerification()
     {
         var (code, output) = await VerifyAsync(unit => unit);
-        Assert.True(code == 0 && output.Length == 0, $"systemd-analyze verify ended with {code}: {output}");
+        Assert.True(code == 0 && output.Length == 0, $"systemd-analyze verify exited with {code}: {output}");
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public class ServiceUnitTests
         var folder = Directory.CreateTempSubdirectory("weightswarm-unit-").FullName;
         try
         {
-            // The program must exist and be executable; nothing runs it.
+            // The program must exist and be executable, but is never run.
             var path = Path.Combine(folder, ServiceUnit.Name);
             await File.WriteAllTextAsync(path, change(ServiceUnit.Render("/bin/true")));
             var grants = FolderGrants.Parse("");

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Two daemons that hold the same slices have each other hash them.</summary>
+/// <summary>Two daemons that hold the same slices send each other timed hash challenges.</summary>
 [Collection(Alone.Name)]
 public sealed class TimedHashTests
 {
@@ -19,15 +19,15 @@ public sealed class TimedHashTests
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         await swarm.UntilAsync(
             async () => await AnsweredAsync(swarm[0]) > 0 && await AnsweredAsync(swarm[1]) > 0,
-            "hashes that are the same", Model);
+            "matching hashes", Model);
         foreach (var node in swarm.Nodes)
         {
             Assert.Equal(0, (await AuditsAsync(node)).GetProperty("copies_failed").GetInt32());
-            Assert.DoesNotContain("another hash", node.Log, StringComparison.Ordinal);
+            Assert.DoesNotContain("differs from this node's", node.Log, StringComparison.Ordinal);
         }
     }
 
-    /// <summary>In time or not: this machine may have other things to do.</summary>
+    /// <summary>Counts slow responses too, because the test machine may be busy.</summary>
     private static async Task<int> AnsweredAsync(DaemonProcess node)
     {
         var audits = await AuditsAsync(node);

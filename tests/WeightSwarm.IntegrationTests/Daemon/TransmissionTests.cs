@@ -7,7 +7,9 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Transmission takes no peer on loopback from a tracker; so the two sit at the ends of a cable.</summary>
+/// <summary>
+/// Transmission ignores loopback peers from a tracker, so it and the daemon run on two linked machines.
+/// </summary>
 public sealed class TransmissionTests
 {
     private const string Model = "org/model";
@@ -41,7 +43,7 @@ public sealed class TransmissionTests
         ]);
         await Eventually.True(
             () => Missing(model, target).Length == 0, TimeSpan.FromSeconds(60),
-            () => $"{Missing(model, target)} is missing. Said: {transmission.Said}. {daemon.LogTail}");
+            () => $"{Missing(model, target)} is missing. Output: {transmission.Said}. {daemon.LogTail}");
     }
 
     private static string Settings(WorkFolder work)
@@ -55,8 +57,9 @@ public sealed class TransmissionTests
         return home;
     }
 
-    /// <summary>A file that is not there yet as it should be, empty when all are; Transmission leaves out empty
-    /// ones.</summary>
+    /// <summary>
+    /// Returns a file that is missing or differs, or "" if there is none. Transmission skips empty files.
+    /// </summary>
     private static string Missing(string model, string target) => Directory
         .EnumerateFiles(model, "*", SearchOption.AllDirectories)
         .Where(file => new FileInfo(file).Length > 0)

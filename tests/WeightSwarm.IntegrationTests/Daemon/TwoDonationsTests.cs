@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A node with two donations: a model grows where it lies, and nowhere else.</summary>
+/// <summary>On a node with two donations, all slices of a model go into the donation that already holds it.</summary>
 public sealed class TwoDonationsTests
 {
     private const string Model = "org/model";
@@ -12,7 +12,7 @@ public sealed class TwoDonationsTests
     public async Task Model_InAFullDonation_IsNotClaimed_AndTheOwnerSeesWhy()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
-        // Room for two slices of six, and what folders take.
+        // Space for two of the six slices, plus folder overhead.
         var small = swarm.At("small");
         await swarm[1].AskAsync("donate", $"{5 * MiB}", small);
         ModelFolder.Write(swarm.At("model"), "a.bin", Slices * 2 * MiB, seed: 1);
@@ -22,9 +22,9 @@ public sealed class TwoDonationsTests
 
         await swarm.DonateAsync(1, "100MB");
         await swarm.UntilAsync(
-            async () => await CountAsync(swarm, "no room where the model lies already") == Slices - 2,
-            "the others to be blocked", Model);
-        // Not once more since: a claim that cannot be kept would keep others from helping.
+            async () => await CountAsync(swarm, "no space in the donation that holds this model") == Slices - 2,
+            "the remaining slices to be blocked", Model);
+        // The node must not claim them: a claim it cannot fulfil would stop other nodes from fetching.
         Assert.Equal(0, (await Swarm.HealthAsync(swarm[0], Model)).GetProperty("copies").GetProperty("fetching")
             .GetInt32());
 

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A slice of the usual size takes long to fetch: what has come of it outlives the daemon's end.</summary>
+/// <summary>A normal-sized slice takes long to fetch, so its downloaded pieces must survive a kill.</summary>
 public sealed class UnfinishedSliceTests
 {
     private const string Name = "org/model";

@@ -3,8 +3,10 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A node's part in one model ends: an owner's files at once, donated copies when others have proved
-/// theirs.</summary>
+/// <summary>
+/// <c>unshare</c> stops serving the owner's files immediately, and releases donated copies once other nodes have proved
+/// possession.
+/// </summary>
 public sealed class UnshareTests
 {
     private const string Model = "org/model";
@@ -21,7 +23,7 @@ public sealed class UnshareTests
 
         var donated = await swarm[1].AskAsync("unshare", Model);
         Assert.True(donated.GetProperty("slices_left").GetInt32() > 0);
-        // Nobody else has a copy to take its place until there is a third node with room.
+        // The copy cannot be handed over until a third node has free space.
         await swarm.DonateAsync(2, "50MB");
         await swarm.UntilAsync(
             async () => await Swarm.SlicesHeldAsync(swarm[1]) == 0, "the donated copy to be handed over", Model);
@@ -44,8 +46,8 @@ public sealed class UnshareTests
     }
 
     /// <summary>
-    /// What another program deletes of its own stays here, and what it has of a donation stays there when that is given
-    /// up.
+    /// Exports are independent: deleting one leaves the node's files intact, and releasing a donated copy leaves its
+    /// export intact.
     /// </summary>
     private static async Task ExportsAsync(Swarm swarm, string folder)
     {

@@ -3,13 +3,13 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A copy is called verified while audits of it are fresh, and claimed otherwise, in every verb.</summary>
+/// <summary>Every command counts a copy as "verified" while it has recent audits, and as "claimed" otherwise.</summary>
 public sealed class VerifiedTests
 {
     private const string Model = "org/model";
     private const int Shards = 2, ShardMiB = 2;
 
-    /// <summary>Counted is one number for all who look; verified is what each can know.</summary>
+    /// <summary>All nodes agree on the counted copies; the verified count depends on what each node can know.</summary>
     [Fact]
     public async Task Copy_ThatNobodyMayAudit_IsItsHoldersOwn_AndClaimedToOthers()
     {
@@ -22,13 +22,13 @@ public sealed class VerifiedTests
         Assert.Equal((1, 1, 0), await CopiesAsync(swarm[0]));
         Assert.Equal((1, 0, 1), await CopiesAsync(swarm[1]));
         Assert.Equal((true, "own"), await OfAsync(swarm[0], swarm[0], "own"));
-        Assert.Equal((false, "nobody in another home can check it yet"),
-            await OfAsync(swarm[1], swarm[0], "nobody in another home can check it yet"));
+        Assert.Equal((false, "no node in another home can audit it yet"),
+            await OfAsync(swarm[1], swarm[0], "no node in another home can audit it yet"));
         Assert.Equal(await SlicesAsync(swarm[0]), await SlicesVerifiedAsync(swarm[0], swarm[0]));
         Assert.Equal(0, await SlicesVerifiedAsync(swarm[1], swarm[0]));
     }
 
-    /// <summary>Audited, spoiled behind the daemon's back, found out, mended, and audited again.</summary>
+    /// <summary>A copy is audited, corrupted on disk, fails an audit, and is repaired and audited again.</summary>
     [Fact]
     public async Task Copy_ThatIsSpoiled_IsVerifiedNoMore_UntilItIsRepaired()
     {
@@ -36,16 +36,17 @@ public sealed class VerifiedTests
         await swarm.DonateAsync(1, "100MB");
         await AddAsync(swarm);
         await swarm.HasCopiesAsync(swarm[1], Model, 2);
-        // A first scrub may come at any moment, and mend what the audit is to find. After a reading it waits minutes.
+        // The first scrub may start at any moment and repair the damage before an audit finds it. After a verify, it
+        // waits several minutes.
         await swarm[1].AskAsync("verify", Model);
-        // The third holds nothing, and knows of the others' audits and its own.
+        // The third node holds nothing, but knows of its own audits and those of the others.
         foreach (var node in swarm.Nodes) await HasAsync(swarm, node, 2, 2);
-        Assert.Equal((true, "checked lately"), await OfAsync(swarm[2], swarm[1], "checked lately"));
+        Assert.Equal((true, "; audited recently"), await OfAsync(swarm[2], swarm[1], "; audited recently"));
 
         foreach (var file in Directory.EnumerateFiles(swarm.DonationOf(1), "*.bin", SearchOption.AllDirectories))
             Damage.Spoil(file);
         await HasAsync(swarm, swarm[0], 1, 1);
-        Assert.Equal((false, "failed a check"), await OfAsync(swarm[0], swarm[1], "failed a check"));
+        Assert.Equal((false, "failed an audit"), await OfAsync(swarm[0], swarm[1], "failed an audit"));
 
         Assert.Equal(6, (await swarm[1].RunAsync("verify", Model)).ExitCode);
         await HasAsync(swarm, swarm[0], 2, 2);
@@ -69,8 +70,11 @@ public sealed class VerifiedTests
             copies.GetProperty("claimed").GetInt32());
     }
 
-    /// <summary>What a node says of another's copy of the first slice, and the words if its reason has them.</summary>
-    private static async Task<(bool Verified, string Words)> OfAsync(
+    /// <summary>
+    /// Returns a node's verdict on a holder's copy of the first slice. The text is the expected fragment if the reason
+    /// contains it, and otherwise the full reason.
+    /// </summary>
+    private static async Task<(bool Verified, string Reason)> OfAsync(
         DaemonProcess node, DaemonProcess holder, string words)
     {
         var copy = (await node.AskAsync("why", Model)).GetProperty("slices")[0].GetProperty("copies").EnumerateArray()

@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>What a daemon answers to "what if", and what then really happens.</summary>
+/// <summary>Compares the predictions of <c>plan --what-if</c> with what then happens.</summary>
 public sealed class WhatIfTests
 {
     private const string Model = "org/model";

@@ -53,7 +53,7 @@ public sealed class WithdrawalTests
         ModelFolder.AssertSame(swarm.At($"restored-{founder.Id}"), folder);
 
         Task WaitForRemedyAsync() => swarm.UntilAsync(
-            async () => (await founder.RunAsync("drain", "show")).Output.Contains("--now"), "the way to finish");
+            async () => (await founder.RunAsync("drain", "show")).Output.Contains("--now"), "the --now hint");
 
         async Task WaitForSeedingAsync(bool seeds)
         {

@@ -5,7 +5,7 @@ namespace WeightSwarm.IntegrationTests.Donations;
 
 public sealed class AtomicFileTests
 {
-    /// <summary>The words for it depend on the error's number, which not every call of the framework keeps.</summary>
+    /// <summary>The error message depends on the errno, which not every .NET call preserves.</summary>
     [Fact]
     public void Write_OntoAFullVolume_IsToldAsThat_AndLeavesNothing()
     {

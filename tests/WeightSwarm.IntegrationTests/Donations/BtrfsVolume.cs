@@ -2,19 +2,21 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>A test that mounts a btrfs: it is skipped where this system has none, or for anybody but root.</summary>
+/// <summary>Marks a test that mounts btrfs. Skipped unless run as root on a kernel with btrfs.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class BtrfsFactAttribute : FactAttribute
 {
     public BtrfsFactAttribute()
     {
-        if (!Environment.IsPrivilegedProcess) Skip = "only root may mount a btrfs: run the tests as root";
+        if (!Environment.IsPrivilegedProcess) Skip = "mounting btrfs requires root: run the tests as root";
         else if (!File.ReadLines("/proc/filesystems").Any(line => line.EndsWith("\tbtrfs", StringComparison.Ordinal)))
             Skip = "this system's kernel has no btrfs: try `modprobe btrfs`, and run the tests again";
     }
 }
 
-/// <summary>A small btrfs in a file, with two subvolumes: each mount of one gets another device number.</summary>
+/// <summary>
+/// A small file-backed btrfs with two subvolumes. Every mount of a subvolume gets a new device number.
+/// </summary>
 internal sealed class BtrfsVolume : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("weightswarm-btrfs-").FullName;
@@ -32,7 +34,7 @@ internal sealed class BtrfsVolume : IDisposable
 
     internal string At(params string[] names) => Path.Combine([_root, .. names]);
 
-    /// <summary>Mounts a subvolume on a folder of that name, which is made.</summary>
+    /// <summary>Creates the folder and mounts a subvolume on it.</summary>
     internal void Mount(string folder, string subvolume)
     {
         Directory.CreateDirectory(At(folder));

@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>Donated disks outlive the nodes that filled them.</summary>
+/// <summary>Donated disks can be recovered without the nodes that filled them.</summary>
 public sealed class DiskRecoveryTests
 {
     private const string Model = "org/model";

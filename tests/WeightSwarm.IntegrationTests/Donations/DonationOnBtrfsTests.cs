@@ -5,7 +5,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>Mounts are numbered machine-wide, so no other test mounts anything beside these.</summary>
+/// <summary>Device numbers of mounts are machine-wide, so these tests run alone.</summary>
 [Collection(Alone.Name)]
 public sealed class DonationOnBtrfsTests : IDisposable
 {
@@ -37,8 +37,8 @@ public sealed class DonationOnBtrfsTests : IDisposable
         Assert.True(_ledger.Donate(400 * Mega, volume.At("a", "donation")).Accepted);
         var second = _ledger.Donate(400 * Mega, volume.At("b", "donation"));
         Assert.Equal(DonateOutcome.TooLargeForVolume, second.Outcome);
-        Assert.Contains("400.0 MB of it are donated already", second.Message, StringComparison.Ordinal);
-        // Nor by way of the folder that has both in it.
+        Assert.Contains("400.0 MB is already donated", second.Message, StringComparison.Ordinal);
+        // Also rejected through the mount that contains both subvolumes.
         var again = _ledger.Donate(400 * Mega, volume.At("all", "second", "donation"));
         Assert.Equal(DonateOutcome.TooLargeForVolume, again.Outcome);
     }
@@ -53,7 +53,7 @@ public sealed class DonationOnBtrfsTests : IDisposable
         var before = _ledger.GetStatus(donation.Id)!;
         volume.Unmount("a");
         Assert.Equal(DonationState.Away, _ledger.GetStatus(donation.Id)!.State);
-        // Another mount takes the number that it had.
+        // Another mount takes the old device number.
         using var between = new TmpfsVolume(Mega);
         volume.Mount("a", "first");
         var after = _ledger.GetStatus(donation.Id)!;

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>What people have at home: there a file takes all of its length at once.</summary>
+/// <summary>Donations on a typical consumer USB disk, whose file system has no sparse files.</summary>
 public sealed class DonationOnUsbDiskTests : IAsyncLifetime
 {
     private const int ModelMiB = 24, QuotaMB = 9;
@@ -17,7 +17,7 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _disk.DisposeAsync();
 
-    /// <summary>Its blocks are 256 times as large as the units that it counts in.</summary>
+    /// <summary>The disk's block size is 256 times the fragment size in which it reports its capacity.</summary>
     [Fact]
     public void Volume_WithBlocksLargerThanItsFragments_HasItsOwnSize()
     {
@@ -26,8 +26,9 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         Assert.InRange(volume.FreeBytes, 63 * ModelFolder.MiB, 64 * ModelFolder.MiB);
     }
 
-    /// <summary>A few slices of one large file take their own size, are served, and are there after the disk was
-    /// pulled out.</summary>
+    /// <summary>
+    /// A few slices of a large file use only their own size, are served, and survive unplugging the disk.
+    /// </summary>
     [Fact]
     public async Task SlicesOfALargeFile_TakeNoMoreThanTheirSize_AndAreServed()
     {
@@ -41,7 +42,7 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
             async () => await Swarm.SlicesHeldAsync(swarm[1]) >= QuotaMB - 3, "the disk to be filled", Model);
         await AssertWithinQuotaAsync(swarm[1]);
 
-        // What is on the disk alone is enough for those slices, and others take them from there.
+        // After replugging, the disk's contents are enough to serve those slices again.
         var held = await Swarm.SlicesHeldAsync(swarm[1]);
         await swarm[1].KillAsync();
         await _disk.PullOutAsync();
@@ -53,18 +54,18 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         var verified = await swarm[1].AskAsync("verify", Model);
         Assert.DoesNotContain("slice-", verified.GetRawText(), StringComparison.Ordinal);
 
-        // A disk without links and modes is a place to restore to.
+        // A disk without links or file modes works as a restore target.
         await swarm[2].AskAsync("restore", Model, _disk.At("restored"));
         ModelFolder.AssertSame(folder, _disk.At("restored"));
 
-        // A smaller donation gives back what it says, once another node has what goes.
+        // Shrinking the donation frees the space once another node has the excess slices.
         await swarm.DonateAsync(2, "50MB");
         await swarm[1].AskAsync("donate", "4MB", _disk.At("donation"));
-        await swarm.UntilAsync(async () => await UsedAsync(swarm[1]) <= 4_000_000, "room to be given back", Model);
+        await swarm.UntilAsync(async () => await UsedAsync(swarm[1]) <= 4_000_000, "the space to be freed", Model);
         await AssertWithinQuotaAsync(swarm[1]);
     }
 
-    /// <summary>A donation of an earlier version, in which files lie whole.</summary>
+    /// <summary>Simulates a donation from an earlier version, which stored files at their full length.</summary>
     [Fact]
     public void Donation_MadeBeforeFilesWereCut_TakesNothingNew_AndSaysWhatToDo()
     {

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>Disks and servers that stop to answer, or answer that all is stale: away, and nothing more.</summary>
+/// <summary>A volume that hangs or returns stale handles is marked as away, with no other effect.</summary>
 public sealed class HangingVolumeTests
 {
     private const string Model = "org/model";
@@ -11,7 +11,7 @@ public sealed class HangingVolumeTests
 
     [Theory]
     [InlineData("stale", "")]
-    [InlineData("hang", "does not answer")]
+    [InlineData("hang", "is not responding")]
     public async Task Donation_ThatDoesNotAnswer_IsAway_AndServedAgainWhenItDoes(string how, string reason)
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
@@ -27,8 +27,9 @@ public sealed class HangingVolumeTests
         ModelFolder.AssertSame(swarm.At("model"), swarm.At("restored"));
     }
 
-    /// <summary>The system itself may keep an ended process until the disk answers: what was open is to be closed
-    /// there.</summary>
+    /// <summary>
+    /// The kernel may keep the exited process until the disk responds, because its open files must be closed.
+    /// </summary>
     [Fact]
     public async Task Daemon_WhoseDiskDoesNotAnswer_EndsAllTheSame()
     {
@@ -36,9 +37,9 @@ public sealed class HangingVolumeTests
         await using var disk = await FilledDiskAsync(swarm);
         await disk.BehaveAsync("hang");
         await swarm[1].SignalAsync("TERM");
-        await swarm.UntilAsync(() => Task.FromResult(HasEnded(swarm[1])), "the daemon to end");
+        await swarm.UntilAsync(() => Task.FromResult(HasEnded(swarm[1])), "the daemon to exit");
         await disk.BehaveAsync("go");
-        await swarm.UntilAsync(() => Task.FromResult(!swarm[1].IsRunning), "the system to let go of it");
+        await swarm.UntilAsync(() => Task.FromResult(!swarm[1].IsRunning), "the kernel to release the process");
         Assert.Equal(0, swarm[1].ExitCode);
         await swarm[1].StartAgainAsync();
         await swarm.UntilAsync(

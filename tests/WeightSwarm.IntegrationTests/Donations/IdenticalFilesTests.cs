@@ -4,7 +4,9 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>The same weights in several models lie on a donor's disk once, and no model is harmed by it.</summary>
+/// <summary>
+/// Weights shared by several models are stored once on a donor's disk, without endangering any of the models.
+/// </summary>
 public sealed class IdenticalFilesTests
 {
     private const int MiB = ModelFolder.MiB, WeightBytes = 6 * MiB, Donor = 1;
@@ -17,16 +19,17 @@ public sealed class IdenticalFilesTests
         await KeepAsync(swarm, 1);
         await KeepAsync(swarm, 2);
         Assert.Equal([2, 2], Weights(swarm, Donor).Select(path => FileMetadata.Read(path)!.Links));
-        await swarm.UntilAsync(async () => await UsedAsync(swarm, Donor) < WeightBytes + MiB, "it to count once");
+        await swarm.UntilAsync(
+            async () => await UsedAsync(swarm, Donor) < WeightBytes + MiB, "the file to be counted once");
         Assert.InRange(await swarm[Donor].ReceivedAsync(), 0, WeightBytes * 3 / 2);
 
         await swarm[0].KillAsync();
         await swarm[Donor].AskAsync("restore", "org/m2", swarm.At("back"));
         ModelFolder.AssertSame(swarm.At("m2"), swarm.At("back"));
 
-        // The owner wins at once, and parts of both models go: what is still vouched for must be right.
+        // The deadline forces slices of both models to be released. Those still advertised must be intact.
         await swarm[Donor].AskAsync("donate", "5MB", swarm.DonationOf(Donor), "--deadline", "1s");
-        await swarm.UntilAsync(async () => await UsedAsync(swarm, Donor) <= 5_000_000, "the room to be given back");
+        await swarm.UntilAsync(async () => await UsedAsync(swarm, Donor) <= 5_000_000, "the space to be freed");
         Assert.True(await Swarm.SlicesHeldAsync(swarm[Donor]) > 0, swarm[Donor].LogTail);
         await swarm[Donor].AskAsync("verify");
     }
@@ -47,7 +50,8 @@ public sealed class IdenticalFilesTests
 
         await swarm[Donor].AskAsync("unshare", "org/m1");
         await swarm.UntilAsync(
-            async () => await UsedAsync(swarm, Donor) < 3 * MiB, "the trash to go", timeout: TimeSpan.FromMinutes(3));
+            async () => await UsedAsync(swarm, Donor) < 3 * MiB, "the trash to be emptied",
+            timeout: TimeSpan.FromMinutes(3));
         Assert.Equal(1, await Swarm.SlicesHeldAsync(swarm[Donor]));
         await swarm[Donor].AskAsync("verify");
     }
@@ -65,12 +69,14 @@ public sealed class IdenticalFilesTests
         await swarm[Donor].RunAsync("verify", "org/m1");
         Assert.Equal(all - 3, await Swarm.SlicesHeldAsync(swarm[Donor]));
         await swarm.UntilAsync(
-            () => Task.FromResult(swarm[Donor].Log.Split("has 1 bad pieces").Length > 3), "each to read its part");
+            () => Task.FromResult(swarm[Donor].Log.Split("has 1 bad pieces").Length > 3),
+            "each model to verify its slice");
 
         await swarm.AddAsync(0, swarm.At("m2"), "org/m2");
-        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[Donor]) == all, "all to be mended");
+        await swarm.UntilAsync(
+            async () => await Swarm.SlicesHeldAsync(swarm[Donor]) == all, "all slices to be repaired");
         await swarm[Donor].AskAsync("verify");
-        Assert.DoesNotContain("is drained", swarm[Donor].Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("Draining the donation", swarm[Donor].Log, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -82,9 +88,9 @@ public sealed class IdenticalFilesTests
         await KeepAsync(swarm, 2);
         var files = Weights(swarm, Donor);
         int Logged(string words) => swarm[Donor].Log.Split("-- start")[^1].Split(words).Length - 1;
-        bool BothCompared() => Logged("stay two files: they differ") >= 2;
+        bool BothCompared() => Logged("were not deduplicated: they differ") >= 2;
 
-        // The scrub may mend the file before both models have compared it. Then it has to rot once more.
+        // The scrub may repair the file before both models have compared it. In that case, corrupt it again.
         for (var round = 0; round < 3 && !BothCompared(); round++)
         {
             await swarm[Donor].KillAsync();
@@ -93,7 +99,7 @@ public sealed class IdenticalFilesTests
             Damage.Flip(files[1], WeightBytes - 1);
             await swarm[Donor].StartAgainAsync();
             await swarm.UntilAsync(
-                () => Task.FromResult(BothCompared() || Logged("held again") > 0), "both to compare, or a mending");
+                () => Task.FromResult(BothCompared() || Logged("held again") > 0), "both comparisons, or a repair");
         }
         Assert.True(BothCompared(), swarm[Donor].Log);
         Assert.Equal(ModelFolder.HashOf(swarm.At("m1", "weights1.bin")), ModelFolder.HashOf(files[0]));
@@ -102,7 +108,7 @@ public sealed class IdenticalFilesTests
         await swarm.UntilAsync(
             async () => FileMetadata.Read(files[1])!.Links == 2 && await UsedAsync(swarm, Donor) < WeightBytes +
             2 * MiB,
-            "the mended file to be stored once");
+            "the repaired file to be stored once");
         await swarm[Donor].AskAsync("verify");
     }
 
@@ -123,7 +129,9 @@ public sealed class IdenticalFilesTests
         ModelFolder.AssertSame(second.Folder, swarm.At("back"));
     }
 
-    /// <summary>The same weights under another name, behind so many small files that they lie in other parts.</summary>
+    /// <summary>
+    /// Creates the same weights under a per-model name, after enough small files to shift them into different slices.
+    /// </summary>
     private static string Make(Swarm swarm, int model)
     {
         var folder = swarm.At($"m{model}");

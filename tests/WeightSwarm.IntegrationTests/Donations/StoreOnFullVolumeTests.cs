@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>What was kept stays kept when the volume of the state folder is full.</summary>
+/// <summary>Stored data survives when the state folder's volume is full.</summary>
 public sealed class StoreOnFullVolumeTests : IDisposable
 {
     private readonly TmpfsVolume _volume = new(8 << 20);
@@ -28,7 +28,7 @@ public sealed class StoreOnFullVolumeTests : IDisposable
             Assert.Equal(100, store.Records.Count());
 
             File.Delete(_volume.At("filler"));
-            Assert.True(store.Sequence.Next(5_000_000) > last, "numbers go on after the failure");
+            Assert.True(store.Sequence.Next(5_000_000) > last, "sequence numbers keep increasing after the failure");
             store.Records.Upsert(Records(100, 100));
             Assert.Empty(store.Content.List());
         }
@@ -54,7 +54,7 @@ public sealed class StoreOnFullVolumeTests : IDisposable
         }
         catch (IOException)
         {
-            // Full, as wanted.
+            // The volume is now full.
         }
     }
 

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>A small volume of its own; needs root.</summary>
+/// <summary>A small dedicated tmpfs volume. Requires root.</summary>
 internal sealed class TmpfsVolume : IDisposable
 {
     private readonly long _bytes;
@@ -12,7 +12,7 @@ internal sealed class TmpfsVolume : IDisposable
     internal TmpfsVolume(long bytes)
     {
         if (!Environment.IsPrivilegedProcess)
-            Assert.Fail("this test mounts a tmpfs, which only root may do: run the integration tests as root");
+            Assert.Fail("this test mounts a tmpfs, which requires root: run the integration tests as root");
         _bytes = bytes;
         Folder = Directory.CreateTempSubdirectory("weightswarm-tmpfs-").FullName;
         Mount();
@@ -39,7 +39,7 @@ internal sealed class TmpfsVolume : IDisposable
 
     public void Dispose()
     {
-        // Lazily: a failing test may still have files open.
+        // Unmount lazily, because a failing test may still have files open.
         if (_isMounted) Run("umount", "--lazy", Folder);
         Directory.Delete(Folder);
     }

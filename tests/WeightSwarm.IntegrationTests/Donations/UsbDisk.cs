@@ -2,10 +2,7 @@ using WeightSwarm.IntegrationTests.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
-/// <summary>
-/// A disk as people plug in: usb_disk.py says how it behaves. Needs root. Its bytes stay when it is pulled out, and are
-/// there again when it is plugged in.
-/// </summary>
+/// <summary>A simulated USB disk, implemented by usb_disk.py. Requires root. Its contents survive unplugging.</summary>
 internal sealed class UsbDisk : IAsyncDisposable
 {
     private readonly TmpfsVolume _bytes;
@@ -13,7 +10,7 @@ internal sealed class UsbDisk : IAsyncDisposable
 
     private UsbDisk(long bytes) => _bytes = new TmpfsVolume(bytes);
 
-    /// <summary>Where it is mounted.</summary>
+    /// <summary>The mount point.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("weightswarm-usb-").FullName;
 
     public static async Task<UsbDisk> MakeAsync(long bytes)
@@ -32,7 +29,7 @@ internal sealed class UsbDisk : IAsyncDisposable
         await _driver.LineAsync("ready");
     }
 
-    /// <summary>Whoever has files open on it finds that they are gone.</summary>
+    /// <summary>Unplugs the disk. Open files on it become invalid.</summary>
     public async Task PullOutAsync()
     {
         if (_driver is not { } driver) return;
@@ -42,7 +39,9 @@ internal sealed class UsbDisk : IAsyncDisposable
         await driver.DisposeAsync();
     }
 
-    /// <summary>From now on: "hang" answers nothing, "stale" fails everything, "go" is as before.</summary>
+    /// <summary>
+    /// Sets the disk's mode: "hang" never responds, "stale" fails every call, and "go" works normally.
+    /// </summary>
     public async Task BehaveAsync(string how)
     {
         await _driver!.TellAsync(how);

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary><c>add ORG/MODEL</c>: a name is enough, and the daemon does the rest.</summary>
+/// <summary>Tests <c>add ORG/MODEL</c>, which downloads a model from Hugging Face given only its name.</summary>
 public sealed class AddFromHubTests
 {
     private const string Model = "org/Model-1", SecondShard = "model-00002-of-00002.bin";
@@ -23,7 +23,7 @@ public sealed class AddFromHubTests
         Assert.Equal(repository.Commit, added.GetProperty("revision").GetString());
         Assert.Equal("Apache-2.0", added.GetProperty("licence").GetString());
         Assert.Equal($"{hub.Url}/{Model}/resolve/{repository.Commit}/", added.GetProperty("origin").GetString());
-        // The hub has the files where BEP 19 looks for those of a torrent that is called by its commit.
+        // For a torrent named after its commit, the BEP 19 web seed paths match the hub's URLs.
         var magnet = (await swarm[0].AskAsync("show", Model)).GetProperty("magnet").GetString();
         Assert.EndsWith(
             $"&ws={Uri.EscapeDataString($"{hub.Url}/{Model}/resolve/")}", magnet, StringComparison.Ordinal);
@@ -32,7 +32,7 @@ public sealed class AddFromHubTests
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(repository.Folder, swarm.At("restored"));
 
-        // Whoever adds it now has nothing to fetch; and whoever has the folder has the same model.
+        // Adding it again downloads nothing, and adding the local folder gives the same model.
         var asked = hub.Requests("resolve");
         Assert.True((await swarm[1].AskAsync("add", Model, "--hub", hub.Url)).GetProperty("preserved").GetBoolean());
         Assert.Equal(asked, hub.Requests("resolve"));
@@ -62,7 +62,7 @@ public sealed class AddFromHubTests
         await swarm[0].StartAgainAsync();
 
         await swarm.UntilAsync(
-            async () => (await JobAsync(swarm[0])).GetProperty("state").GetString() == "done", "the end of the job");
+            async () => (await JobAsync(swarm[0])).GetProperty("state").GetString() == "done", "the job to finish");
         Assert.Equal(asked, FirstShards(hub));
         await swarm.HasCopiesAsync(swarm[0], Model, 1);
         await swarm[0].AskAsync("verify", Model);
@@ -74,7 +74,7 @@ public sealed class AddFromHubTests
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var folder = ModelFolder.Make(swarm.At("hub"), seed: 9, shards: 1, 40 * ModelFolder.MiB);
         var repository = new HubRepository(Model, folder);
-        // Hashed now, and not while the daemon waits.
+        // Hash the files now rather than while the daemon is waiting.
         foreach (var path in repository.Paths) repository.Entry(path);
         await using var hub = await HubUnderTest.StartAsync(repository);
         await swarm.DonateAsync(0, "100MB");
@@ -206,7 +206,9 @@ public sealed class AddFromHubTests
         Assert.Equal("done", (await JobAsync(swarm[0])).GetProperty("state").GetString());
     }
 
-    /// <summary>Waits until the first ranges of a file are on the disk for good: no start asks for them.</summary>
+    /// <summary>
+    /// Waits until the first ranges of a file are durably on disk, so that a restart will not request them.
+    /// </summary>
     private static Task KeepsAsync(Swarm swarm, HubRepository repository, string file, int ranges)
     {
         var log = Path.Combine(swarm.DonationOf(0), "models", $"org--Model-1@{repository.Commit}", "ranges");
