@@ -76,7 +76,7 @@ internal static class PlannerPlays
     {
         var log = await GatherAsync(stage, Copies);
         var leaving = (await log.NowAsync()).Holders[0].Remove(0).Take(2).ToList();
-        var held = leaving.Sum(node => log.Last.Of(node).Count);
+        var held = leaving.Sum(node => log.Last.GetSlices(node).Count);
         log.Begin(copies => WhyFalse(copies) ?? (copies.Fewest < Copies ? $"fewer than {Copies} copies" : null));
         await Task.WhenAll(leaving.Select(stage.DrainAsync));
         var from = stage.NowMs;
@@ -84,7 +84,7 @@ internal static class PlannerPlays
         {
             await log.UntilAsync(
                 $"{done} of the draining nodes to be empty",
-                copies => leaving.Count(node => copies.Of(node).Count == 0) >= done);
+                copies => leaving.Count(node => copies.GetSlices(node).Count == 0) >= done);
             figures[$"ms until {done} of 2 hold nothing"] = stage.NowMs - from;
         }
         await log.UntilAsync(
@@ -105,7 +105,7 @@ internal static class PlannerPlays
     {
         var log = await GatherAsync(stage, Copies);
         var liar = Fullest(await log.NowAsync(), stage).First();
-        var lies = log.Last.Of(liar).Select(slice => (liar, slice)).ToHashSet();
+        var lies = log.Last.GetSlices(liar).Select(slice => (liar, slice)).ToHashSet();
         log.Begin(
             copies => copies.Lies.IsSubsetOf(lies) ? null : "an honest node reports a replica that it does not have");
         figures["false copies"] = lies.Count;
@@ -157,7 +157,7 @@ internal static class PlannerPlays
 
     /// <summary>Returns all nodes except node 0, those holding the most slices first.</summary>
     private static IEnumerable<int> Fullest(TwinCopies copies, IPlannerStage stage) =>
-        Enumerable.Range(1, stage.Nodes - 1).OrderByDescending(node => copies.Of(node).Count);
+        Enumerable.Range(1, stage.Nodes - 1).OrderByDescending(node => copies.GetSlices(node).Count);
 
     private static async Task<(int Node, IReadOnlySet<(int Holder, int Slice)> Distrusted)[]> DistrustedAsync(
         IPlannerStage stage, IEnumerable<int> nodes) =>

@@ -17,7 +17,7 @@ internal sealed record TwinCopies(
     public int All => Holders.Sum(h => h.Count);
 
     /// <summary>The slices that a node holds.</summary>
-    public IReadOnlyList<int> Of(int node) =>
+    public IReadOnlyList<int> GetSlices(int node) =>
         [.. Enumerable.Range(0, Holders.Length).Where(slice => Holders[slice].Contains(node))];
 
     /// <summary>Builds a snapshot by checking the nodes' reports against their disks.</summary>

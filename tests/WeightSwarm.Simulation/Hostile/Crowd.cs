@@ -6,13 +6,13 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Hostile;
 
-/// <summary>All nodes of one owner, who acts through them.</summary>
+/// <summary>A group of Sybil nodes controlled by one attacker.</summary>
 internal sealed class Crowd
 {
     private const int FirstClaimers = 8, MaxBesiegers = 60;
     private const long RenewMs = 6 * 3_600_000;
 
-    /// <summary>How often squatters look for slices to claim.</summary>
+    /// <summary>Interval at which squatters check for slices to claim.</summary>
     public const long SquatMs = 10_000;
 
     private readonly SimWorld _world;
@@ -20,16 +20,16 @@ internal sealed class Crowd
     private readonly List<SybilNode> _nodes = [];
     private bool _gone;
 
-    /// <summary>Every node of the world from a number on belongs to the crowd.</summary>
-    /// <param name="world">Where they are.</param>
-    /// <param name="honest">So many nodes are honest, the first ones.</param>
-    /// <param name="networks">The crowd has addresses in so many networks of 256.</param>
+    /// <summary>
+    /// Creates the group from every node after the first <c>honest</c> ones, with addresses in the given number of /24
+    /// subnets.
+    /// </summary>
     public Crowd(SimWorld world, int honest, int networks)
     {
         (_world, _honest) = (world, honest);
         for (var i = 0; honest + i < world.Nodes.Length; i++)
         {
-            // Networks in as many wider networks as there are, each of them apart from the honest nodes'.
+            // Put each subnet in a different wider network, apart from those of the honest nodes.
             var network = i % networks;
             world.Net.Settle(honest + i, new IPAddress(
                 [(byte)(100 + network / 256 % 100), (byte)network, (byte)(network / 256), (byte)(1 + i / networks)]));
@@ -38,7 +38,7 @@ internal sealed class Crowd
 
     public IReadOnlyList<SybilNode> Nodes => _nodes;
 
-    /// <summary>They come, spread over a time, each with some streams to honest nodes.</summary>
+    /// <summary>Joins the nodes over the given period, each with the given number of streams to honest nodes.</summary>
     public void Come(long overMs, int streams)
     {
         for (var number = _honest; number < _world.Nodes.Length; number++)
@@ -49,7 +49,7 @@ internal sealed class Crowd
         }
     }
 
-    /// <summary>Everybody claims all slices of a model at once, and says a while later that it holds them.</summary>
+    /// <summary>Claims all slices of a model immediately, and reports holding them after a delay.</summary>
     public void Take(Entry entry, long afterMs)
     {
         foreach (var node in _nodes.Take(FirstClaimers))
@@ -59,9 +59,8 @@ internal sealed class Crowd
     }
 
     /// <summary>
-    /// From now on all of them claim every slice that too few hold as soon as they see it, say so again every two
-    /// minutes, and now and then that they began anew; or, if they lie about it, that they get on and on, and what
-    /// they have by now.
+    /// Makes all nodes claim every under-replicated slice as soon as they see it and renew the claim every two minutes.
+    /// They occasionally report a restart or, if they lie, steady progress and the pieces that they have.
     /// </summary>
     public void Squat(bool lies = false)
     {
@@ -90,7 +89,7 @@ internal sealed class Crowd
         }
     }
 
-    /// <summary>So many percent of a slice, from its beginning.</summary>
+    /// <summary>Creates a progress map for the first given percent of a slice.</summary>
     private static SliceProgressMap PartsOf(Entry entry, int slice, int percent)
     {
         var pieces = new bool[entry.GetPieceRange(slice).Count];
@@ -98,7 +97,7 @@ internal sealed class Crowd
         return SliceProgressMap.FromPieces(pieces);
     }
 
-    /// <summary>Whoever of them monitors an honest node says that it is down.</summary>
+    /// <summary>Makes each Sybil node that monitors an honest node report it as down.</summary>
     public void Slander()
     {
         var all = _world.Nodes.Select(n => n.Id).ToList();
@@ -109,14 +108,14 @@ internal sealed class Crowd
         }
     }
 
-    /// <summary>So many of them as it would ever let in connect to a node within its first seconds.</summary>
+    /// <summary>Connects as many nodes as the victim would ever accept, within its first seconds.</summary>
     public void Besiege(int victim)
     {
         foreach (var node in _nodes.Take(MaxBesiegers))
             _world.In(_world.Random.NextBelow(3_000), () => node.Dial(victim));
     }
 
-    /// <summary>All of them are gone at once.</summary>
+    /// <summary>Removes all nodes simultaneously.</summary>
     public void Vanish()
     {
         _gone = true;

@@ -7,8 +7,7 @@ using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 namespace WeightSwarm.Simulation.Hostile;
 
 /// <summary>
-/// Frames that are well-formed and worth nothing, of the kinds that a core judges by itself; the same for the same
-/// seed.
+/// Generates well-formed but worthless frames of the kinds that a core validates itself. Deterministic per seed.
 /// </summary>
 internal sealed class GarbageFrames(SimWorld world, ulong seed)
 {
@@ -16,11 +15,11 @@ internal sealed class GarbageFrames(SimWorld world, ulong seed)
 
     private readonly SplitMix64 _random = new(seed);
 
-    /// <summary>The makers of each kind.</summary>
+    /// <summary>One generator for each kind.</summary>
     public IReadOnlyList<Func<Frame>> All =>
         [Forged, FromTheFuture, FalsePromise, Pings];
 
-    /// <summary>Records that nobody signed.</summary>
+    /// <summary>Creates a push of records with invalid signatures.</summary>
     public Frame Forged() => Records(0);
 
     private Frame FromTheFuture() => Records(1L << 40);

@@ -6,8 +6,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Simulation.Hostile;
 
 /// <summary>
-/// A peer that is no member: it dials one node, greets, and sends what it is given as fast as it is let; thrown out, it
-/// comes again at once.
+/// A non-member that dials one node, handshakes and sends generated frames at a given maximum rate. It reconnects
+/// immediately when dropped.
 /// </summary>
 internal sealed class Stranger : IHostile
 {
@@ -19,11 +19,11 @@ internal sealed class Stranger : IHostile
     private SessionId? _session;
     private bool _dialling, _stopped;
 
-    /// <param name="world">Where it is.</param>
-    /// <param name="number">The node whose place and key it has.</param>
-    /// <param name="victim">Whom it dials.</param>
-    /// <param name="bytesPerSecond">What it sends at most.</param>
-    /// <param name="next">Makes the next frame.</param>
+    /// <param name="world">The simulated world.</param>
+    /// <param name="number">The node whose address and key it uses.</param>
+    /// <param name="victim">The node to dial.</param>
+    /// <param name="bytesPerSecond">Maximum send rate.</param>
+    /// <param name="next">Generates the next frame.</param>
     public Stranger(SimWorld world, int number, int victim, int bytesPerSecond, Func<Frame> next)
     {
         (_world, _number, _victim, _next) = (world, number, victim, next);
@@ -32,10 +32,9 @@ internal sealed class Stranger : IHostile
         Turn();
     }
 
-    /// <summary>Bytes that it has sent.</summary>
+    /// <summary>Bytes sent so far.</summary>
     public long Sent { get; private set; }
 
-    /// <summary>It sends no more.</summary>
     public void Stop() => _stopped = true;
 
     public void Happened(CoreInput input)

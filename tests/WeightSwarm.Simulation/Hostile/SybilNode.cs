@@ -9,8 +9,9 @@ using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 namespace WeightSwarm.Simulation.Hostile;
 
 /// <summary>
-/// One of many nodes of one owner. It dials, greets, lets itself be linked and answers probes as any node does, so that
-/// nothing it sends is invalid; but it passes nothing on, answers no reconciliation, and says what its owner wants.
+/// One of an attacker's many nodes. It dials, handshakes, accepts links and responds to probes like any node, so
+/// nothing it sends is invalid. But it forwards nothing, ignores reconciliation, and publishes whatever the attacker
+/// wants.
 /// </summary>
 internal sealed class SybilNode : IHostile
 {
@@ -35,7 +36,7 @@ internal sealed class SybilNode : IHostile
     /// <summary>Connects to an honest node.</summary>
     public void Dial(int honest) => _world.Net.Dial(Number, _world.Net.AddressOf(honest), null);
 
-    /// <summary>Signs a record and pushes it on every stream, and on those that come.</summary>
+    /// <summary>Signs a record and pushes it on all current and future streams.</summary>
     public void Say(RecordKind kind, byte[] subject, IMessage body, long ttlMs)
     {
         _seq = Math.Max(_seq + 1, (ulong)UnixMs);
@@ -44,7 +45,7 @@ internal sealed class SybilNode : IHostile
         foreach (var session in _open.Keys) Push(session, [record]);
     }
 
-    /// <summary>Renews what it has said of itself and of what it holds.</summary>
+    /// <summary>Renews its node record and holdings.</summary>
     public void SayAgain()
     {
         SayNode();
@@ -52,7 +53,7 @@ internal sealed class SybilNode : IHostile
             Say(old.Kind, old.Subject.ToArray(), RecordBodies.ReadHolding(old), _world.Timings.LeaseTtlMs);
     }
 
-    /// <summary>Says that it is there, with room for everything.</summary>
+    /// <summary>Publishes a node record with ample free space.</summary>
     public void SayNode() => Say(RecordKind.Node, [], new V1.Node
     {
         DonatedBytes = 1UL << 40,
@@ -70,7 +71,7 @@ internal sealed class SybilNode : IHostile
         },
     }, _world.Timings.LeaseTtlMs);
 
-    /// <summary>Says that it holds the whole model; and so it does, until it vanishes.</summary>
+    /// <summary>Publishes a holding for the whole model, which it really stores until it vanishes.</summary>
     public void SayHolding(Core.Content.Models.Entry entry)
     {
         var disk = _world.Nodes[Number].Disk;
@@ -83,7 +84,7 @@ internal sealed class SybilNode : IHostile
             _world.Timings.LeaseTtlMs);
     }
 
-    /// <summary>Says that it is fetching a slice, and comes before everybody.</summary>
+    /// <summary>Publishes a claim with a score that outranks all others.</summary>
     public void SayClaim(Core.Content.Models.Entry entry, int slice, int percent, SliceProgressMap? parts = null) =>
         Say(
         RecordKind.Claim, RecordBodies.CreateSliceSubject(entry.ModelId, slice), new Claim
@@ -94,7 +95,7 @@ internal sealed class SybilNode : IHostile
             Parts = ByteString.CopyFrom((parts ?? SliceProgressMap.Empty).ToArray()),
         }, _world.Timings.U2.ClaimTtlMs);
 
-    /// <summary>Says that a node is down, whatever that node does.</summary>
+    /// <summary>Reports a node as down, regardless of its real state.</summary>
     public void SayDown(Core.Common.Identity.NodeId subject) => Say(
         RecordKind.Observation, subject.Hash.ToArray(), new Observation { Down = true, SinceMs = (ulong)UnixMs },
         24 * 3_600_000);

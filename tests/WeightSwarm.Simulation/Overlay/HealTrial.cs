@@ -4,13 +4,13 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
-/// Two halves that cannot reach each other for a day, in which everybody speaks, and then whole again.
+/// Partitions the network in half for a day in which every node publishes, then measures the recovery.
 /// </summary>
 internal static class HealTrial
 {
     private const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute;
 
-    /// <summary>Of a large network only so many speak, or the sets would not fit.</summary>
+    /// <summary>Maximum number of publishing nodes, so that the record sets of a large network fit in memory.</summary>
     private const int MaxAuthors = 1_000;
 
     public static void Run(ulong seed, int nodes, SortedDictionary<string, long> figures, TextWriter? progress)
@@ -35,9 +35,9 @@ internal static class HealTrial
         world.Cut(node => half.Contains(node) ? 1 : 0);
         world.RunFor(cutMs);
         var (records, bytes) = Lacking(world, newest);
-        progress?.WriteLine($"cut for {cutMs / Hour} h: {world.Events} events, {records} records are lacking");
+        progress?.WriteLine($"partitioned for {cutMs / Hour} h: {world.Events} events, {records} records missing");
         if (records < nodes * (long)newest.Length / 4)
-            throw new ScenarioFailedException($"only {records} records are lacking after the cut: it was none");
+            throw new ScenarioFailedException($"only {records} records are missing, so the partition had no effect");
         world.Net.ClearCounts();
         world.Cut(null);
         var healedMs = world.RunUntil(15 * Minute, Second, () => Lacking(world, newest).Records == 0);
@@ -50,7 +50,7 @@ internal static class HealTrial
         figures["all bytes per 1000 of the least"] = world.Net.Bytes.Sum() * 1000 / bytes;
     }
 
-    /// <summary>What all nodes together have yet to hear.</summary>
+    /// <summary>Counts the missing records and their bytes over all nodes.</summary>
     private static (long Records, long Bytes) Lacking(OverlayWorld world, Record[] newest)
     {
         long records = 0, bytes = 0;

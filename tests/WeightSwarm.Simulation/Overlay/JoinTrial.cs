@@ -5,22 +5,21 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
-/// A newcomer with an invite to three nodes of a few that know everything: until it knows everything, too. Each member
-/// has a node record and two holdings, written within a day, or in the last month and kept by a renewal of the last
-/// day. What checking their signatures takes does not count here. In a network that is parted the few know, and the
-/// newcomer gets, all but the holdings of most buckets.
+/// Measures a new node's initial sync, from an invite that lists three of a few fully synced nodes. Each member has a
+/// node record and two holdings, written within the last day, or within the last month and renewed in the last day.
+/// Signature verification time is not included. In a sharded network, the holdings of most buckets are left out.
 /// </summary>
 internal static class JoinTrial
 {
     private const long Second = 1_000, Minute = 60 * Second, Day = 86_400 * Second;
     private const int Veterans = 6, HoldingsOfOne = 2;
 
-    /// <param name="seed">Of the run.</param>
-    /// <param name="members">How many there are.</param>
-    /// <param name="renewed">Their records are up to a month old.</param>
-    /// <param name="figures">What comes of it.</param>
-    /// <param name="progress">Told how far it is.</param>
-    /// <param name="buckets">To how many buckets they subscribe; null: the network is not parted.</param>
+    /// <param name="seed">The random seed.</param>
+    /// <param name="members">Number of members.</param>
+    /// <param name="renewed">Whether records are up to a month old and kept alive by renewals.</param>
+    /// <param name="figures">Receives the results.</param>
+    /// <param name="progress">Receives progress messages.</param>
+    /// <param name="buckets">Number of subscribed buckets; null if the network is not sharded.</param>
     public static void Run(
         ulong seed, int members, bool renewed, SortedDictionary<string, long> figures, TextWriter? progress,
         int? buckets = null)

@@ -4,9 +4,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
-/// What leases cost in a day: of nodes that have a node record and twelve holdings each, with keys of the real length.
-/// Once they are all written anew, once one renewal keeps them, and once nobody says anything: that is what the rest
-/// costs. One node is away for that day, and catches up.
+/// Measures the daily traffic of leases, with a node record and twelve holdings per node and keys of realistic length.
+/// Compares rewriting every record and sending one renewal against a baseline with no publishing. One node is offline
+/// for the day and then catches up.
 /// </summary>
 internal static class LeaseTrial
 {
@@ -25,14 +25,14 @@ internal static class LeaseTrial
             figures[$"{way}: bytes per node and day"] = RunDay(seed, nodes, way, speak, figures, progress) - quiet;
     }
 
-    /// <summary>All bytes that a node sends in a day.</summary>
+    /// <summary>Simulates one day and returns the mean bytes sent per node.</summary>
     private static long RunDay(
         ulong seed, int nodes, string way, Func<Member, long, IEnumerable<Record>> speak,
         SortedDictionary<string, long> figures, TextWriter? progress)
     {
         var world = new OverlayWorld(seed, nodes);
         var members = Enumerable.Range(0, nodes).Select(n => new Member(world, n)).ToArray();
-        // Their own leases outlive the day of which this is the measure.
+        // The initial leases outlast the measured day.
         world.GiveAll([.. members.SelectMany(m => m.Again(world.Now.UnixMs))]);
         world.StartAll(nodes <= 256 ? nodes : 48, monitors: 8);
         world.RunFor(7 * Minute);
@@ -71,7 +71,7 @@ internal static class LeaseTrial
         figures[$"{way}: bytes that it was sent until then"] = world.Net.SentTo[away];
     }
 
-    /// <summary>A node with what it says of itself.</summary>
+    /// <summary>A node and its published records.</summary>
     private sealed class Member(OverlayWorld world, int number)
     {
         public int Number => number;

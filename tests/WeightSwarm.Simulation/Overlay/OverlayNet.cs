@@ -7,9 +7,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
-/// The network of an overlay run: reliable ordered streams with a latency for each pair and jitter for each frame.
-/// What is on its way to a dead host, or across a cut, is lost with its stream, which both ends find out by its
-/// silence; so a cut must last for longer than a stream may be silent.
+/// The network of an overlay run: reliable ordered streams with per-pair latency and per-frame jitter. Frames to a dead
+/// host or across a partition are lost with their stream, which both ends detect by its silence. A partition must
+/// therefore outlast the stream idle timeout.
 /// </summary>
 internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
 {
@@ -36,19 +36,21 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
 
     /// <summary>Frames by kind since the counts were cleared.</summary>
     public long[] Frames { get; } = new long[32];
-    /// <summary>Bytes by kind, with what a frame costs on the wire besides.</summary>
+    /// <summary>Bytes by frame kind, including wire overhead.</summary>
     public long[] Bytes { get; } = new long[32];
-    /// <summary>Bytes that each node sent.</summary>
+    /// <summary>Bytes sent by each node.</summary>
     public long[] SentBy { get; } = new long[world.Nodes.Length];
-    /// <summary>Bytes that each node was sent.</summary>
+    /// <summary>Bytes sent to each node.</summary>
     public long[] SentTo { get; } = new long[world.Nodes.Length];
-    /// <summary>Ids in announcements.</summary>
+    /// <summary>Number of ids in announcements.</summary>
     public long AnnouncedIds { get; private set; }
-    /// <summary>Records in pushes.</summary>
+    /// <summary>Number of records in pushes.</summary>
     public long PushedRecords { get; private set; }
     public int OpenStreams => _links.Count;
 
-    /// <summary>Every node in a network group of its own, up to 50,000 nodes, and two in one above.</summary>
+    /// <summary>
+    /// Returns a node's address. Each node has its own network group up to 50,000 nodes; above that, two share one.
+    /// </summary>
     public static IPEndPoint AddressOf(int node) =>
         new(new IPAddress([(byte)(20 + node % 200), (byte)(node / 200 % 250), (byte)(node / 50_000), 1]), 7000);
 
@@ -110,7 +112,7 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
         else TellClosed(link, other);
     }
 
-    /// <summary>Some hosts are gone, and nobody says so.</summary>
+    /// <summary>Removes hosts without notifying their peers.</summary>
     public void Vanish(IReadOnlySet<int> nodes)
     {
         foreach (var link in _links.Values)
@@ -143,7 +145,7 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
         var node = world.Nodes[link.End(to)];
         if (!node.Up || !world.Reaches(link.End(1 - to), link.End(to))) return;
         if (link.Open[to]) node.Arrive(new SessionId(link.Id), frame);
-        // A host that does not know the stream answers with a reset.
+        // A host that does not know the stream replies with a reset.
         else if (link.Open[1 - to]) TellClosed(link, 1 - to);
     }
 

@@ -12,8 +12,8 @@ using Frame = WeightSwarm.V1.Frame;
 namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
-/// One node of an overlay run: the real gossip and the real set of records, driven as <see cref="SwarmCore"/> and its
-/// driver do, without liveness, plans and disks.
+/// A node of an overlay run: the real gossip layer and record set, driven as by <see cref="SwarmCore"/> and its driver,
+/// but without liveness, planning or disks.
 /// </summary>
 internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
 {
@@ -27,11 +27,11 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
     public bool Up => _gossip is not null && !Dead;
     public bool Dead { get; private set; }
     public RecordSet Records { get; } = new(world.Network, world.Founder, world.Known);
-    /// <summary>The nodes to which it keeps a stream, to be watched by them.</summary>
+    /// <summary>The nodes that monitor this one. It keeps a stream to each.</summary>
     public IReadOnlyList<NodeId> Monitors { get; set; } = [];
-    /// <summary>Those, and whom it watches itself.</summary>
+    /// <summary>Its monitors and the nodes that it monitors.</summary>
     public HashSet<NodeId> Ties { get; } = [];
-    /// <summary>What its peers did that they must not, in its eyes.</summary>
+    /// <summary>Number of protocol violations that it has recorded for its peers.</summary>
     public long Violations => _gossip?.Admission.Violations.Values.Sum() ?? 0;
     public IEnumerable<PeerSession> Peers => _gossip?.Peers ?? [];
 
@@ -45,7 +45,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
 
     bool IMembers.HasMonitoringLink(NodeId peer) => Ties.Contains(peer);
 
-    /// <summary>Starts with what it has, and the addresses of some members.</summary>
+    /// <summary>Starts the node with its current records and the addresses of some members.</summary>
     public void Start(IEnumerable<Record> members, IEnumerable<IPEndPoint> invited)
     {
         var random = new SplitMix64(SplitMix64.Mix(world.Seed ^ (ulong)number << 20));
@@ -68,7 +68,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
         _broadcast?.Forget();
     }
 
-    /// <summary>Publishes a record of its own.</summary>
+    /// <summary>Publishes one of the node's own records.</summary>
     public void Publish(Record record)
     {
         Records.Offer(record, world.Now);
@@ -156,7 +156,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
         }
     }
 
-    /// <summary>The next moment of a kind; one that an earlier one has overtaken does nothing.</summary>
+    /// <summary>A timer that keeps only its earliest deadline; superseded alarms do nothing.</summary>
     private sealed class Moment(int rank, Action ring)
     {
         private long _atMs = long.MaxValue;

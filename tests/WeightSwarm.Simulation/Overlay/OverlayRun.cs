@@ -5,12 +5,10 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Overlay;
 
-/// <summary>
-/// The verb <c>overlay</c>: the overlay alone, at sizes that a whole core is too big for.
-/// </summary>
+/// <summary>The <c>overlay</c> command: simulates only the overlay, at sizes too large for complete cores.</summary>
 internal static class OverlayRun
 {
-    /// <summary>What can be run alone.</summary>
+    /// <summary>Names of the trials that can be run individually.</summary>
     public static IEnumerable<string> PartNames => Parts(0).Select(part => part.Part);
 
     public static int Run(string[] args, TextWriter output, TextWriter errors)
@@ -71,7 +69,7 @@ internal static class OverlayRun
     }
 }
 
-/// <summary>The options of overlay.</summary>
+/// <summary>Options of the overlay command.</summary>
 internal sealed record OverlayOptions(ulong FirstSeed, ulong LastSeed, int Nodes, string? Only, string? JsonFile)
 {
     public static OverlayOptions? Parse(string[] args)

@@ -7,8 +7,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
-/// Many nodes with their overlay, broadcast and reconciliation, and nothing else. Above a few hundred nodes each knows
-/// a uniform sample of the members instead of all: whom it draws as a neighbour is as random, and 100,000 nodes fit.
+/// Simulates only the overlay, broadcast and reconciliation of many nodes. Above a few hundred nodes, each knows a
+/// uniform sample of the members: neighbour selection stays just as random, and 100,000 nodes fit in memory.
 /// </summary>
 internal sealed class OverlayWorld
 {
@@ -41,7 +41,7 @@ internal sealed class OverlayWorld
     public long NowMs => _schedule.NowMs;
     public Instant Now => new(BootMs + NowMs, SimWorld.EpochUnixMs + NowMs);
     public long Events { get; private set; }
-    /// <summary>Told of every record that a node newly has from another.</summary>
+    /// <summary>Called for each new record that a node receives from a peer.</summary>
     public Action<OverlayNode, Record>? Heard { get; set; }
 
     public static long TrueMs(long monotonicMs) => monotonicMs <= BootMs ? 0 : monotonicMs - BootMs;
@@ -55,7 +55,9 @@ internal sealed class OverlayWorld
         for (var until = NowMs + ms; _schedule.Step(until);) Events++;
     }
 
-    /// <summary>Runs until the condition holds, looking every so often; the time that it took, or -1 ms.</summary>
+    /// <summary>
+    /// Runs until the condition holds, checking at the given interval. Returns the ms elapsed, or -1 on timeout.
+    /// </summary>
     public long RunUntil(long withinMs, long everyMs, Func<bool> condition)
     {
         for (var start = NowMs; ; RunFor(everyMs))
@@ -65,21 +67,21 @@ internal sealed class OverlayWorld
         }
     }
 
-    /// <summary>Some hosts lose power at the same moment.</summary>
+    /// <summary>Powers off the given hosts simultaneously.</summary>
     public void Crash(IReadOnlySet<int> nodes)
     {
         foreach (var node in nodes) Nodes[node].Crash();
         Net.Vanish(nodes);
     }
 
-    /// <summary>Nodes of the same side reach each other; null heals.</summary>
+    /// <summary>Partitions the network by side; null heals it.</summary>
     public void Cut(Func<int, int>? sideOf) => _sideOf = sideOf;
 
     public bool Reaches(int a, int b) => _sideOf is null || _sideOf(a) == _sideOf(b);
 
     public void Accepted(OverlayNode node, Record record) => Heard?.Invoke(node, record);
 
-    /// <summary>A new node record of a node, as big as they are.</summary>
+    /// <summary>Creates a new node record of realistic size.</summary>
     public Record NodeRecord(int node)
     {
         _seqs[node] = Math.Max(_seqs[node] + 1, (ulong)Now.UnixMs);
@@ -94,8 +96,8 @@ internal sealed class OverlayWorld
     }
 
     /// <summary>
-    /// Starts all nodes within half a minute, each with the charter, a sample of the members and its monitors. These
-    /// are drawn at random; a core's are, too, by the ids.
+    /// Starts all nodes within half a minute, each with the charter, a sample of the members and its monitors. Monitors
+    /// are drawn at random, as a core's effectively are by node id.
     /// </summary>
     public void StartAll(int sample, int monitors)
     {
@@ -118,7 +120,7 @@ internal sealed class OverlayWorld
         }
     }
 
-    /// <summary>These members' records, and no others, are in every set from the beginning.</summary>
+    /// <summary>Adds the records to every node's set directly.</summary>
     public void GiveAll(IReadOnlyList<Record> records)
     {
         foreach (var node in Nodes)
@@ -126,7 +128,7 @@ internal sealed class OverlayWorld
                 node.Records.Offer(record, Now);
     }
 
-    /// <summary>A node that runs, drawn at random.</summary>
+    /// <summary>Picks a random running node.</summary>
     public OverlayNode Any()
     {
         while (true)

@@ -4,8 +4,10 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Overlay;
 
-/// <summary>What comparing two sets costs: of equal ones, and when one side has missed the newest. The records
-/// themselves are not counted, nor are the frames' own costs.</summary>
+/// <summary>
+/// Measures the cost of reconciling two sets, both when they are equal and when one has missed records. The records
+/// themselves and the frame overhead are not counted.
+/// </summary>
 internal static class ReconcileTrial
 {
     private const uint Today = 20_800;
@@ -13,7 +15,7 @@ internal static class ReconcileTrial
     public static void Run(ulong seed, int records, SortedDictionary<string, long> figures)
     {
         var random = new SplitMix64(seed);
-        // As leases are: all renewed within a day. And as a catalogue is: a little on each of a thousand days.
+        // Leases are all renewed within a day; a catalogue is spread over a thousand days.
         foreach (var (name, days) in new[] { ("leases", 2), ("catalogue", 1_000) })
         {
             var (ours, theirs) = (new RecordIndex(), new RecordIndex());
@@ -28,12 +30,12 @@ internal static class ReconcileTrial
             var missed = 0;
             foreach (var goal in new[] { 100, 1_000, Math.Max(2_000, records / 10) })
             {
-                // What was said on the day that the other side was away.
+                // Records published on the day that the other side was offline.
                 for (; missed < goal; missed++) ours.Add(Item(random, Today + 1));
                 Say(figures, $"{name}: a day with {goal} missed", Compare(ours, theirs), goal);
             }
             for (var i = 0; i < 100; i++) theirs.Add(Item(random, Today - (uint)random.NextBelow(days)));
-            // As when a few renewals were lost among many.
+            // Simulates a few lost renewals scattered among many.
             var scattered = new RecordIndex();
             for (long at = 0; at < theirs.Count; at++) scattered.Add(theirs.GetAt(at));
             for (var i = 0; i < 100; i++) scattered.Remove(theirs.GetAt(random.NextBelow(theirs.Count)));
@@ -67,7 +69,7 @@ internal static class ReconcileTrial
     {
         var (initiator, responder) = (new Reconciler(ours), new Reconciler(theirs));
         var (bytes, messages) = (0L, 0);
-        // As many sessions as it takes.
+        // Run as many sessions as needed.
         for (ulong session = 1; ; session++)
         {
             var (more, some) = Exchange(initiator, responder, session);

@@ -7,7 +7,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Overlay;
 
-/// <summary>Records as a node writes them, for sets of any size.</summary>
+/// <summary>Creates realistic records for sets of any size.</summary>
 internal static class Samples
 {
     public static Record NodeRecord(
@@ -36,7 +36,7 @@ internal static class Samples
         return EnvelopeCodec.Write(key, network, RecordKind.Node, [], body, seq, issuedMs, Timings.Real.LeaseTtlMs);
     }
 
-    /// <summary>The holding of a node that keeps some slices of a model of 256.</summary>
+    /// <summary>Creates a holding for some slices of a model with 256 slices.</summary>
     public static Record Holding(NetworkId network, WideKey key, int model, ulong seq, long issuedMs)
     {
         var verified = new byte[32];
@@ -47,7 +47,7 @@ internal static class Samples
             key, network, RecordKind.Holding, subject, body, seq, issuedMs, Timings.Real.LeaseTtlMs);
     }
 
-    /// <summary>A fetch of a slice that is half done.</summary>
+    /// <summary>Creates a claim for a half-fetched slice.</summary>
     public static Record Claim(NetworkId network, WideKey key, int model, ulong seq, long issuedMs)
     {
         byte[] subject = [.. Hash256.Compute(BitConverter.GetBytes(model)).ToArray(), 0, 0, 0, (byte)model];
@@ -62,13 +62,13 @@ internal static class Samples
             key, network, RecordKind.Claim, subject, body, seq, issuedMs, Timings.Real.U2.ClaimTtlMs);
     }
 
-    /// <summary>What a monitor says of a node that came back.</summary>
+    /// <summary>Creates a monitor's observation that a node is back online.</summary>
     public static Record Observation(NetworkId network, WideKey key, WideKey subject, ulong seq, long issuedMs) =>
         EnvelopeCodec.Write(
             key, network, RecordKind.Observation, subject.Id.Hash.ToArray(),
             new V1.Observation { SinceMs = (ulong)issuedMs }, seq, issuedMs, Timings.Real.LeaseTtlMs);
 
-    /// <summary>What an auditor passed in a day and a half: so many copies.</summary>
+    /// <summary>Creates an audit report covering a day and a half, with the given number of passed replicas.</summary>
     public static Record AuditReport(NetworkId network, WideKey key, int copies, ulong seq, long issuedMs)
     {
         var body = new V1.AuditReport();

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.Overlay;
 
-/// <summary>How records spread: when each that is followed came to each node that was there at its birth.</summary>
+/// <summary>Tracks how long records take to reach the nodes that were running when they were published.</summary>
 internal sealed class Spread
 {
     private readonly OverlayWorld _world;
@@ -23,11 +23,11 @@ internal sealed class Spread
         public List<long> DelaysMs { get; } = [];
     }
 
-    /// <summary>Nodes reached, of those who were to be.</summary>
+    /// <summary>Number of deliveries made and expected.</summary>
     public (long Reached, long All) Reach =>
         (_followed.Values.Sum(f => f.DelaysMs.Count), _followed.Values.Sum(f => (long)f.Nodes));
 
-    /// <summary>A node says something that is followed.</summary>
+    /// <summary>Publishes a node record and tracks it.</summary>
     public void Publish(OverlayNode from)
     {
         var record = _world.NodeRecord(from.Number);
@@ -37,11 +37,13 @@ internal sealed class Spread
 
     public void Forget() => _followed.Clear();
 
-    /// <summary>Nodes reached within a time, per million of those who were to be.</summary>
+    /// <summary>Returns the deliveries made within the given time, per million expected.</summary>
     public long ReachedWithin(long ms) =>
         _followed.Values.Sum(f => f.DelaysMs.Count(d => d <= ms)) * 1_000_000L / Math.Max(1, Reach.All);
 
-    /// <summary>The delay that so many per thousand of those reached stay within, ms; -1 for none.</summary>
+    /// <summary>
+    /// Returns a quantile (per thousand) of the delivery delay in ms; -1 if there were no deliveries.
+    /// </summary>
     public long DelayMs(int perThousand)
     {
         var sorted = _followed.Values.SelectMany(f => f.DelaysMs).Order().ToList();

@@ -2,12 +2,12 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Overlay;
 
-/// <summary>Broadcast when all is well, and after a part of the nodes are gone at once, unannounced.</summary>
+/// <summary>Measures broadcast in a healthy network, and after a share of the nodes crash simultaneously.</summary>
 internal static class SpreadTrial
 {
     private const long Second = 1_000, Minute = 60 * Second;
 
-    /// <summary>Above so many nodes each knows a sample.</summary>
+    /// <summary>Above this number of nodes, each knows only a sample of the members.</summary>
     private const int KnowsAll = 256;
 
     public static void Run(
@@ -41,7 +41,7 @@ internal static class SpreadTrial
         world.RunFor(20 * Second);
     }
 
-    /// <summary>Now and then two are on their way at once.</summary>
+    /// <summary>Measures steady-state broadcast, in which two records are occasionally in flight together.</summary>
     private static void Steady(OverlayWorld world, Spread spread, int times, SortedDictionary<string, long> figures)
     {
         world.Net.ClearCounts();

@@ -12,10 +12,9 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
-/// The memory of one whole core that knows a network: of each member a node record and two holdings, written within a
-/// month, and the renewal that keeps them; an entry for ten members; and all that the core makes of them, the view and
-/// the plan among it. In a network that is parted it knows the holdings of 17 buckets of 1,024. What a daemon needs
-/// beside its core is not in it.
+/// Measures the memory of one complete core, including its view and plan but not the rest of the daemon. It knows each
+/// member's node record, two holdings (written within a month) and renewal, and one entry per ten members. In a sharded
+/// network it has the holdings of 17 of the 1,024 buckets.
 /// </summary>
 internal static class StateTrial
 {
@@ -25,7 +24,7 @@ internal static class StateTrial
 
     public static void Run(ulong seed, int nodes, SortedDictionary<string, long> figures)
     {
-        // What the first use of the code leaves in memory is not the network's.
+        // Warm up, so that memory allocated on first use is not counted.
         _ = Make(seed, 10, figures);
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var core = Make(seed, nodes, figures);
