@@ -4,15 +4,17 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>A control service that gives prepared answers and remembers what it was asked.</summary>
+/// <summary>A control service that returns prepared replies and records its requests.</summary>
 internal sealed class FakeControl : Control.ControlBase
 {
     public List<IMessage> Requests { get; } = [];
 
-    /// <summary>What every call answers with; a call that is no stream takes the first.</summary>
+    /// <summary>The replies to every call. A unary call returns only the first.</summary>
     public Func<CancellationToken, IAsyncEnumerable<IMessage>> Answer { get; set; } = _ => Fail();
 
-    /// <summary>What <c>Preview</c> answers with: it goes before another call of the same verb.</summary>
+    /// <summary>
+    /// The reply to <c>Preview</c>. It is separate because a command calls <c>Preview</c> before its main request.
+    /// </summary>
     public Func<AddRequest, PreviewReply> Previewed { get; set; } = _ => new PreviewReply();
 
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
@@ -166,7 +168,7 @@ internal sealed class FakeControl : Control.ControlBase
         lock (Requests) Requests.Add(request);
     }
 
-    /// <summary>The reply of <c>Survey</c> for each model.</summary>
+    /// <summary>Returns the <c>Survey</c> status of each model.</summary>
     public Func<FoundModelInfo, StandingInfo> StandingOf { get; set; } = _ => new();
 
     public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context)
@@ -184,7 +186,7 @@ internal sealed class FakeControl : Control.ControlBase
     {
         Note(request);
         await foreach (var answer in Answer(context.CancellationToken)) return (T)answer;
-        throw new InvalidOperationException("no answer was prepared");
+        throw new InvalidOperationException("no reply was prepared");
     }
 
     private async Task All<T>(IMessage request, IServerStreamWriter<T> stream, ServerCallContext context)
@@ -194,5 +196,5 @@ internal sealed class FakeControl : Control.ControlBase
         await foreach (var answer in Answer(context.CancellationToken)) await stream.WriteAsync((T)answer);
     }
 
-    private static IAsyncEnumerable<IMessage> Fail() => throw new InvalidOperationException("no answer was prepared");
+    private static IAsyncEnumerable<IMessage> Fail() => throw new InvalidOperationException("no reply was prepared");
 }

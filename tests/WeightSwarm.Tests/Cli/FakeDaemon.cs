@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>A fake control service on the socket of a state folder, and command lines that talk to it.</summary>
+/// <summary>A fake control service on a state folder's socket, with helpers that run the CLI against it.</summary>
 internal sealed class FakeDaemon : IAsyncDisposable
 {
     private readonly WebApplication _host;
@@ -36,7 +36,7 @@ internal sealed class FakeDaemon : IAsyncDisposable
         return new FakeDaemon(host, control, folder);
     }
 
-    /// <summary>Runs a verb against a fresh daemon that gives these answers.</summary>
+    /// <summary>Runs a command against a new daemon that returns these replies.</summary>
     public static async Task<CliResult> Run(IEnumerable<IMessage> answers, params string[] args)
     {
         await using var daemon = await StartAsync();
@@ -44,12 +44,12 @@ internal sealed class FakeDaemon : IAsyncDisposable
         return await daemon.RunAsync(args);
     }
 
-    /// <summary>Runs a verb against a fresh daemon that gives this answer.</summary>
+    /// <summary>Runs a command against a new daemon that returns this reply.</summary>
     public static Task<CliResult> Run(IMessage answer, params string[] args) => Run([answer], args);
 
     public void Answer(params IMessage[] answers) => Control.Answer = _ => answers.ToAsyncEnumerable();
 
-    /// <summary>Makes every call fail as a daemon's does.</summary>
+    /// <summary>Makes every call fail with the given gRPC status and trailers.</summary>
     public void Fail(StatusCode status, string message, params (string Key, string Value)[] trailers)
     {
         var metadata = new Metadata();

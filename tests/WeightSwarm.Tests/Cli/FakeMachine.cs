@@ -2,7 +2,7 @@ using WeightSwarm.Cli.Service;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>A machine in a folder of its own, where programs only leave a note that they were run.</summary>
+/// <summary>A machine rooted in a temporary folder, which records programs instead of running them.</summary>
 internal sealed class FakeMachine : IDisposable
 {
     public FakeMachine(bool hasSystemd = true, bool isRoot = true, string? programFolder = null)
@@ -17,20 +17,20 @@ internal sealed class FakeMachine : IDisposable
 
     public Machine Machine { get; init; }
 
-    /// <summary>Every program that was run, with its arguments.</summary>
+    /// <summary>The command line of every program run.</summary>
     public List<string> Runs { get; } = [];
 
-    /// <summary>How the next programs end, by the start of their line; well, when there is no entry.</summary>
+    /// <summary>Program results by command-line prefix. Programs without an entry succeed.</summary>
     public Dictionary<string, ProgramResult> Results { get; } = [];
 
-    /// <summary>A machine that nothing can be done on.</summary>
+    /// <summary>Returns a machine that has no files and cannot run programs.</summary>
     public static Machine Bare() => new()
     {
         Root = "/nonexistent",
         IsRoot = false,
         ProgramFolder = "/usr/lib/weightswarm",
         DotnetFolder = "/usr/share/dotnet",
-        Run = (program, _, _) => throw new InvalidOperationException($"'{program}' is not to be run here"),
+        Run = (program, _, _) => throw new InvalidOperationException($"'{program}' must not be run in this test"),
     };
 
     public void Dispose() => Directory.Delete(Root, recursive: true);

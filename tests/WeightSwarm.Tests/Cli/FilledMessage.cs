@@ -4,10 +4,10 @@ using Google.Protobuf.Reflection;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>An answer of the daemon in which every field says something, and every text is long.</summary>
+/// <summary>Creates daemon replies with every field set and every string long.</summary>
 internal static class FilledMessage
 {
-    /// <summary>Names that differ at their ends alone.</summary>
+    /// <summary>Returns a long name that differs from the others only at its end.</summary>
     public static string Text(int number) =>
         $"someone/{string.Concat(Enumerable.Repeat("Long-Name-", 8))}模型-{number}";
 
@@ -22,7 +22,7 @@ internal static class FilledMessage
     {
         foreach (var field in message.Descriptor.Fields.InDeclarationOrder())
         {
-            // Of the events that come while something is done, the result is the one that is shown.
+            // In a progress stream, only the result event is printed.
             var isOther = field.RealContainingOneof is not null && field.Name != "result";
             if (isOther || field.IsMap || field.FieldType is FieldType.Enum or FieldType.Bytes) continue;
             if (field.Accessor.GetValue(message) is not IList list) field.Accessor.SetValue(message, Value(field, 0));

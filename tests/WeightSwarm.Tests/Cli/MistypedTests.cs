@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>Verbs and options as people type them who do not know them by heart.</summary>
+/// <summary>Suggestions for mistyped commands and options, and command aliases.</summary>
 public sealed class MistypedTests
 {
     [Theory]

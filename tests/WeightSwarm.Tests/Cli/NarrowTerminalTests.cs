@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>What the verbs print fits the terminal, however long the names in it are.</summary>
+/// <summary>Command output fits the terminal, however long the names in it are.</summary>
 public sealed class NarrowTerminalTests
 {
     private static readonly Dictionary<string, Func<IMessage>> _verbs = new()

@@ -2,15 +2,15 @@ using WeightSwarm.Cli;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>A terminal that remembers what was printed.</summary>
+/// <summary>A terminal that records its output.</summary>
 internal sealed class RecordingTerminal : IDisposable
 {
     private readonly StringWriter _out = new() { NewLine = "\n" };
     private readonly StringWriter _error = new() { NewLine = "\n" };
 
-    /// <param name="isTerminal">Whether output goes to people.</param>
-    /// <param name="answers">What they type; null: input is no terminal.</param>
-    /// <param name="width">Columns of the terminal.</param>
+    /// <param name="isTerminal">Whether output goes to a terminal.</param>
+    /// <param name="answers">Text typed at prompts, or null if standard input is not a terminal.</param>
+    /// <param name="width">Terminal width in columns.</param>
     public RecordingTerminal(bool isTerminal = false, string? answers = null, int width = 80) => Terminal = new Terminal
     {
         In = new StringReader(answers ?? ""),
@@ -26,7 +26,7 @@ internal sealed class RecordingTerminal : IDisposable
 
     public Terminal Terminal { get; }
 
-    /// <summary>The environment that commands see.</summary>
+    /// <summary>The environment variables that commands see.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
     public string Out => _out.ToString();

@@ -19,7 +19,7 @@ public sealed class RestoredFilesTests : IDisposable
     [Fact]
     public void RestoredFiles_AndTheFoldersMadeForThem_BelongToTheCaller()
     {
-        // Only root can give files away; for anybody else they stay their own, and the test says just that.
+        // Only root can change a file's owner. For other users, this only checks that the owner is unchanged.
         var caller = Environment.IsPrivilegedProcess ? Somebody : _daemon;
         var earlier = Make("models/earlier.bin");
         var target = Path.Combine(_temp.Root, "models", "org", "tiny");

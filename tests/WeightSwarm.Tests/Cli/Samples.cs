@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>Answers of a daemon that several tests use.</summary>
+/// <summary>Daemon replies shared by several tests.</summary>
 internal static class Samples
 {
     public const string HashV1 = "1111111111111111111111111111111111111111";
@@ -141,7 +141,7 @@ internal static class Samples
         ReadMs = SomeTimeMs,
     };
 
-    /// <summary>The fields of <see cref="Model"/> as JSON, indented so deep.</summary>
+    /// <summary>Returns the fields of <see cref="Model"/> as JSON, indented by the given number of spaces.</summary>
     public static string ModelJson(int depth) =>
         string.Join(",\n", _modelFields.Select(field => new string(' ', depth) + field));
 

@@ -31,7 +31,7 @@ public sealed class AdoptTests : IDisposable
         var (result, requests) = await RunAsync(null, "adopt", "--scan");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.IsType<SurveyRequest>(Assert.Single(requests));
-        string[] words = ["nobody has it", "1 of 3 copies", "safe", "lacks model-00002-of-00002.safetensors"];
+        string[] words = ["nobody has it", "1 of 3 copies", "safe", "is missing model-00002-of-00002.safetensors"];
         var text = string.Join(' ', result.Out.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
         var places = words.Select(word => text.IndexOf(word, StringComparison.Ordinal)).ToList();
         Assert.DoesNotContain(-1, places);

@@ -20,7 +20,7 @@ public sealed class TableTests
         meta-llama/Llama-3.1-8B-Instruct     16 GB   kept here: all of it,
                                                      checked today
         org/m                              1.21 GB   -
-        (--wide shows LICENCE as well)
+        (--wide also shows LICENCE)
 
         """, Print(70));
 
@@ -32,7 +32,7 @@ public sealed class TableTests
                   16 GB   kept here: all of it, checked
                           today
         org/m   1.21 GB   -
-        (--wide shows LICENCE as well)
+        (--wide also shows LICENCE)
 
         """, Print(48));
 
@@ -46,8 +46,7 @@ public sealed class TableTests
             it, checked today
         org/m
           Size: 1.21 GB
-        (--wide shows LICENCE as
-          well)
+        (--wide also shows LICENCE)
 
         """, Print(28));
 

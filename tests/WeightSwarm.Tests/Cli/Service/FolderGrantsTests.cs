@@ -2,7 +2,7 @@ using WeightSwarm.Cli.Service;
 
 namespace WeightSwarm.Tests.Cli.Service;
 
-/// <summary>What the drop-in says of the owner's folders.</summary>
+/// <summary>The systemd drop-in that grants access to the owner's folders.</summary>
 public class FolderGrantsTests
 {
     [Theory]

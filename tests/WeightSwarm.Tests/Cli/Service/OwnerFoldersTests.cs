@@ -2,7 +2,7 @@ using WeightSwarm.Cli.Service;
 
 namespace WeightSwarm.Tests.Cli.Service;
 
-/// <summary>What `service install --folder` and `--read` do with folders that belong to somebody.</summary>
+/// <summary>How <c>service install --folder</c> and <c>--read</c> treat folders that belong to a user.</summary>
 public class OwnerFoldersTests
 {
     [Fact]
@@ -13,7 +13,7 @@ public class OwnerFoldersTests
         Assert.True(result.Code == 0, result.Error);
         Assert.Equal(["/var/lib/weightswarm", "/mnt/disk2/weightswarm"], machine.Runs
             .Where(line => line.StartsWith("install ", StringComparison.Ordinal)).Select(line => line.Split(' ')[^1]));
-        // The whole volume, or it would stay in use after its owner has unmounted it.
+        // The entire volume is granted; otherwise it would stay in use after its owner unmounts it.
         Assert.Contains("ReadWritePaths=-/mnt/disk2", Grants(machine));
         Assert.Contains("may write to /mnt/disk2/weightswarm", result.Error, StringComparison.Ordinal);
     }
@@ -40,7 +40,7 @@ public class OwnerFoldersTests
         using var machine = WithFolder("/mnt/disk2/weightswarm", "ann", mount: "/mnt/disk2");
         var result = await Install(machine, "--folder", "/mnt/disk2");
         Assert.Equal(5, result.Code);
-        Assert.Contains("'/mnt/disk2/weightswarm' belongs to 'ann'", result.Error, StringComparison.Ordinal);
+        Assert.Contains("'/mnt/disk2/weightswarm', but it belongs to 'ann'", result.Error, StringComparison.Ordinal);
         Assert.All(machine.Runs, line => Assert.StartsWith("stat ", line, StringComparison.Ordinal));
     }
 

@@ -184,7 +184,7 @@ public class ServiceTests
         using var machine = new FakeMachine { Results = { ["systemctl restart"] = new(1, "no such unit") } };
         var result = await Run(machine, "install");
         Assert.Equal(1, result.Code);
-        Assert.Contains("'systemctl restart weightswarm.service' ended with 1: no such unit", result.Error,
+        Assert.Contains("'systemctl restart weightswarm.service' exited with code 1: no such unit", result.Error,
             StringComparison.Ordinal);
     }
 
@@ -196,7 +196,7 @@ public class ServiceTests
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Contains("Type=notify\n", result.Out, StringComparison.Ordinal);
         Assert.Contains("WatchdogSec=", result.Out, StringComparison.Ordinal);
-        // The first crashes .NET; the second hides from the daemon that the system was not started anew.
+        // The first setting crashes .NET. The second stops the daemon from detecting that the system has not rebooted.
         Assert.DoesNotContain("\nMemoryDenyWriteExecute=", result.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("\nProcSubset=", result.Out, StringComparison.Ordinal);
         Assert.Empty(machine.Runs);

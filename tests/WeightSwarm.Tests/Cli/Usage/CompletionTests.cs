@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace WeightSwarm.Tests.Cli.Usage;
 
-/// <summary>What the shells themselves make of the completions.</summary>
+/// <summary>Runs the completion scripts in the real shells.</summary>
 public sealed class CompletionTests
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
@@ -44,7 +44,7 @@ public sealed class CompletionTests
         complete --do-complete $argv[2] | string split --fields 1 \t
         """, line);
 
-    // What is typed is handed to a shell on a terminal of its own; it answers with its line when it has completed it.
+    // Types the line into a shell on its own pseudo-terminal, which writes out the line after completing it.
     private static async Task<string> ZshAsync(string line) => await RunAsync("zsh", """
         zmodload zsh/zpty
         zpty shell zsh -f -i
@@ -57,7 +57,10 @@ public sealed class CompletionTests
         cat $1.answer
         """, line);
 
-    /// <summary>Runs a script with the path of the shell's completions and a line; answers its sorted words.</summary>
+    /// <summary>
+    /// Runs a script with the completion file's path and a command line as arguments, and returns its output lines,
+    /// sorted and joined by spaces.
+    /// </summary>
     private static async Task<string> RunAsync(string shell, string script, string line)
     {
         var folder = Directory.CreateTempSubdirectory("weightswarm-completion-").FullName;

@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Cli.Usage;
 
-/// <summary>The manual page, as man(1) shows it.</summary>
+/// <summary>The manual page as rendered by man(1).</summary>
 public sealed class ManualPageTests
 {
     [Fact]

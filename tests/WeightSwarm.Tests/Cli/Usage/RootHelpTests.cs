@@ -12,7 +12,7 @@ public sealed class RootHelpTests
         var root = new CommandLine(terminal.Terminal, FakeMachine.Bare(), (_, _, _) => Task.FromResult(0)).Root;
         var verbs = CommandUsage.From(root).Subcommands.Select(verb => verb.Name).Order();
         var help = (await CliRun.Of("--help")).Out;
-        Assert.Equal(verbs, help.Split("With every verb:")[0].Split('\n')
+        Assert.Equal(verbs, help.Split("Global options:")[0].Split('\n')
             .Where(line => line.StartsWith("  ", StringComparison.Ordinal))
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[0].TrimEnd(',')).Order());
     }

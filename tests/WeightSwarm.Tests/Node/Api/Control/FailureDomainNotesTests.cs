@@ -18,7 +18,7 @@ public sealed class FailureDomainNotesTests
     {
         var swarm = new SwarmFixture().Wanting(2, DomainRule.Subnet).Node(1, subnet: Home).Node(2, subnet: Home);
         var notes = string.Join('\n', FailureDomainNotes.Build(swarm.SeenBy(1)));
-        Assert.Contains("count as one copy", notes, StringComparison.Ordinal);
+        Assert.Contains("their copies of a model count as one", notes, StringComparison.Ordinal);
         Assert.Contains("weightswarm network set --domains node", notes, StringComparison.Ordinal);
         Assert.StartsWith("This node and 1 of the 2 others share a home",
             Assert.Single(FailureDomainNotes.Build(swarm.Node(3, subnet: Elsewhere).SeenBy(1))),

@@ -89,7 +89,7 @@ public sealed class OwnerAuthenticatorTests : IDisposable
     {
         Assert.Equal("", Enter(key));
         Assert.False(_pass.IsOwner(With($"weightswarm-6892={key}")));
-        // What a link says opens no door as a cookie.
+        // A link's key is not valid as a cookie.
         Assert.False(_pass.IsOwner(With($"weightswarm-6892={KeyOf(_pass.CreateLink())}")));
     }
 
@@ -114,7 +114,7 @@ public sealed class OwnerAuthenticatorTests : IDisposable
 
     private static string KeyOf(string link) => link[(link.IndexOf("key=", StringComparison.Ordinal) + 4)..];
 
-    /// <summary>The cookie that a key is exchanged for; empty: it opens nothing.</summary>
+    /// <summary>Exchanges a key for a cookie. Returns an empty string if the key is rejected.</summary>
     private string Enter(string key)
     {
         var context = new DefaultHttpContext();

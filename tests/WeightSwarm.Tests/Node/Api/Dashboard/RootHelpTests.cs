@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Node.Api.Dashboard;
 
-/// <summary>What the owner reads on the first page.</summary>
+/// <summary>The dashboard's overview page.</summary>
 public class RootHelpTests
 {
     private const string Hostile = "<img src=x onerror=alert(1)>\"'&";
@@ -17,7 +17,7 @@ public class RootHelpTests
     public void Heading_OfAGoodDay_SaysSo()
     {
         var page = PageOf(Node(), Samples.Health("org/model", "safe", 3));
-        Assert.Contains(">All well</span></h1>", page, StringComparison.Ordinal);
+        Assert.Contains(">No problems</span></h1>", page, StringComparison.Ordinal);
         Assert.Contains("You keep 1 model alive.", page, StringComparison.Ordinal);
     }
 
@@ -30,7 +30,8 @@ public class RootHelpTests
         node.Troubles.Add(Diagnostic("ports-closed", "note"));
         var page = PageOf(node);
         Assert.Contains(
-            ">2 things need you <small>It is donation-away, it is disk-fails</small>", page, StringComparison.Ordinal);
+            ">2 problems need attention <small>It is donation-away, it is disk-fails</small>", page,
+            StringComparison.Ordinal);
         Assert.Contains("Good to know (1)", page, StringComparison.Ordinal);
         Assert.Contains("<code>weightswarm mend disk-fails</code>", page, StringComparison.Ordinal);
     }
@@ -52,7 +53,7 @@ public class RootHelpTests
         var model = Samples.Health("org/model", "thin", 3);
         (model.TargetCopies, model.Verified, model.Fetching) = (6, 2, 1);
         Assert.Contains(
-            "Copies: 1 here; 1 in other homes, checked; 1 in other homes, not checked yet; 1 on the way; 2 missing",
+            "Copies: 1 here; 1 elsewhere, audited; 1 elsewhere, unaudited; 1 downloading; 2 missing",
             PageOf(Node(), model), StringComparison.Ordinal);
     }
 
@@ -103,7 +104,7 @@ public class RootHelpTests
         Assert.True(Regex.Count(page, "&lt;img src=x") >= 8, page);
     }
 
-    /// <summary>The policy that is sent with each page forbids both, so they would do nothing.</summary>
+    /// <summary>The Content-Security-Policy sent with each page forbids both, so they would have no effect.</summary>
     [Fact]
     public void Page_HasNoInlineStyleOrScript()
     {

@@ -9,8 +9,9 @@ using WeightSwarm.Tests.Core.Content.Provenance;
 
 namespace WeightSwarm.Tests.Node.Catalogue.Provenance;
 
-/// <summary>A proof says something only while everything in it is right, and a spoilt disk says nothing against
-/// it.</summary>
+/// <summary>
+/// A commit proof is accepted only if all of it is valid. Local disk corruption does not invalidate it.
+/// </summary>
 public sealed class CommitProofsTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("weightswarm-test-").FullName;
@@ -59,13 +60,13 @@ public sealed class CommitProofsTests : IDisposable
         Assert.True(finding.IsRejected);
         Assert.Contains(other.Revision, finding.Problem, StringComparison.Ordinal);
 
-        // A small file shows it only by its bytes.
+        // For a small file, the mismatch shows only in its content.
         _repository.InModel("config.json", Hash256.Compute("[]"u8), 2);
         finding = await LookAsync(_repository.Proof().ToBytes(), "[]");
         Assert.True(finding.IsRejected);
-        Assert.Contains("'config.json' is another file in the commit", finding.Problem, StringComparison.Ordinal);
+        Assert.Contains("'config.json' differs from the file in the commit", finding.Problem, StringComparison.Ordinal);
 
-        // The same proof may be right for another model.
+        // The same proof may be valid for another model.
         _repository.InModel("config.json", Hash256.Compute("{}"u8), 2);
         Assert.NotNull((await LookAsync(_repository.Proof().ToBytes(), "{}", model: "another")).Proof);
     }

@@ -8,7 +8,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Node.Export.Restore;
 
-/// <summary>With real engines, whose bans are what is tested.</summary>
+/// <summary>Uses real torrent engines, because their peer bans are under test.</summary>
 public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
@@ -29,7 +29,7 @@ public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
         });
         var right = ScrubbedModel.Files[0].Content[0];
         PutFirstByte(held, (byte)~right);
-        // As behind a router: a holder that dials back would get round its ban.
+        // As if behind NAT: a holder that could connect back would bypass its ban.
         await using var engine = await LibtorrentEngine.CreateAsync(
             LibtorrentMaker.Options with { Settings = ["enable_incoming_tcp=0"] });
         using var staging = RestoreStaging.Open(_content.Entry, Folder.Make("target"));
@@ -38,11 +38,11 @@ public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
 
         var running = fetch.RunAsync(
             _ => Task.FromResult(new RestoreSources([holder.Address], NeedsOrigin: false)), _timeout, default);
-        await Eventually.True(() => fetch.ReceivedCorruptPiece, _timeout, () => "no wrong piece came");
+        await Eventually.True(() => fetch.ReceivedCorruptPiece, _timeout, () => "no corrupt piece arrived");
         PutFirstByte(held, right);
 
         Assert.True(await running);
-        Assert.False(fetch.ReceivedCorruptPiece, "it ended although no ban was lifted");
+        Assert.False(fetch.ReceivedCorruptPiece, "the restore finished without lifting a ban");
         Assert.All(ScrubbedModel.Files, file => Assert.Equal(
             file.Content, File.ReadAllBytes(Path.Combine(staging.Files, _content.Metainfo.Name, file.Path))));
     }

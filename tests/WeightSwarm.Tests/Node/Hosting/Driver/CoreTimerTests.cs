@@ -55,7 +55,7 @@ public class CoreTimerTests
         Assert.Equal(1, Handle());
     }
 
-    /// <summary>Handles what is queued, as the loop does, and answers how many inputs that were.</summary>
+    /// <summary>Handles the queued inputs as the loop does, and returns their number.</summary>
     private int Handle()
     {
         var count = 0;

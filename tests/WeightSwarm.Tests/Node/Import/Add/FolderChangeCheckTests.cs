@@ -35,7 +35,7 @@ public sealed class FolderChangeCheckTests : IDisposable
 
     [Theory]
     [InlineData("w", "changed")]
-    [InlineData("new", "came")]
+    [InlineData("new", "appeared")]
     public async Task Check_AFileThatChangedOrCame_IsRefusedByName(string name, string what)
     {
         _folder.Write("w", [1]);
@@ -53,7 +53,7 @@ public sealed class FolderChangeCheckTests : IDisposable
         var scan = FolderScan.Run(_folder.Root);
         File.Delete(path);
         var refusal = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
-        Assert.Contains($"'{path}' went", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"'{path}' disappeared", refusal.Message, StringComparison.Ordinal);
     }
 
     private Task CheckAsync(FolderScanResult scan) =>

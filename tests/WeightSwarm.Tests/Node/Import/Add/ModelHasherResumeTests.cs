@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Core.Content.Models;
 
 namespace WeightSwarm.Tests.Node.Import.Add;
 
-/// <summary>Hashing that was cut short goes on, and never with hashes of other bytes.</summary>
+/// <summary>Interrupted hashing resumes, but never reuses the hashes of a changed file.</summary>
 public sealed class ModelHasherResumeTests : IDisposable
 {
     private const int K = 16384;
@@ -35,7 +35,7 @@ public sealed class ModelHasherResumeTests : IDisposable
     public async Task Hash_AfterACancelledRun_ReadsOnlyTheRest()
     {
         await CutShort();
-        // Were the file read again, it would get its own hash back.
+        // If the file were read again, its real hash would replace the forged one.
         var forged = Kept(_a) with { Sha256 = Hash256.Compute("forged"u8) };
         _store.Ingest.Save(new IngestKey("n", 2 * K, true), [forged]);
         var model = await Hash("n");
@@ -99,7 +99,9 @@ public sealed class ModelHasherResumeTests : IDisposable
         Assert.Equal(40 * K, again.ReusedBytes);
     }
 
-    /// <summary>One thread takes the files piece by piece in turn: when b is half through, a is finished.</summary>
+    /// <summary>
+    /// Cancels a run midway. A single thread hashes the files in order, so a is finished when b is half done.
+    /// </summary>
     private async Task CutShort()
     {
         using var cancellation = new CancellationTokenSource();

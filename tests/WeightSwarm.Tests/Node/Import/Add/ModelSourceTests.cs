@@ -26,7 +26,7 @@ public sealed class ModelSourceTests : IDisposable
         Assert.Equal(
             (_folder.Path($"models--org--m/snapshots/{Commit}"), "org/m", Commit),
             (source.Path, source.Name, source.Commit));
-        // Each byte once: neither the blobs nor the refs.
+        // Blobs and refs are not listed, so each byte is included once.
         Assert.Equal(["w.bin"], FolderScan.Run(source.Path).Files.Select(file => file.Path));
     }
 

@@ -6,7 +6,7 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Tests.Node.Import.Add;
 
 /// <summary>
-/// Folders without litter keep the info-hashes that the first release gave them; its program computed these.
+/// Folders without junk files keep the info-hashes of the first release, which computed the values here.
 /// </summary>
 public sealed class ReleasedIdentityTests : IDisposable
 {

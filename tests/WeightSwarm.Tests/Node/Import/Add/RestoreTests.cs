@@ -165,7 +165,7 @@ public sealed class RestoreTests : IDisposable
     [Fact]
     public void Publish_OntoAnotherVolume_ChangesNothing()
     {
-        // /dev/shm is a volume of its own on every Linux that has it.
+        // /dev/shm is a separate volume on every Linux system that has it.
         Assert.True(Directory.Exists("/dev/shm"), "this test needs /dev/shm");
         var elsewhere = $"/dev/shm/weightswarm-test-{Guid.NewGuid():N}";
         var result = RestorePublisher.Publish(Staging, elsewhere, _manifest.Files);

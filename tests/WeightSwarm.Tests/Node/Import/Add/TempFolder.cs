@@ -1,6 +1,6 @@
 namespace WeightSwarm.Tests.Node.Import.Add;
 
-/// <summary>A folder of one test, deleted with it.</summary>
+/// <summary>A temporary folder that is deleted when the test ends.</summary>
 internal sealed class TempFolder : IDisposable
 {
     public string Root { get; } = Directory.CreateTempSubdirectory("weightswarm-test-").FullName;

@@ -16,8 +16,8 @@ public sealed class UnchangedNotesTests
             TestRecords.EntryValue("a/b") with { Copies = copies, Origin = origin }, 5, ordered, wanted));
 
     [Theory]
-    [InlineData(0, 2, "still 5 copies are wanted, not 2")]
-    [InlineData(3, 5, "still 3 copies are wanted, not 5")]
+    [InlineData(0, 2, "the target is still 5 copies, not 2")]
+    [InlineData(3, 5, "the target is still 3 copies, not 5")]
     public void Of_OtherCopies_SaysHowManyAreWantedStill(int copies, int ordered, string note) => Assert.Contains(
         note, Assert.Single(
             UnchangedNotes.Format(TestRecords.EntryValue("a/b") with { Copies = copies }, 5, ordered, "")),

@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Import.Adopt;
 
-/// <summary>What is found in the cache that the hub's clients share.</summary>
+/// <summary>Searching the cache that Hugging Face clients share.</summary>
 public sealed class HubCacheSearchTests : IDisposable
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
@@ -76,7 +76,7 @@ public sealed class HubCacheSearchTests : IDisposable
         var blob = ToolStores.Hash(Encoding.UTF8.GetBytes("v.safetensors"));
         _folder.Write($"hub/models--org--m/blobs/{blob}.0a1b2c3d.incomplete", [1]);
         Assert.Equal(["v.safetensors"], Assert.Single(Run().Models).Missing.AsEnumerable());
-        // Of another commit's file it is no concern.
+        // An unfinished download of another commit's file is ignored.
         File.Delete(_folder.Path($"hub/models--org--m/blobs/{blob}.0a1b2c3d.incomplete"));
         _folder.Write($"hub/models--org--m/blobs/{new string('9', 64)}.incomplete", [1]);
         Assert.Empty(Assert.Single(Run().Models).Missing);

@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Import.Adopt;
 
-/// <summary>What is found where Ollama, llama.cpp, LM Studio and people keep models.</summary>
+/// <summary>Searching the model folders of Ollama, llama.cpp and LM Studio, and ordinary folders.</summary>
 public sealed class OtherStoresTests : IDisposable
 {
     private static readonly byte[] _weights = GgufWriter.Small(3, false);
@@ -43,7 +43,7 @@ public sealed class OtherStoresTests : IDisposable
         ToolStores.Ollama(
             _folder.Root, "hf.co/org/Tiny-GGUF/Q4_K_M", ("model", _weights), ("params", "{}"u8.ToArray()));
         var model = Assert.Single(Run().Models);
-        // Without what Ollama adds, so that it is the same as the hub's.
+        // Ollama's extra layers are omitted, so that the model matches the one on Hugging Face.
         Assert.Equal(("org/Tiny-GGUF", "Tiny-Q4_K_M.gguf"), (model.Name, Assert.Single(model.Files).Path));
         File.Delete(model.Files[0].FullPath);
         Assert.Equal(["Tiny-Q4_K_M.gguf"], Assert.Single(Run().Models).Missing.AsEnumerable());

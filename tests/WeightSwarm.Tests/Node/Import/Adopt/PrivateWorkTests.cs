@@ -34,7 +34,7 @@ public sealed class PrivateWorkTests : IDisposable
     [Theory]
     [InlineData("README.md", "", "")]
     [InlineData("trainer_state.json", "{}", "trained here")]
-    [InlineData(".cache/huggingface/download/other.metadata", "", "not exactly what was downloaded")]
+    [InlineData(".cache/huggingface/download/other.metadata", "", "differs from what was downloaded")]
     [InlineData(".git/config", "[remote \"origin\"]\nurl = git@git.corp.example:lab/m", "may be private")]
     [InlineData(".git/config", "[remote \"origin\"]\nurl = https://u:p@huggingface.co/org/m", "")]
     public void Folder_TrainedChangedOrPrivatelyCloned_IsFlagged(string path, string content, string reason)

@@ -38,13 +38,13 @@ public sealed class ModelSectionsTests
         Assert.Equal(
             [("checked", 0, 1000), ("unchecked", 1000, 3000), ("idle", 4000, 1000)],
             row.GetRuns(maxSeparate: 60).Select(run => (run.Kind, run.First, run.Count)));
-        Assert.Equal("1000 parts checked, 3000 parts not checked yet, 1000 parts not counted", row.Describe());
-        Assert.Equal("5000 parts not there", PartRow.FromWhyReply(why, "b", isHere: false).Describe());
+        Assert.Equal("1000 parts audited, 3000 parts unaudited, 1000 parts not counted", row.Describe());
+        Assert.Equal("5000 parts not held", PartRow.FromWhyReply(why, "b", isHere: false).Describe());
     }
 
     [Theory]
-    [InlineData("3 all the time.", 3, 3)]
-    [InlineData("3 now; at the worst 1, 5 June.", 3, 2, 1, 3)]
+    [InlineData("Steady at 3.", 3, 3)]
+    [InlineData("3 now; the lowest was 1 (5 June).", 3, 2, 1, 3)]
     [InlineData("1 now, fewer than before.", 1, 3, 2)]
     public void History_BeginsWithWhatItShows(string words, int copies, params int[] past)
     {

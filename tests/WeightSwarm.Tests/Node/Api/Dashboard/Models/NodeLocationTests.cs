@@ -13,10 +13,10 @@ public sealed class NodeLocationTests
     {
         var swarm = new SwarmFixture().Wanting(2, DomainRule.Subnet)
             .Node(1, subnet: Elsewhere, site: "Ghent").Node(2, subnet: Home).Node(3, op: "acme").Node(4, subnet: Home)
-            // Only the last one shows that the first and the third are one.
+            // Only the last node links the first and the third into one location.
             .Node(5, subnet: Elsewhere, op: "acme").In(5, asn: 0, "BE");
         Assert.Equal(
-            [("Your home or provider", "4 2"), ("Ghent, acme, BE", "1 3 5"), ("Nobody knows where", "6")],
+            [("Your home or provider", "4 2"), ("Ghent, acme, BE", "1 3 5"), ("Unknown location", "6")],
             Places(swarm));
     }
 

@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Core.Content.Formats;
 
 namespace WeightSwarm.Tests.Node.Import.Add.Formats;
 
-/// <summary>Files that were cut by size are looked at as the file that they were.</summary>
+/// <summary>A file split by size is inspected as if it were joined.</summary>
 public sealed class CutFileTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -30,7 +30,7 @@ public sealed class CutFileTests : IDisposable
     [Theory]
     [InlineData("m.gguf.part2of3", "m.gguf.part1of3", "m.gguf.part2of3", "m.gguf.part3of3")]
     [InlineData("m.gguf-split-b", "m.gguf-split-a", "m.gguf-split-b", "m.gguf-split-c")]
-    // Nothing but the header of the whole says that there is a third piece.
+    // Only the joined file's header shows that there is a third piece.
     [InlineData("m.gguf-split-c", "m.gguf-split-a", "m.gguf-split-b", "m.gguf-split-c")]
     public void Inspect_PieceThatLacks_IsNamed(string gone, params string[] names)
     {

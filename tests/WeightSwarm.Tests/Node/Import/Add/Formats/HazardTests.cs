@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Core.Content.Formats;
 
 namespace WeightSwarm.Tests.Node.Import.Add.Formats;
 
-/// <summary>What a model is called by what is in its files, whatever their names.</summary>
+/// <summary>Hazard labels are derived from file contents, regardless of file names.</summary>
 public sealed class HazardTests : IDisposable
 {
     private static readonly byte[] _evil = WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR.");

@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Core.Content.Formats;
 
 namespace WeightSwarm.Tests.Node.Import.Add.Formats;
 
-/// <summary>From a folder on disk to what <c>add</c> says of it.</summary>
+/// <summary>The facts, errors and hazards that <c>add</c> reports for a folder on disk.</summary>
 public sealed class ModelInspectorTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -120,7 +120,7 @@ public sealed class ModelInspectorTests : IDisposable
         Put("model.pt", ZipBytes.Archive(deflated, ("m/data.pkl", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR."))));
         var facts = Inspect();
         Assert.Equal([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle], facts.Facts.Hazards.AsEnumerable());
-        Assert.Contains(facts.Hazards, h => h.Reason == "holds the pickle m/data.pkl, and it imports os.system");
+        Assert.Contains(facts.Hazards, h => h.Reason == "contains the pickle m/data.pkl, and it imports os.system");
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class ModelInspectorTests : IDisposable
         var before = GC.GetAllocatedBytesForCurrentThread();
         var facts = Inspect();
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 << 20);
-        Assert.Contains(facts.Hazards, h => h.Reason.Contains("inflates to more than", StringComparison.Ordinal));
+        Assert.Contains(facts.Hazards, h => h.Reason.Contains("decompresses to more than", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class ModelInspectorTests : IDisposable
         damaged.AsSpan(40, 20).Fill(0xFF);
         Fault("is damaged", damaged);
         var cut = archive.AsSpan().IndexOf("PK\u0001\u0002"u8);
-        Fault("a part of the archive is gone|directory", [.. archive[..20], .. archive[(cut - 20)..]]);
+        Fault("part of the archive is missing|directory", [.. archive[..20], .. archive[(cut - 20)..]]);
         var pickle = WeightBytes.TorchPickle()[..^1];
         Fault("the pickle ends before its STOP", ZipBytes.Archive(false, ("m/data.pkl", pickle)));
     }

@@ -105,7 +105,7 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     [InlineData("delete")]
     public async Task Hash_FileChangedWhileItIsRead_NamesIt(string how)
     {
-        // One worker and few buffers: at the first progress the reader is far from the end of the file.
+        // With one worker and few buffers, the reader is far from the end of the file at the first progress report.
         var path = _folder.Write("w", NaiveTorrent.Content(1, 200 * K));
         var scan = FolderScan.Run(_folder.Root);
         var changed = false;

@@ -77,7 +77,7 @@ public sealed class FolderScanTests : IDisposable
         var notes = LeftOutNotes.Format(scan.LeftOut).ToList();
         Assert.Equal(2, notes.Count);
         Assert.Contains(
-            "'notes.txt' (holds an access token of a hub), 'sub/deep/.env'", notes[0], StringComparison.Ordinal);
+            "'notes.txt' (contains a Hugging Face access token), 'sub/deep/.env'", notes[0], StringComparison.Ordinal);
         Assert.Contains("'.vscode', 'sub/.DS_Store'", notes[1], StringComparison.Ordinal);
     }
 
@@ -110,14 +110,14 @@ public sealed class FolderScanTests : IDisposable
     public void Run_NoFile_IsEmpty()
     {
         Directory.CreateDirectory(_folder.Path("sub"));
-        Fails(ScanOutcome.Empty, "", "no file");
+        Fails(ScanOutcome.Empty, "", "there are no files");
     }
 
     [Fact]
     public void Run_NoBytes_IsEmpty()
     {
         _folder.Write("a", []);
-        Fails(ScanOutcome.Empty, "", "not one byte in the 1 files");
+        Fails(ScanOutcome.Empty, "", "all 1 files in");
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class FolderScanTests : IDisposable
     {
         _folder.Write("a", [1]);
         File.CreateSymbolicLink(_folder.Path("b"), "nowhere");
-        Fails(ScanOutcome.Unsuitable, "", "leads nowhere");
+        Fails(ScanOutcome.Unsuitable, "", "broken symbolic link");
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public sealed class FolderScanTests : IDisposable
     [Fact]
     public void Run_FileWithoutReadRight_IsUnreadable()
     {
-        // Rights do not stop root; files that the kernel only lets one write to do.
+        // Permissions do not apply to root, so for root use a file that the kernel makes write-only.
         _folder.Write("a", [1]);
         const string WriteOnly = "/sys/bus/platform/drivers_probe";
         if (OperatingSystem.IsLinux() && Environment.UserName != "root")
