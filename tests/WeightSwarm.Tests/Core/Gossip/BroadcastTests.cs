@@ -56,7 +56,7 @@ public sealed class BroadcastTests
     public void Push_OfMoreThanAFrameHolds_GoesOnInFramesBelowTheLimit()
     {
         var (from, eager) = (_bench.Linked(2), _bench.Linked(3));
-        // What comes in fills a frame up to 62 KiB; what goes out, up to 48 KiB.
+        // The incoming frame holds up to 62 KiB; outgoing frames hold up to 48 KiB.
         var records = Enumerable.Range(9, 1_000).Select(key => _bench.NodeRecord(key)).ToList();
         records = records[..(62 * 1024 / (records.Max(r => r.Bytes.Length) + 3))];
         var outputs = _bench.Frame(from, Push([.. records]));
@@ -65,7 +65,7 @@ public sealed class BroadcastTests
         Assert.Equal(records.Count, To(outputs, eager).Sum(f => f.Push.Envelopes.Count));
     }
 
-    /// <summary>To the millisecond, whatever the ticks are.</summary>
+    /// <summary>The delays are exact to the millisecond, regardless of the tick interval.</summary>
     [Fact]
     public void IHave_OfARecordThatDoesNotCome_IsAskedForAfter500MsThenEvery250()
     {
@@ -85,12 +85,12 @@ public sealed class BroadcastTests
         Assert.Equal(long.MaxValue, _bench.Core.NextBroadcastMs);
     }
 
-    /// <summary>Two links that have compared their sets since they were made.</summary>
+    /// <summary>Opens two links and waits until their initial reconciliation is over.</summary>
     private (SessionId One, SessionId Two) SettledLinks()
     {
         var links = (_bench.Linked(2), _bench.Linked(3));
         _bench.Ticks(2_400);
-        // Nobody has said anything for as long as a stream lasts.
+        // The peers have been silent for nearly the stream timeout, so keep the streams alive.
         foreach (var link in new[] { links.Item1, links.Item2 })
             _bench.Frame(link, new V1.Frame { Ping = new V1.Ping() });
         return links;
@@ -151,7 +151,9 @@ public sealed class BroadcastTests
         Assert.NotNull(Assert.Single(To(_bench.Frame(second, Push(record)), second)).Prune);
     }
 
-    /// <summary>A prune that crosses it has made the link lazy at the end that grafts.</summary>
+    /// <summary>
+    /// The confirmation is needed because a crossing prune may have made the link lazy at the grafting end.
+    /// </summary>
     [Fact]
     public void Graft_OverALazyLink_IsConfirmedAndOverAnEagerOneIsNot()
     {

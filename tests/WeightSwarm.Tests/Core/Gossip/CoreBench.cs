@@ -10,7 +10,7 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>One core on the bench: the test plays its peers, its driver and its clock.</summary>
+/// <summary>A harness for one core, in which the test acts as its peers, driver and clock.</summary>
 internal sealed class CoreBench
 {
     private long _lastSession;
@@ -30,10 +30,10 @@ internal sealed class CoreBench
     public SwarmCore Core { get; }
     public Instant Now { get; private set; }
 
-    /// <summary>The machine's wall clock is set; the monotonic one goes on.</summary>
+    /// <summary>Sets the wall clock without changing the monotonic clock.</summary>
     public void SetClock(long unixMs) => Now = Now with { UnixMs = unixMs };
 
-    /// <summary>Time passes, and nobody ticks.</summary>
+    /// <summary>Advances time without ticking the core.</summary>
     public void Wait(long ms) => Now = Now.Plus(ms);
 
     public IReadOnlyList<CoreOutput> Handle(CoreInput input) => Core.Handle(input, Now);
@@ -64,7 +64,7 @@ internal sealed class CoreBench
             new CoreInput.SessionOpened(session, new SimKey(7, peer).Id, outbound, AddressOf(peer))));
     }
 
-    /// <summary>A stream on which both have greeted.</summary>
+    /// <summary>Opens a stream and completes the handshake.</summary>
     public SessionId Greeted(int peer, bool outbound = false)
     {
         var (session, _) = Open(peer, outbound);
@@ -72,7 +72,7 @@ internal sealed class CoreBench
         return session;
     }
 
-    /// <summary>A link of the overlay.</summary>
+    /// <summary>Opens a stream and makes it an overlay link.</summary>
     public SessionId Linked(int peer)
     {
         var session = Greeted(peer);

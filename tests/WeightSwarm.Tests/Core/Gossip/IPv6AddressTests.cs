@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>What a node says of its IPv6 address beside an IPv4 one, and who dials it there.</summary>
+/// <summary>How a node advertises an IPv6 address alongside an IPv4 one, and which peers dial it.</summary>
 public sealed class IPv6AddressTests
 {
     private static readonly IPAddress _own = IPAddress.Parse("2a01::1");

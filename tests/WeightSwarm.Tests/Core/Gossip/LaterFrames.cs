@@ -2,10 +2,10 @@ using Google.Protobuf;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>What a daemon of a later version sends: the frames of this one with more in them.</summary>
+/// <summary>Simulates the frames of a later version: this version's frames with additional fields.</summary>
 internal static class LaterFrames
 {
-    /// <summary>Fields of numbers that this version does not know: one of each wire type.</summary>
+    /// <summary>Fields with numbers unknown to this version, one of each wire type.</summary>
     public static byte[] UnknownFields { get; } =
     [
         0xC0, 0x3E, 0x07, // 1000: the number 7
@@ -14,17 +14,17 @@ internal static class LaterFrames
         0xDD, 0x3E, 1, 2, 3, 4, // 1003: four bytes
     ];
 
-    /// <summary>A frame of a kind that this version does not know.</summary>
+    /// <summary>A frame of a kind unknown to this version.</summary>
     public static V1.Frame OfUnknownKind { get; } = V1.Frame.Parser.ParseFrom(UnknownFields);
 
-    /// <summary>The message with unknown fields behind its own.</summary>
+    /// <summary>Returns a copy of the message with unknown fields appended.</summary>
     public static T With<T>(T message)
         where T : IMessage<T> =>
         (T)message.Descriptor.Parser.ParseFrom([.. message.ToByteArray(), .. UnknownFields]);
 
     /// <summary>
-    /// The bytes of a frame as a later version sends it: protocol 2, and unknown fields in the frame, in what it
-    /// carries and in every range. Envelopes are as they are: a later version signs what it adds, in their bodies.
+    /// Encodes a frame as a later version would: protocol 2, with unknown fields in the frame, its payload and every
+    /// range. Envelopes are unchanged, because a later version adds fields only to their signed bodies.
     /// </summary>
     public static byte[] BytesOf(V1.Frame frame)
     {

@@ -8,7 +8,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>What a later version may say to this one, and what becomes of it.</summary>
+/// <summary>How this version handles records and frames from a later version.</summary>
 public sealed class LaterVersionTests
 {
     private readonly CoreBench _bench = new();
@@ -44,7 +44,7 @@ public sealed class LaterVersionTests
         Assert.Equal("2.0", _bench.Core.Nodes[TestRecords.Bob.Id].Version);
     }
 
-    /// <summary>The signature does not cover it: whoever passes the record on could put anything there.</summary>
+    /// <summary>The signature does not cover such a field, so any relay could put anything in it.</summary>
     [Fact]
     public void Envelope_WithAnUnknownField_IsRefused()
     {
@@ -114,7 +114,9 @@ public sealed class LaterVersionTests
         Assert.False(RecordBodies.MapEntry(record).Active);
     }
 
-    /// <summary>Zero is no time: a peer that does not say its own must not pass for one in 1970.</summary>
+    /// <summary>
+    /// Zero means no timestamp: a peer that omits its time must not appear to have a clock set to 1970.
+    /// </summary>
     [Fact]
     public void Pong_WithoutATime_IsNoWordOnTheClock()
     {

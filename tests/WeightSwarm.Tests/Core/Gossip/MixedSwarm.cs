@@ -8,8 +8,8 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 namespace WeightSwarm.Tests.Core.Gossip;
 
 /// <summary>
-/// Cores in one process, joined by streams that carry bytes; every frame is delivered before time passes. Those of the
-/// next version send what <see cref="LaterFrames"/> makes of their frames, and now and then a kind of their own.
+/// Cores in one process, connected by byte streams. Every frame is delivered before time advances. Next-version nodes
+/// encode their frames with <see cref="LaterFrames"/> and periodically send a frame of an unknown kind.
 /// </summary>
 internal sealed class MixedSwarm
 {
@@ -29,7 +29,7 @@ internal sealed class MixedSwarm
             records.All(r => Core.Records.Any(kept => kept.Bytes.Span.SequenceEqual(r.Bytes.Span)));
     }
 
-    /// <summary>Why streams were closed, by whom.</summary>
+    /// <summary>The node and the reason for each closed stream.</summary>
     public IReadOnlyList<string> Closed => _closed;
 
     public Instant Now => _now;

@@ -6,7 +6,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>This version and the next side by side: two nodes of the next one, with one of this between them.</summary>
+/// <summary>Interoperability of two next-version nodes connected through a node of this version.</summary>
 public sealed class MixedSwarmTests
 {
     private readonly MixedSwarm _swarm = new();
@@ -19,7 +19,7 @@ public sealed class MixedSwarmTests
             _next, TestRecords.Charter(TestRecords.Founder, Policy.Default with { Timings = Timings.Drill }));
     }
 
-    /// <summary>Of kind 999, about many subjects, and node records with fields of the next version.</summary>
+    /// <summary>Creates records of kind 999 with various subjects, and node records with next-version fields.</summary>
     private List<Record> Later(int count, int firstKey) =>
     [
         .. Enumerable.Range(firstKey, count).SelectMany(number => new[]
@@ -40,8 +40,8 @@ public sealed class MixedSwarmTests
         var records = Later(5, firstKey: 50);
         foreach (var record in records) _swarm.Publish(_next, record);
         _swarm.Pass(2_000);
-        Assert.True(_old.HasAll(records), "the old node lacks records of the next version");
-        Assert.True(_other.HasAll(records), "the old node did not pass records of the next version on");
+        Assert.True(_old.HasAll(records), "the old node is missing next-version records");
+        Assert.True(_other.HasAll(records), "the old node did not forward next-version records");
         AssertPeace();
     }
 
@@ -57,7 +57,7 @@ public sealed class MixedSwarmTests
         _swarm.Connect(_old, _other);
         _swarm.Pass(2_000);
         foreach (var node in new[] { _next, _old, _other })
-            Assert.True(node.HasAll([.. first, .. second, .. third]), $"node {node.Number} lacks records");
+            Assert.True(node.HasAll([.. first, .. second, .. third]), $"node {node.Number} is missing records");
         AssertPeace();
     }
 

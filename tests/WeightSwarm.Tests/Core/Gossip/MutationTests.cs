@@ -9,7 +9,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>Whatever a peer sends, a core answers: it does not throw, and it does not grow.</summary>
+/// <summary>Fuzzes a core with mutated frames: it must not throw, and its memory use must stay bounded.</summary>
 [Collection(MemoryMeasured.Name)]
 public sealed class MutationTests
 {
@@ -31,7 +31,7 @@ public sealed class MutationTests
         {
             var bytes = Mutate(samples[(int)_random.NextBelow(samples.Count)], samples);
             if (!TryParse(bytes, out var frame)) continue;
-            // Who sent something bad is closed, and banned soon: the next one takes over.
+            // A peer that sends invalid data is disconnected and soon banned, so continue with a new one.
             if (!bench.Core.Peers.Any()) session = bench.Linked(++peer);
             Feed(bench, session, frame, $"mutation {i} of seed {Seed}: {Convert.ToHexString(bytes)}");
             if (i % 100 == 0) bench.Ticks(100);
@@ -55,7 +55,8 @@ public sealed class MutationTests
             var mutated = Mutate(body, [.. bodies.Select(b => b.Body)]);
             if (_random.NextBelow(4) == 0) subject = [.. Mutate(subject, [subject]).Take(64)];
             var key = _random.NextBelow(2) == 0 ? TestRecords.Founder : TestRecords.Bob;
-            // The network's rules themselves stay: a founder can ruin his own network, and no test of robustness.
+            // Leave the charter intact: a founder can always break their own network, which says nothing about
+            // robustness.
             if (kind == RecordKind.Charter) key = TestRecords.Bob;
             if (!bench.Core.Peers.Any()) session = bench.Linked(++peer);
             var push = new V1.Push { Envelopes = { Signed(key, kind, subject, mutated, bench.Now, (ulong)i) } };
@@ -65,12 +66,13 @@ public sealed class MutationTests
             if (bench.Core.Records.Count() > before) taken++;
             if (i % 50 == 0) bench.Ticks(1_000);
         }
-        Assert.True(taken > 100, $"only {taken} mutations were accepted: the test does not reach what lies behind");
+        Assert.True(
+            taken > 100, $"only {taken} mutations were accepted: the test does not reach the code after validation");
         Assert.NotNull(bench.Core.View);
         Assert.NotEmpty(bench.Core.View.Nodes);
     }
 
-    /// <summary>Lengths near 2^31 inside a nested message send the protobuf library outside its buffer.</summary>
+    /// <summary>Lengths near 2^31 in a nested message make the protobuf library go outside its buffer.</summary>
     [Theory]
     [InlineData(RecordKind.Node, "0A000AFFFFFFFF078004")]
     [InlineData(RecordKind.Charter, "12001AFFFFFFFF078004")]
@@ -111,7 +113,7 @@ public sealed class MutationTests
         }
     }
 
-    /// <summary>Any bytes as a body, signed over the layout of records.proto.</summary>
+    /// <summary>Signs arbitrary bytes as a record body, using the layout in records.proto.</summary>
     private static ByteString Signed(SimKey key, RecordKind kind, byte[] subject, byte[] body, Instant now, ulong seq)
     {
         var envelope = new V1.Envelope

@@ -3,7 +3,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>A handful of real cores under virtual time.</summary>
+/// <summary>Runs a few real cores on virtual time.</summary>
 public sealed class OverlayTests
 {
     private static readonly Policy _drill = new(3, Timings.Drill, DomainRule.Node, 64 << 20);
@@ -39,14 +39,14 @@ public sealed class OverlayTests
     {
         using var world = Started(seed, 12);
         var before = Frames(world, V1.Frame.KindOneofCase.Graft);
-        // Half of the links of one node swallow everything from now on; it still has the others.
+        // From now on, half of one node's links silently drop all traffic; its other links still work.
         for (var other = 1; other < 7; other++)
         {
             world.Net.Terrain.Block(11, other);
             world.Net.Terrain.Block(other, 11);
         }
         var entry = world.AddModel(3, 1, 4, 1 << 20);
-        world.RunUntil("the cut off node knows the model", 5_000, 100,
+        world.RunUntil("the partly cut-off node learns of the model", 5_000, 100,
             () => world.Live.All(n => n.Core.View!.Models.Any(m => m.Entry.ModelId == entry.ModelId)));
         world.RunFor(5_000);
         Assert.True(Frames(world, V1.Frame.KindOneofCase.Graft) > before, "nothing was grafted");
@@ -80,8 +80,9 @@ public sealed class OverlayTests
         using var world = Started(8, 20);
         world.Stop(13, hostToo: true);
         var dead = world.Nodes[13].Id;
-        world.RunUntil("everybody misses the dead node", 8_000, 100, () => world.Live.All(n => n.Misses(dead)));
-        // Its record ends after the lease, and every duty that it had moves on.
+        world.RunUntil(
+            "all nodes consider the dead node absent", 8_000, 100, () => world.Live.All(n => n.Misses(dead)));
+        // Its record expires with the lease, and its assignments move to other nodes.
         world.RunFor(60_000);
         Assert.All(world.Live, n => Assert.False(n.Core.Nodes.ContainsKey(dead)));
         Assert.All(world.Live, n => Assert.All(world.Live, o => Assert.False(n.Misses(o.Id))));

@@ -10,7 +10,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip.Admission;
 
-/// <summary>What a core lets in, and what becomes of those who send anything else.</summary>
+/// <summary>The traffic that a core admits, and the penalties for peers that send anything else.</summary>
 public sealed class AdmissionTests
 {
     private readonly CoreBench _bench = new();
@@ -145,11 +145,12 @@ public sealed class AdmissionTests
         var frames = 0;
         IReadOnlyList<CoreOutput> outputs = [];
         for (; BanOf(outputs, 2) is null && frames < 1_000; frames++) outputs = _bench.Frame(session, frame);
-        Assert.Contains("more Push than its budget", BanOf(outputs, 2)?.Details.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "exceeded the rate limit for Push frames", BanOf(outputs, 2)?.Details.Reason, StringComparison.Ordinal);
         Assert.InRange(frames, 41, 200);
     }
 
-    /// <summary>The names of the kinds that a peer floods with, one frame each.</summary>
+    /// <summary>The frame kinds to flood with.</summary>
     public static TheoryData<string> Floods => [.. FloodFrames.Keys];
 
     private static SortedDictionary<string, V1.Frame> FloodFrames { get; } = new(StringComparer.Ordinal)
@@ -212,11 +213,11 @@ public sealed class AdmissionTests
     public void RecordsThatWereAskedFor_AreNotCounted()
     {
         var session = _bench.Linked(2);
-        // A storm that uses up the budget of what nobody asked for.
+        // A burst that exhausts the budget for unsolicited records.
         var storm = Enumerable.Range(0, 4096).Select(i => NodeRecord(i)).ToList();
         foreach (var some in storm.Chunk(500)) _bench.Frame(session, Push(some));
         Assert.Equal(4096, _bench.Core.Nodes.Count);
-        // As many again, all on order by the reconciliation that follows a new link.
+        // The same number again, but all requested by the reconciliation that follows a new link.
         Assert.Contains(To(_bench.Ticks(1_100), session), f => f.KindCase == V1.Frame.KindOneofCase.Reconcile);
         var missed = Enumerable.Range(5_000, 4_096).Select(i => NodeRecord(i)).ToList();
         foreach (var some in missed.Chunk(500)) _bench.Frame(session, Push(some));
@@ -259,7 +260,7 @@ public sealed class AdmissionTests
     {
         for (var i = 0; i < 4; i++) Assert.Null(CloseOf(_bench.Open(2).Outputs, new SessionId(i + 1)));
         var (fifth, outputs) = _bench.Open(2);
-        Assert.Equal("more than 4 streams of one node", CloseOf(outputs, fifth));
+        Assert.Equal("more than 4 streams from one node", CloseOf(outputs, fifth));
     }
 
     [Fact]

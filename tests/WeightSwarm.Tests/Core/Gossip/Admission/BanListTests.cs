@@ -54,7 +54,7 @@ public sealed class BanListTests
     public void Refuses_ANetworkOnceThreeOfItsHostsAreBanned()
     {
         var other = IPAddress.Parse("203.0.113.99");
-        // Many keys at one address are one host.
+        // Many keys at one address count as one host.
         for (var key = 0; key < 20; key++) _bans.Add(Peer(key), IPAddress.Parse("203.0.113.1"), "why", Now);
         _bans.Add(Peer(20), IPAddress.Parse("203.0.113.2"), "why", Now);
         Assert.False(_bans.IsBanned(other, Now));

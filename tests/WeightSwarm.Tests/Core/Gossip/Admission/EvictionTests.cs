@@ -22,7 +22,7 @@ public sealed class EvictionTests
     [Fact]
     public void Choose_TakesTheNewest_OfTheNetworkWithTheMost()
     {
-        // Twenty honest ones, each from elsewhere, and forty of one network that came later and are as near.
+        // Twenty honest peers in different subnets, and forty newer ones in one subnet with the same RTT.
         var honest = Enumerable.Range(1, 20).Select(n => Of(n, (byte)n, openedMs: n));
         var crowd = Enumerable.Range(21, 40).Select(n => Of(n, 99, openedMs: 1_000 + n));
         Assert.Equal(new SessionId(60), Eviction.Choose([.. honest, .. crowd], Secret));
@@ -40,12 +40,14 @@ public sealed class EvictionTests
                 random.NextBelow(2) == 0 ? long.MinValue : random.NextBelow(1_000))).ToList();
             var chosen = Eviction.Choose(guests, random.Next());
             var gone = guests.Single(g => g.Session == chosen);
-            Assert.True(guests.Count(g => g.RttMs <= gone.RttMs) > 8, $"seed {seed}: one of the nearest goes");
+            Assert.True(
+                guests.Count(g => g.RttMs <= gone.RttMs) > 8, $"seed {seed}: evicted one of the lowest-latency peers");
             Assert.True(
                 guests.Count(g => g.LastDeliveryMs >= gone.LastDeliveryMs) > 4,
-                $"seed {seed}: one of the most useful goes");
-            // At most sixteen are kept for other reasons, and half of the rest for this one.
-            Assert.True(guests.Count(g => g.OpenedMs <= gone.OpenedMs) > 22, $"seed {seed}: one of the oldest goes");
+                $"seed {seed}: evicted one of the most useful peers");
+            // At most sixteen are protected for other reasons, and half of the rest by age.
+            Assert.True(
+                guests.Count(g => g.OpenedMs <= gone.OpenedMs) > 22, $"seed {seed}: evicted one of the oldest peers");
         }
     }
 

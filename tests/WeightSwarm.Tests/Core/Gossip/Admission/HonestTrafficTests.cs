@@ -3,7 +3,7 @@ using WeightSwarm.Simulation.Scenarios;
 
 namespace WeightSwarm.Tests.Core.Gossip.Admission;
 
-/// <summary>The limits are for the hostile: whole networks of honest nodes never meet one.</summary>
+/// <summary>The limits target hostile peers: a network of honest nodes never reaches them.</summary>
 public sealed class HonestTrafficTests
 {
     [Theory]
@@ -19,7 +19,7 @@ public sealed class HonestTrafficTests
         Assert.DoesNotContain(closes, reason => reason.Contains("banned", StringComparison.Ordinal));
     }
 
-    /// <summary>A wrong clock is scored, and costs nobody his place in the network.</summary>
+    /// <summary>A wrong clock may lower a peer's score, but never leads to a ban.</summary>
     [Fact]
     public void Run_WithWrongClocks_BansNobody()
     {

@@ -26,7 +26,9 @@ public sealed class TokenBucketTests
         Assert.True(bucket.TryTake(new TokenRate(3, 1_000), 3, long.MaxValue / 2));
     }
 
-    /// <summary>Against the definition: what passes in any span is at most the burst and what flowed back.</summary>
+    /// <summary>
+    /// Checks the definition: the tokens taken in any interval are at most the burst plus the refill.
+    /// </summary>
     [Fact]
     public void TryTake_OverRandomTimes_NeverPassesMoreThanBurstAndRate()
     {
@@ -44,7 +46,7 @@ public sealed class TokenBucketTests
         for (var i = 1; i < passed.Count; i++)
             for (var j = Math.Max(0, i - 200); j < i; j++)
             {
-                // What passed at j itself came before the span.
+                // The tokens taken at j itself precede the interval.
                 var (from, to) = (passed[j], passed[i]);
                 var most = 50 * 1_000_000L + (to.AtMs - from.AtMs) * 7_300;
                 Assert.True((to.Sum - from.Sum) * 1_000_000 <= most, $"seed {Seed}: {from} to {to}");

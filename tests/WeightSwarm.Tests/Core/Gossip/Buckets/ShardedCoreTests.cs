@@ -39,7 +39,7 @@ public sealed class ShardedCoreTests
     private Record[] Crowd(ulong seq = 1) =>
         [.. Enumerable.Range(20, 6).Select(key => _bench.NodeRecord(key, seq))];
 
-    /// <summary>Six members become known, and a tick parts the network.</summary>
+    /// <summary>Announces six members and ticks once, which makes the core shard.</summary>
     private List<CoreOutput> Part(SessionId session)
     {
         _bench.Frame(session, Push(Crowd()));
@@ -80,10 +80,10 @@ public sealed class ShardedCoreTests
         Part(session);
         _bench.Frame(session, Push(Member(20, 2, (uint)Elsewhere), Member(21, 2, (uint)Duty)));
         Assert.Contains(
-            $"bucket {Elsewhere}, of which 5 nodes hear", _bench.Core.ExplainUntracked(ModelIn(Elsewhere)),
+            $"bucket {Elsewhere}, which 5 nodes track", _bench.Core.ExplainUntracked(ModelIn(Elsewhere)),
             StringComparison.Ordinal);
-        // It parted too soon after its start to know the whole of its duty.
-        Assert.Contains("just begun", _bench.Core.ExplainUntracked(ModelIn(Duty)), StringComparison.Ordinal);
+        // The node sharded too soon after startup to know all of its assigned bucket.
+        Assert.Contains("only just started", _bench.Core.ExplainUntracked(ModelIn(Duty)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ShardedCoreTests
         var (from, subscriber, stranger, all) =
             (_bench.Linked(2), _bench.Linked(3), _bench.Linked(4), _bench.Linked(5));
         _bench.Frame(from, Push(Member(3, 1, (uint)Elsewhere), Member(4, 1, (uint)Duty), Member(5, 1)));
-        // This node hears of all, and still heeds the others.
+        // This node subscribes to all buckets, but still respects its peers' subscriptions.
         Assert.Null(_bench.Core.Buckets);
         var record = HoldingIn(Elsewhere, 9);
         var outputs = _bench.Frame(from, Push(record));
@@ -150,7 +150,7 @@ public sealed class ShardedCoreTests
         _bench.Handle(new CoreInput.ModelsWanted([]));
         for (ulong seq = 2; seq < 7; seq++)
         {
-            // The members stay, and the stream does not fall silent.
+            // Renew the members' leases and keep the stream alive.
             _bench.Frame(_bench.Linked((int)seq), Push(Crowd(seq)));
             _bench.Ticks(10_000);
         }
@@ -189,7 +189,7 @@ public sealed class ShardedCoreTests
         Assert.Equal((0, true), (Assert.Single(others).Reconcile.Ranges.Count, others[0].Reconcile.Answer));
     }
 
-    /// <summary>The peer has three records of a bucket.</summary>
+    /// <summary>Reconciles a bucket with a peer that has three records in it.</summary>
     private List<V1.Frame> Compare(SessionId session, int bucket)
     {
         var index = Items.Index(Items.Random(new SplitMix64(1), 3));
@@ -208,7 +208,7 @@ public sealed class ShardedCoreTests
         var frames = To(_bench.Frame(session, new V1.Frame { Reconcile = Opening(scope, new RecordIndex()) }), session);
         Assert.Equal(all.Select(r => r.Id).Order(), frames.SelectMany(f => f.Push?.Envelopes ?? [])
             .Select(e => EnvelopeCodec.Read(e.Memory, TestRecords.Network)!.Id).Order());
-        // It comes once more, and what has changed meanwhile is known.
+        // A second reconciliation reflects the changes since the first.
         var later = HoldingIn(0, 10);
         _bench.Frame(session, Push(later));
         var again = To(_bench.Frame(session, new V1.Frame { Reconcile = Opening(scope, new RecordIndex()) }), session);
@@ -245,7 +245,7 @@ public sealed class ShardedCoreTests
         var session = _bench.Linked(2);
         Part(session);
         Assert.NotNull(_bench.Core.Buckets);
-        // The crowd's leases are over.
+        // The members' leases expire.
         _bench.Wait(40_000);
         var outputs = _bench.Ticks(200);
         Assert.Null(_bench.Core.Buckets);
