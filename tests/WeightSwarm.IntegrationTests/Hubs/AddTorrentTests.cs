@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary><c>add</c> of a magnet link, and of a .torrent that others have made.</summary>
+/// <summary>Tests <c>add</c> with magnet links and third-party .torrent files.</summary>
 public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
 {
     private const string Model = "org/model";
@@ -43,7 +43,9 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         ModelFolder.AssertSame(folder, At("restored"));
     }
 
-    /// <summary>A link has no piece layers: a file's hashes come from one peer, its pieces from another.</summary>
+    /// <summary>
+    /// A magnet link has no piece layers, so a file's hashes may come from one peer and its pieces from another.
+    /// </summary>
     [Fact]
     public async Task HybridMagnet_OfManyFilesAndSeveralSeeders_IsFetched()
     {
@@ -55,7 +57,7 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         await using var first = await StockClient.ServeAsync(torrent, seeds);
         await using var second = await StockClient.ServeAsync(torrent, seeds);
         await using var third = await StockClient.ServeAsync(torrent, seeds);
-        // Only peers that were found by the version 2 hash are asked for piece layers.
+        // Piece layers are requested only from peers found by the v2 hash.
         await using var tracker = new Tracker(first.Port, second.Port, third.Port);
 
         await swarm[0].AskAsync("add", $"{magnet}&tr={tracker.Url}", "--name", "org/many", "--licence", "MIT");
@@ -92,7 +94,7 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         ModelFolder.AssertSame(folder, swarm.At("restored"));
     }
 
-    /// <summary>Answers the magnet link.</summary>
+    /// <summary>Creates a .torrent and returns its magnet link.</summary>
     private static async Task<string> MakeAsync(
         string torrent, string folder, string version, params string[] trackers) =>
         (await RunResult.OfAsync(

@@ -2,7 +2,9 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>What cannot be had of a hub, or may not be passed on, is told before anything is fetched.</summary>
+/// <summary>
+/// A model that is unavailable or may not be redistributed is rejected before anything is downloaded.
+/// </summary>
 public sealed class HubErrorsTests
 {
     private const string Model = "org/Model-1";
@@ -46,7 +48,7 @@ public sealed class HubErrorsTests
         Assert.Equal(Model, added.GetProperty("model").GetProperty("name").GetString());
         Assert.Contains(
             added.GetProperty("notes").EnumerateArray(),
-            note => note.GetString()!.Contains("old/name is called org/Model-1 now", StringComparison.Ordinal));
+            note => note.GetString()!.Contains("old/name has been renamed to org/Model-1", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -73,7 +75,7 @@ public sealed class HubErrorsTests
             ["--state", swarm[0].State, "--json", "add", Model],
             name => name switch { "HF_TOKEN" => hub.Token, "HF_ENDPOINT" => hub.Url, _ => null })).Succeeded().Json;
 
-        // Nobody else could fetch from there.
+        // No origin is recorded, since other nodes could not download a gated model.
         Assert.Equal("", added.GetProperty("model").GetProperty("origin").GetString() ?? "");
         foreach (var line in hub.Log)
             Assert.Equal(

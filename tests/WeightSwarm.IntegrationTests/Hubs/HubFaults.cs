@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>The ways in which hubs are known to misbehave; most stop after a while.</summary>
+/// <summary>Known ways in which hubs misbehave. Most are temporary.</summary>
 internal static class HubFaults
 {
     private const int Times = 2, MaxAtOnce = 300_000;
@@ -21,7 +21,7 @@ internal static class HubFaults
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "unknown"),
     };
 
-    /// <summary>One byte of a file is another than the hub's list says.</summary>
+    /// <summary>Corrupts one byte of a file, so that it no longer matches the listed hash.</summary>
     public static Func<HubRequest, Task<bool>> WrongByte(string path, int times) => async request =>
     {
         if (request.Area != "signed" || request.Path != path || Interlocked.Decrement(ref times) < 0) return false;
@@ -32,7 +32,7 @@ internal static class HubFaults
         return true;
     };
 
-    /// <summary>Some requests for large files are not answered before something has happened.</summary>
+    /// <summary>Delays matching requests for large files until a task completes.</summary>
     public static Func<HubRequest, Task<bool>> Hold(Predicate<HubRequest> which, Task until) => async request =>
     {
         if (request.Area != "signed" || !which(request)) return false;
@@ -83,7 +83,7 @@ internal static class HubFaults
         await then(request);
     }
 
-    /// <summary>Never gives more than so much of a range, and says so (RFC 9110 section 14.2).</summary>
+    /// <summary>Caps the length of each range and reports that in Content-Range (RFC 9110 section 14.2).</summary>
     private static async Task<bool> Cap(HubRequest request)
     {
         if (request.Area != "signed" || request.Last - request.First < MaxAtOnce) return false;
@@ -95,7 +95,7 @@ internal static class HubFaults
         return true;
     }
 
-    /// <summary>Each signed address is good for one request.</summary>
+    /// <summary>Each signed URL is valid for only one request.</summary>
     private static Func<HubRequest, Task<bool>> Expires()
     {
         var used = new ConcurrentDictionary<string, bool>();

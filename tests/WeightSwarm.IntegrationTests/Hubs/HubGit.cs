@@ -3,17 +3,18 @@ using System.Text;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>The git repository behind a model on a hub under test: pointers stand in it for large files.</summary>
+/// <summary>The git repository behind a model on the test hub. Large files are stored as LFS pointers.</summary>
 internal static class HubGit
 {
     private const UnixFileMode Executable = UnixFileMode.UserExecute;
 
-    /// <summary>Beside the files.</summary>
+    /// <summary>Returns the repository's path, next to the model folder.</summary>
     public static string FolderOf(string files) => files + ".git";
 
-    /// <summary>Commits the files, the same way each time; answers the commit's id.</summary>
-    /// <param name="files">The model.</param>
-    /// <param name="keptOf">What the repository has of a file.</param>
+    /// <summary>
+    /// Commits a model folder deterministically and returns the commit id. The callback returns the blob to store for
+    /// each file.
+    /// </summary>
     public static string Make(string files, Func<string, byte[]> keptOf)
     {
         var folder = FolderOf(files);
@@ -40,7 +41,7 @@ internal static class HubGit
         return Encoding.ASCII.GetString(Run(["--git-dir", folder, "rev-parse", "main"])).Trim();
     }
 
-    /// <summary>Runs git without anybody's settings; answers what it printed.</summary>
+    /// <summary>Runs git without system or user configuration and returns its output.</summary>
     public static byte[] Run(IEnumerable<string> arguments, byte[]? input = null, string protocol = "")
     {
         var start = new ProcessStartInfo("git", arguments)

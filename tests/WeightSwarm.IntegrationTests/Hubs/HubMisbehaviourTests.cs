@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>A daemon that one hub after the other treats badly: each has a model of its own.</summary>
+/// <summary>One daemon downloads from a series of misbehaving hubs, each with its own model.</summary>
 public sealed class HubMisbehaviourTests(LoneDonor donor) : IClassFixture<LoneDonor>
 {
     [Theory]

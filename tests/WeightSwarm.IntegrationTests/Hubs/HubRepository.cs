@@ -5,17 +5,17 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>A model on a hub under test: a folder of files, and what the hub says of it.</summary>
+/// <summary>A model on the test hub: a folder of files and the metadata that the hub reports for it.</summary>
 internal sealed record HubRepository(string Name, string Folder)
 {
-    // Hashing large files for every listing takes a busy machine longer than a daemon of pace drill waits for it.
+    // Cached, because on a busy machine hashing large files for every listing exceeds the timeout of --pace drill.
     private static readonly ConcurrentDictionary<(string File, long Bytes, DateTime Written), Lazy<object>> _entries =
         new();
 
-    // What a repository keeps itself; larger files lie beside it, and have their SHA-256 in its list.
+    // Largest file stored in git itself. Larger files use LFS and are listed with their SHA-256.
     private const int MaxOfGit = 10_000;
 
-    /// <summary>40 hexadecimal digits; the same for the same files.</summary>
+    /// <summary>40 hexadecimal digits, determined by the files.</summary>
     public string Commit { get; init; } = HubGit.Make(Folder, KeptOf);
 
     public string Licence { get; init; } = "apache-2.0";

@@ -10,25 +10,25 @@ using Microsoft.Net.Http.Headers;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>One request to a hub under test.</summary>
-/// <param name="Context">Of the server.</param>
-/// <param name="Area">"info", "tree", "git", "resolve", or "signed" for where large files are redirected to.</param>
+/// <summary>One request to the test hub.</summary>
+/// <param name="Context">The server's context.</param>
+/// <param name="Area">"info", "tree", "git", "resolve", or "signed" (the redirect target of files).</param>
 /// <param name="Path">The file's path; empty for the API.</param>
-/// <param name="Number">From 1, over all requests to the area.</param>
+/// <param name="Number">Position among all requests to the area, starting at 1.</param>
 /// <param name="Content">The file's bytes; empty for the API.</param>
 internal sealed record HubRequest(HttpContext Context, string Area, string Path, int Number, byte[] Content)
 {
     public HttpResponse Response => Context.Response;
 
-    /// <summary>First byte asked for.</summary>
+    /// <summary>First byte requested.</summary>
     public int First => (int)(Range?.From ?? 0);
 
-    /// <summary>Last byte asked for.</summary>
+    /// <summary>Last byte requested.</summary>
     public int Last => (int)(Range?.To ?? Content.Length - 1);
 
     private RangeItemHeaderValue? Range => Context.Request.GetTypedHeaders().Range?.Ranges.Single();
 
-    /// <summary>The headers of the right answer.</summary>
+    /// <summary>Sets the status and headers of a correct response.</summary>
     public void Promise()
     {
         if (Range is not null)
@@ -42,8 +42,8 @@ internal sealed record HubRequest(HttpContext Context, string Area, string Path,
 }
 
 /// <summary>
-/// A hub on loopback that answers as the public one does: paged lists, large files behind redirects to signed
-/// addresses, small ones behind relative redirects. It misbehaves as it is told.
+/// A loopback server that behaves like Hugging Face: paged listings, redirects to signed URLs for large files, and
+/// relative redirects for small ones. Faults can be injected.
 /// </summary>
 internal sealed class HubUnderTest : IAsyncDisposable
 {
@@ -64,19 +64,19 @@ internal sealed class HubUnderTest : IAsyncDisposable
         _app.Run(AnswerAsync);
     }
 
-    /// <summary>As <c>--hub</c> takes it.</summary>
+    /// <summary>The value for <c>--hub</c>.</summary>
     public string Url => _app.Urls.Single();
 
-    /// <summary>What was asked for, in order: area, path, range, and "token" where one was sent.</summary>
+    /// <summary>All requests in order: area, path, range, and "token" if one was sent.</summary>
     public IReadOnlyList<string> Log => [.. _log];
 
-    /// <summary>Answers a request in its own way, and then true.</summary>
+    /// <summary>Optionally handles a request itself, and returns true if it did.</summary>
     public Func<HubRequest, Task<bool>> Misbehave { get; set; } = _ => Task.FromResult(false);
 
-    /// <summary>Models that had another name before: by that, the name of today.</summary>
+    /// <summary>Maps the old names of renamed models to their current names.</summary>
     public ConcurrentDictionary<string, string> Renamed { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The token that opens gated models.</summary>
+    /// <summary>The token that unlocks gated models.</summary>
     public string Token { get; set; } = "hf_open";
 
     public static async Task<HubUnderTest> StartAsync(params HubRepository[] models)
@@ -87,14 +87,14 @@ internal sealed class HubUnderTest : IAsyncDisposable
         return hub;
     }
 
-    /// <summary>Adds a model, or replaces it; of its earlier commits the descriptions stay.</summary>
+    /// <summary>Adds or replaces a model. The metadata of its earlier commits stays available.</summary>
     public void Add(HubRepository model) => _models[model.Name] = _commits[(model.Name, model.Commit)] = model;
 
     public void Remove(string model) => _models.TryRemove(model, out _);
 
     public int Requests(string area) => _counts.GetValueOrDefault(area);
 
-    /// <summary>Requests for large files that began before that byte.</summary>
+    /// <summary>Counts the requests for large files that start before the given offset.</summary>
     public int FilesAsked(int upTo) => _log.Count(line => line.StartsWith("signed model-", StringComparison.Ordinal)
         && int.Parse(line.Split("bytes=")[1].Split('-')[0], CultureInfo.InvariantCulture) < upTo);
 
@@ -173,7 +173,7 @@ internal sealed class HubUnderTest : IAsyncDisposable
             context.Response.Headers["X-Repo-Commit"] = model.Commit;
             var escaped = string.Join('/', segments.Select(Uri.EscapeDataString));
             context.Response.StatusCode = model.IsLarge(path) ? 302 : 307;
-            // Another server, as far as a client can tell.
+            // A different host name, so that the client sees another server.
             context.Response.Headers.Location =
                 (model.IsLarge(path) ? Url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal) : "")
                 + $"/signed/{name}/{escaped}?X-Amz-Expires=3600&X-Amz-Signature={Requests("resolve")}";

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>A model that needs another one to run says so until the network has that, too.</summary>
+/// <summary>A model that depends on another reports the dependency until the network has that model too.</summary>
 public sealed class MissingDependenciesTests
 {
     private const string Adapter = "org/Adapter-1", Base = "meta/Base-1";
@@ -38,7 +38,7 @@ public sealed class MissingDependenciesTests
         await using var hub = await HubUnderTest.StartAsync(AdapterOf(swarm, Base), BaseOf(swarm));
         await swarm.DonateAsync(0, "100MB");
 
-        // The look at a hub's model reads its settings, and nothing large.
+        // A dry run reads the model's configuration but no large files.
         var seen = (await swarm[0].AskAsync("add", Adapter, "--dry-run", "--hub", hub.Url)).GetProperty("models")[0];
         Assert.Equal((Base, "base-model", "none"), NeededBy(seen));
         Assert.DoesNotContain(hub.Log, line => line.Contains("adapter_model", StringComparison.Ordinal));
@@ -63,7 +63,7 @@ public sealed class MissingDependenciesTests
     private static HubRepository BaseOf(Swarm swarm) =>
         new(Base, ModelFolder.Make(swarm.At("base"), seed: 3, shards: 1, ModelFolder.MiB));
 
-    /// <summary>What PEFT writes.</summary>
+    /// <summary>Creates an adapter in PEFT's format.</summary>
     private static HubRepository AdapterOf(Swarm swarm, string model)
     {
         var folder = swarm.At("adapter");

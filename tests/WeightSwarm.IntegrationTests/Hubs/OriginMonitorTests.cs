@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Origins;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>What becomes of a model where it came from is noticed, shown, and answered with more copies.</summary>
+/// <summary>Changes at a model's origin are detected and reported, and raise its target number of copies.</summary>
 public sealed class OriginMonitorTests
 {
     private static readonly DaemonStart _watching = new() { Options = ["--local-origins"] };
@@ -16,7 +16,7 @@ public sealed class OriginMonitorTests
         var (doomed, kept) = (Repository(swarm, "org/Doomed", 1), Repository(swarm, "org/Kept", 2));
         await using var hub = await HubUnderTest.StartAsync(doomed, kept);
         await AddAsync(swarm, hub, doomed, kept);
-        // This one does not look itself: it goes by what it is told.
+        // This node does not check origins itself and relies on the other node's reports.
         await swarm.AddNodesAsync(1);
         await swarm.JoinAsync([swarm[1]]);
         await SeesAsync(swarm, 1, doomed.Name, "there");
@@ -28,7 +28,8 @@ public sealed class OriginMonitorTests
         await swarm.HasCopiesAsync(swarm[1], doomed.Name, 2);
         var text = (await CommandLineUnderTest.RunAsync(["--state", swarm[1].State, "health"])).Succeeded().Output;
         Assert.Matches(
-            @"^.*\n\norg/Doomed is gone from 127.0.0.1, first seen .*\. So 2 copies are wanted, not 1\.\n\n"
+            @"^.*\n\norg/Doomed is gone from 127.0.0.1, first seen .*\. "
+            + @"Its target is now 2 copies instead of 1\.\n\n"
             + @"MODEL.*ORIGIN.*\norg/Doomed +2 of 2 +safe +gone .*\norg/Kept +\d of 1 +safe +there ", text);
         using var web = new HttpClient();
         Assert.Contains(

@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
-/// <summary>Whoever restores a model can check that it is the original, when its hub is long gone.</summary>
+/// <summary>The commit proof shows that a restored model is the original, even after its hub is gone.</summary>
 public sealed class ProofTests
 {
     private const string Model = "org/Model-1";
@@ -22,7 +22,7 @@ public sealed class ProofTests
             Assert.Contains("proof kept", Notes(added), StringComparison.Ordinal);
         }
         await swarm.HasCopiesAsync(swarm[1], Model, 2);
-        // It comes by itself to whoever holds the model.
+        // Every holder fetches the proof automatically.
         await swarm.UntilAsync(
             () => Task.FromResult(Directory.EnumerateFiles(
                 Path.Combine(swarm[1].State, "content"), "*", SearchOption.AllDirectories).Count() == 3),
@@ -49,7 +49,7 @@ public sealed class ProofTests
         await using var hub = await HubUnderTest.StartAsync(Make(swarm) with { Commit = new string('a', 40) });
         await swarm.DonateAsync(0, "100MB");
         var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
-        Assert.Contains("no proof kept: git fails", Notes(added), StringComparison.Ordinal);
+        Assert.Contains("no proof kept: git failed", Notes(added), StringComparison.Ordinal);
         (await swarm[0].RunAsync("show", Model, "--proof")).Failed(3, "no-proof", Model);
         var restored = await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
         Assert.Equal(JsonValueKind.Null, restored.GetProperty("proof").ValueKind);
@@ -68,12 +68,12 @@ public sealed class ProofTests
         await swarm.DonateAsync(0, "100MB");
         await swarm.DonateAsync(1, "100MB");
         Assert.Contains(
-            "no proof kept: git fails", Notes(await swarm[0].AskAsync("add", Model, "--hub", hub.Url)),
+            "no proof kept: git failed", Notes(await swarm[0].AskAsync("add", Model, "--hub", hub.Url)),
             StringComparison.Ordinal);
         await swarm.HasCopiesAsync(swarm[1], Model, 2);
         hub.Misbehave = _ => Task.FromResult(false);
 
-        // Whoever did not write the entry cannot change it.
+        // Only the author of the entry can change it.
         Assert.DoesNotContain(
             "proof", Notes(await swarm[1].AskAsync("add", Model, "--hub", hub.Url)), StringComparison.Ordinal);
         var again = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
@@ -97,7 +97,7 @@ public sealed class ProofTests
         await swarm.DonateAsync(0, "100MB");
         var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
         Assert.Contains(
-            "warning: no proof kept: 'config.json' is another file in the commit", Notes(added),
+            "warning: no proof kept: 'config.json' differs from the file in the commit", Notes(added),
             StringComparison.Ordinal);
     }
 
@@ -120,17 +120,17 @@ public sealed class ProofTests
         var proof = (await swarm[0].AskAsync("show", Model, "--proof")).GetProperty("proof");
         Assert.Equal(commit, proof.GetProperty("commit").GetString());
         Assert.Equal(2, proof.GetProperty("files_compared").GetInt32());
-        Assert.False(File.Exists(spy), "a setting of the clone was obeyed");
+        Assert.False(File.Exists(spy), "a command from the clone's git config was run");
     }
 
-    /// <summary>As the manual has it: with nothing but git and sha256sum.</summary>
+    /// <summary>Verifies the proof as the manual describes, using only git and SHA-256.</summary>
     private static async Task GitFindsTheSameAsync(Swarm swarm, HubRepository repository)
     {
         var folder = swarm.At("proof");
         await swarm[1].AskAsync("show", Model, "--proof", "--objects", folder);
         string Git(params string[] arguments) =>
             Encoding.UTF8.GetString(HubGit.Run(["--git-dir", folder, .. arguments])).Trim();
-        // Computes every id again, and fails where one is wrong or missing.
+        // Recomputes every object id and fails if one is wrong or missing.
         Git("fsck", "--strict");
         Assert.Equal(repository.Commit, Git("rev-parse", "main"));
         Assert.Contains("Upload the model", Git("log"), StringComparison.Ordinal);

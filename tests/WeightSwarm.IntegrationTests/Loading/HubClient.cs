@@ -2,13 +2,13 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Loading;
 
-/// <summary>The hub's own programs for JavaScript, from npm, at the versions of their lock files.</summary>
+/// <summary>Runs Hugging Face's JavaScript clients, installed from npm at the versions in their lock files.</summary>
 internal static class HubClient
 {
-    // Half a gigabyte, for the larger of them.
+    // The larger client is half a gigabyte.
     private static readonly TimeSpan _installsWithin = TimeSpan.FromMinutes(10);
 
-    /// <summary>Runs a script of a folder beside the tests; its packages are installed on first use.</summary>
+    /// <summary>Runs a script from a folder next to the tests, installing its packages on first use.</summary>
     public static async Task<RunResult> RunAsync(string folder, string script, params string[] arguments)
     {
         var place = Path.Combine(AppContext.BaseDirectory, "Loading", folder);

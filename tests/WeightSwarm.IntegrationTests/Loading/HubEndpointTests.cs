@@ -5,7 +5,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Loading;
 
-/// <summary>Tools load models through a node as from the hub, which is gone.</summary>
+/// <summary>Tools load models from a node as they would from Hugging Face, after the hub is gone.</summary>
 public sealed class HubEndpointTests(HubIsGoneFixture models) : IClassFixture<HubIsGoneFixture>
 {
     [Fact]

@@ -4,8 +4,8 @@ using WeightSwarm.IntegrationTests.Hubs;
 namespace WeightSwarm.IntegrationTests.Loading;
 
 /// <summary>
-/// A model came from a hub to one node, and the hub is gone. Another node has donated and holds nothing of it, for one
-/// copy is enough.
+/// One node has added a model from a hub that is now gone. A second node has a donation but holds none of the model,
+/// because one copy is enough.
 /// </summary>
 public sealed class HubIsGoneFixture : IAsyncLifetime
 {
@@ -22,7 +22,7 @@ public sealed class HubIsGoneFixture : IAsyncLifetime
     /// <summary>The node that has the model.</summary>
     internal DaemonProcess Holder => Swarm[0];
 
-    /// <summary>The node that tools are told to load from.</summary>
+    /// <summary>The node that tools load from.</summary>
     internal DaemonProcess Other => Swarm[1];
 
     public async Task InitializeAsync()

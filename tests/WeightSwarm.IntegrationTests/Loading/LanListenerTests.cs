@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Loading;
 
-/// <summary>The port for other machines gives models, and nothing else of the node.</summary>
+/// <summary>The LAN port serves models and nothing else.</summary>
 public sealed class LanListenerTests
 {
     private const string Weights = "/org/m/resolve/main/w.bin";
@@ -16,8 +16,8 @@ public sealed class LanListenerTests
             nodes: 1, copies: 1, start: new DaemonStart { Options = ["--lan-port", "0"] });
         var weights = ModelFolder.Write(swarm.At("model"), "w.bin", 300_000, seed: 1);
         await swarm.AddAsync(0, swarm.At("model"), "org/m");
-        string Port() => Regex.Match(swarm[0].Log, @"may load models at port (\d+)").Groups[1].Value;
-        await swarm.UntilAsync(() => Task.FromResult(Port().Length > 0), "the port to be named");
+        string Port() => Regex.Match(swarm[0].Log, @"local network on port (\d+)").Groups[1].Value;
+        await swarm.UntilAsync(() => Task.FromResult(Port().Length > 0), "the port to be logged");
         using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{Port()}") };
 
         client.DefaultRequestHeaders.Host = "nas.local";

@@ -2,14 +2,15 @@ using System.Net;
 
 namespace WeightSwarm.IntegrationTests.Loading;
 
-/// <summary>The requests of programs that cannot be run here, as they send them, and what they need of the
-/// answers.</summary>
+/// <summary>
+/// The exact requests of clients that cannot be run in the tests, and what each needs in the response.
+/// </summary>
 internal static class Requests
 {
     private const HttpStatusCode Ok = HttpStatusCode.OK, Part = HttpStatusCode.PartialContent,
         Missing = HttpStatusCode.NotFound;
 
-    /// <summary>snapshot_download and from_pretrained, today's and earlier versions.</summary>
+    /// <summary>snapshot_download and from_pretrained, in current and earlier versions.</summary>
     private static readonly Step[] _python =
     [
         new("GET /api/agent-harnesses", Missing),
@@ -55,7 +56,7 @@ internal static class Requests
             "Content-Range: bytes 99999-99999/100000"),
     ];
 
-    /// <summary>Programs in Rust, and whoever knows what he has.</summary>
+    /// <summary>Rust clients, and range and conditional requests.</summary>
     private static readonly Step[] _others =
     [
         new("GET /{id}/resolve/main/model.safetensors\nRange: bytes=0-0", Part, "Content-Range: bytes 0-0/{size}"),
@@ -74,7 +75,7 @@ internal static class Requests
         new("GET /none", Missing, "X-Error-Code: RepoNotFound"),
     ];
 
-    /// <summary>Those of one of the programs, in their order.</summary>
+    /// <summary>Returns a client's requests in order.</summary>
     public static Step[] Of(string program) =>
         program switch { "python" => _python, "llama.cpp" => _llama, _ => _others };
 }

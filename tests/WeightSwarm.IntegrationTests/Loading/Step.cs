@@ -3,22 +3,20 @@ using System.Text;
 
 namespace WeightSwarm.IntegrationTests.Loading;
 
-/// <summary>One request of a program, and what it needs to be answered.</summary>
-/// <param name="Request">METHOD TARGET, and headers, each on a line of its own.</param>
-/// <param name="Status">Of the answer.</param>
-/// <param name="Needs">Headers as "Name: value", or parts of the body; none may lack.</param>
+/// <summary>One client request and its expected response.</summary>
+/// <param name="Request">METHOD TARGET, followed by one header per line.</param>
+/// <param name="Status">The expected status.</param>
+/// <param name="Needs">Required headers ("Name: value") and body fragments.</param>
 internal sealed record Step(string Request, HttpStatusCode Status, params string[] Needs)
 {
-    // Each of these would send a program somewhere else, or have it fail.
+    // Any of these headers would redirect a client or make it fail.
     private static readonly string[] _never =
         ["Location", "Link", "X-Xet-Hash", "X-Xet-Refresh-Route", "Transfer-Encoding", "Content-Encoding"];
 
-    /// <summary>The body of the request; empty: none.</summary>
+    /// <summary>The request body; empty for none.</summary>
     public string Body { get; init; } = "";
 
-    /// <summary>Sends it, and looks at the answer.</summary>
-    /// <param name="client">Of the node.</param>
-    /// <param name="fill">Puts names, hashes and sizes in the place of words in braces.</param>
+    /// <summary>Sends the request and checks the response. The callback substitutes the {placeholders}.</summary>
     public async Task<byte[]> RunAsync(HttpClient client, Func<string, string> fill)
     {
         var lines = fill(Request).Split('\n');
@@ -42,7 +40,7 @@ internal sealed record Step(string Request, HttpStatusCode Status, params string
             var (name, value) = (need.Split(": ")[0], need.Contains(": ", StringComparison.Ordinal));
             Assert.True(
                 value && headers.GetValueOrDefault(name) == need[(name.Length + 2)..]
-                || text.Contains(need, StringComparison.Ordinal), $"'{need}' lacks: {said}");
+                || text.Contains(need, StringComparison.Ordinal), $"'{need}' is missing: {said}");
         }
         Assert.True(!headers.Keys.Any(_never.Contains) && !text.Contains("xetHash", StringComparison.Ordinal), said);
         return body;

@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Hubs;
 
 namespace WeightSwarm.IntegrationTests.Loading;
 
-/// <summary>The hub is gone, this node holds half of a model, and a program that people use runs it.</summary>
+/// <summary>Transformers.js runs a model from a node that holds only half of it, after the hub is gone.</summary>
 public sealed class TransformersTests
 {
     private const string Model = "acme/tiny-bert", Weights = "onnx/model.onnx";
