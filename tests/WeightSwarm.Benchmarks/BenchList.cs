@@ -10,80 +10,79 @@ using WeightSwarm.IntegrationTests.Daemon.Hostile;
 
 namespace WeightSwarm.Benchmarks;
 
-/// <summary>What <c>tests/bench</c> can measure.</summary>
+/// <summary>The benchmarks of <c>tests/bench</c>.</summary>
 internal static class BenchList
 {
-    private const string Json = "  --json FILE       writes the figures there too";
-    private const string Folder = "  --folder DIR      where its files go (the temporary folder)";
+    private const string Json = "  --json FILE       also writes the figures to FILE";
+    private const string Folder = "  --folder DIR      folder for its files (the temporary folder)";
 
-    /// <summary>By name.</summary>
     public static IReadOnlyDictionary<string, Bench> All { get; } = new SortedDictionary<string, Bench>(
         StringComparer.Ordinal)
     {
-        ["bandwidth"] = new("how near an engine stays to its limits, up and down", $"""
+        ["bandwidth"] = new("how closely the engine follows its upload and download limits", $"""
               --seconds N       measured at each limit (15)
             {Folder}
             {Json}
             """, BandwidthBench.Run),
-        ["engine"] = new("the engine's settings, each beside the daemon's own over loopback", $"""
-              --settings LIST   as a=1,b=2+c=3: with commas between trials, and + within one (those of interest)
-              --bytes SIZE      of the model that is sent (1G)
-              --rounds N        of each trial (3)
-              --source DIR      from where it is sent (the temporary folder)
-              --target DIR      where it goes to (the temporary folder)
-              --markdown FILE   writes the table there too
+        ["engine"] = new("engine settings compared with the daemon's defaults, over loopback", $"""
+              --settings LIST   such as a=1,b=2+c=3: commas separate trials, + combines settings (a built-in list)
+              --bytes SIZE      size of the transferred model (1G)
+              --rounds N        rounds per trial (3)
+              --source DIR      folder to send from (the temporary folder)
+              --target DIR      folder to download to (the temporary folder)
+              --markdown FILE   also writes the table to FILE
             {Json}
             """, EngineBench.Run),
-        ["flood"] = new("hostile peers: what they cost a daemon, and those who gossip through it", $"""
-              --peers N         that attack, on loopback (50)
-              --rate SIZE       that each sends in a second, at most (10000000)
-              --seconds N       measured, in peace and under the flood (20)
-              --kind KIND       of garbage: {string.Join(", ", Enum.GetNames<Garbage>())}
-                                (all of them)
-              --beside 1        attacks another daemon on the same machine: what the load alone costs
+        ["flood"] = new("the cost of hostile peers to a daemon and to the peers that gossip through it", $"""
+              --peers N         number of attackers, on loopback (50)
+              --rate SIZE       maximum bytes per second from each (10000000)
+              --seconds N       duration of the quiet and the flooded phase (20)
+              --kind KIND       garbage to send: {string.Join(", ", Enum.GetNames<Garbage>())}
+                                (all)
+              --beside 1        attacks a second daemon on this machine, to show the cost of the load alone
             {Folder}
             {Json}
             """, FloodBench.Run),
-        ["ingest"] = new("hashing a model: ours, libtorrent and sha256sum, the limit of the processor", $"""
-              --size SIZE       of the model (2G)
-              --rounds N        of each program (5)
+        ["ingest"] = new("hashing a model: ours, libtorrent, and sha256sum as the processor's limit", $"""
+              --size SIZE       model size (2G)
+              --rounds N        rounds per program (5)
               --piece SIZE      piece length (as `add` chooses it)
             {Folder}
             {Json}
             """, IngestBench.Run),
-        ["loading"] = new("a file through the endpoint for tools, beside openssl hashing the same file", $"""
-              --bytes SIZE      of the file (1G)
-              --rounds N        of each server (5)
+        ["loading"] = new("loading a file through the local endpoint, compared with openssl hashing it", $"""
+              --bytes SIZE      file size (1G)
+              --rounds N        rounds per server (5)
             {Folder}
             {Json}
             """, LoadingBench.Run),
-        ["models"] = new("what 2,000 models cost one daemon: start, idle processor time, memory", $"""
-              --models N        in its catalogue (2000)
-              --place PLACE     folder: all of them served in place; donation: all of them donated (folder)
-              --seconds N       for which it is watched while idle (60)
+        ["models"] = new("the cost of 2,000 models to one daemon: startup, idle processor time, memory", $"""
+              --models N        models in the catalogue (2000)
+              --place PLACE     folder: served in place; donation: stored in a donation (folder)
+              --seconds N       duration of the idle measurement (60)
             {Folder}
             {Json}
             """, ModelsBench.Run),
-        ["planner"] = new("what planning costs", """
+        ["planner"] = new("the cost of planning", """
               takes the options of BenchmarkDotNet, such as --list flat and --filter '*Candidate*' (all)
             """, Planner),
-        ["seeding"] = new("seeding from a cold hard disk, beside plain reading of the same file", $"""
-              --bytes SIZE      of the model that is sent (128M)
-              --rounds N        of each way to read (3)
-              --times N         slower than a hard disk, so that the processor has no part in the ratio (5)
-              --also LIST       once more with these settings of all peers, as a=1,b=2+c=3
-              --source DIR      where the disk's bytes are kept (the temporary folder)
-              --target DIR      where the peers write to (the temporary folder)
+        ["seeding"] = new("seeding from a cold hard disk, compared with plainly reading the same file", $"""
+              --bytes SIZE      size of the transferred model (128M)
+              --rounds N        rounds per read method (3)
+              --times N         slowdown relative to a hard disk, so that the processor is not the limit (5)
+              --also LIST       extra trials with these settings on all peers, such as a=1,b=2+c=3
+              --source DIR      folder that backs the simulated disk (the temporary folder)
+              --target DIR      folder the peers download to (the temporary folder)
             {Json}
             """, SeedingBench.Run),
         ["speed"] = new("transfers over loopback: ours, libtorrent's Python client, aria2, Transmission", $"""
-              --bytes SIZE      of the model that is sent (4G)
-              --rounds N        of each client (3)
-              --state LIST      of the page cache: warm, cold, or warm,cold (warm)
-              --cut SECONDS     after which a transfer is ended, and its rate so far taken (100)
-              --also SETTINGS   a fifth client: ours, with settings of the engine such as aio_threads=4
-              --source DIR      from where it is sent (the temporary folder)
-              --target DIR      where it goes to (the temporary folder)
+              --bytes SIZE      size of the transferred model (4G)
+              --rounds N        rounds per client (3)
+              --state LIST      page cache state: warm, cold, or warm,cold (warm)
+              --cut SECONDS     stops a transfer after this time and uses its rate so far (100)
+              --also SETTINGS   a fifth client: ours, with engine settings such as aio_threads=4
+              --source DIR      folder to send from (the temporary folder)
+              --target DIR      folder to download to (the temporary folder)
             {Json}
             """, SpeedBench.Run),
     };

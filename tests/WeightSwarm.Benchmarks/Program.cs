@@ -5,15 +5,15 @@ using WeightSwarm.Benchmarks.Speed;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 if (args is [] or ["list" or "--help" or "-h"])
 {
-    Console.WriteLine("usage: tests/bench NAME [--option value ...]; tests/bench NAME --help names its options");
+    Console.WriteLine("usage: tests/bench NAME [--option value ...]; tests/bench NAME --help lists its options");
     foreach (var (name, bench) in BenchList.All) Console.WriteLine($"  {name,-10} {bench.Summary}");
     return 0;
 }
-// The benchmarks of transfers start themselves again as one peer.
+// The transfer benchmarks relaunch this program to act as a peer.
 if (args is [OwnPeer.Verb, ..]) return OwnPeer.Run(args[1..]);
 if (!BenchList.All.TryGetValue(args[0], out var chosen))
 {
-    Console.Error.WriteLine($"there is no benchmark '{args[0]}': {string.Join(", ", BenchList.All.Keys)}");
+    Console.Error.WriteLine($"unknown benchmark '{args[0]}'; choose from {string.Join(", ", BenchList.All.Keys)}");
     return 2;
 }
 if (args.Contains("--help") || args.Contains("-h"))

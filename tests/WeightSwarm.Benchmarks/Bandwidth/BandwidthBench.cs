@@ -8,15 +8,15 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Benchmarks.Bandwidth;
 
 /// <summary>
-/// How near to its limit an engine stays, on loopback, up and down, while the limit is changed in the middle of a
-/// transfer. The rival is the limit itself: 90 % to 110 % is asked.
+/// Measures how closely the engine follows its upload and download limits on loopback, as they change during a
+/// transfer. The target is 90% to 110% of the limit.
 /// </summary>
 internal static class BandwidthBench
 {
     private static readonly int[] _limits = [20_000_000, 2_000_000, 60_000_000, 8_000_000];
     private static readonly TimeSpan _settling = TimeSpan.FromSeconds(3);
 
-    /// <summary>Payload of one window.</summary>
+    /// <summary>Payload rate during one window.</summary>
     private sealed record Rate(string Side, int Limit, double BytesPerSecond)
     {
         public double Ratio => BytesPerSecond / Limit;
@@ -26,7 +26,7 @@ internal static class BandwidthBench
     {
         var options = new BenchOptions(arguments, "seconds", "folder", "json");
         var window = TimeSpan.FromSeconds(options.Number("seconds", 15));
-        // Enough that no transfer ends within its window, and half as much again.
+        // Use 1.5 times the data that all windows need, so that the transfer does not end early.
         var bytes = (long)(_limits.Sum(limit => (double)limit) * (window + _settling).TotalSeconds * 1.5);
         using var files = new BenchFiles(options.Text("folder", Path.GetTempPath()), "model", shards: 1, bytes);
         files.Warm();
@@ -34,7 +34,8 @@ internal static class BandwidthBench
         foreach (var side in new[] { "up", "down" })
             windows.AddRange(MeasureAsync(files, side, window).GetAwaiter().GetResult());
         foreach (var w in windows)
-            Console.WriteLine($"{w.Side,-5}{w.Limit / 1e6,6:0.0} MB/s asked {w.BytesPerSecond / 1e6,8:0.00} MB/s got");
+            Console.WriteLine(
+                $"{w.Side,-5}{w.Limit / 1e6,6:0.0} MB/s limit {w.BytesPerSecond / 1e6,8:0.00} MB/s measured");
         foreach (var w in windows)
             Console.WriteLine($"{w.Side,-5}{w.Limit / 1e6,6:0.0} MB/s: {w.Ratio:0.000} of the limit");
         if (options.Text("json", "") is { Length: > 0 } path)
@@ -61,7 +62,7 @@ internal static class BandwidthBench
             {
                 if (side == "up") await seeder.SetLimitsAsync(limit, 0, default);
                 else await leecher.SetLimitsAsync(0, limit, default);
-                // The limit is an average: what was allowed before it changed is not measured.
+                // The limiter averages over time, so wait until the previous limit has no effect.
                 await Pause.WhileMeasuringAsync(_settling);
                 windows.Add(new Rate(side, limit, await RateAsync(leecher, key, window)));
             }

@@ -9,8 +9,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Benchmarks.Flood;
 
 /// <summary>
-/// Fifty hostile peers at 10 MB/s each against one daemon that passes records on between two honest ones. Asked for:
-/// 20 % of a core, honest delays at most twice as long at the 99th percentile, 64 MiB, every ban within 5 s.
+/// Fifty hostile peers send 10 MB/s each to a daemon that relays records between two honest peers. Targets: at most 20%
+/// of a core, twice the honest p99 delay and 64 MiB more memory, and every ban within 5 s.
 /// </summary>
 internal static class FloodBench
 {
@@ -25,7 +25,7 @@ internal static class FloodBench
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "peers", "rate", "seconds", "kind", "beside", "folder", "json");
-        // Short, for the control socket's path.
+        // Keep the name short: the control socket's path length is limited.
         var name = $"weightswarm-flood-{Guid.NewGuid():N}"[..30];
         var root = Path.Combine(options.Text("folder", Path.GetTempPath()), name);
         try
@@ -53,7 +53,7 @@ internal static class FloodBench
             using var pair = await Pair.StartAsync(invite);
             await pair.MeasureAsync(daemon, TimeSpan.FromSeconds(3));
             var quiet = await pair.MeasureAsync(daemon, window);
-            // What the attackers' own hunger for the processor costs, where they attack somebody else.
+            // Attacking a second daemon isolates the effect of the attackers' own CPU load.
             if (options.Number("beside", 0) == 1) invite = await InviteAsync(beside);
             var attacked = options.Number("beside", 0) == 1 ? beside : daemon;
             return await AttackAsync(daemon, attacked, pair, invite, options, quiet, window);
@@ -93,7 +93,9 @@ internal static class FloodBench
     private static Garbage[] KindsOf(BenchOptions options) =>
         options.Text("kind", "") is { Length: > 0 } kind ? [Enum.Parse<Garbage>(kind)] : Enum.GetValues<Garbage>();
 
-    /// <summary>Seconds until every peer that shows who it is is banned; NaN when some never were.</summary>
+    /// <summary>
+    /// Returns the seconds until every peer that identifies itself is banned, or NaN if some never are.
+    /// </summary>
     private static async Task<double> BannedAsync(DaemonProcess daemon, List<HostilePeer> peers, CancellationToken stop)
     {
         var from = Stopwatch.GetTimestamp();
@@ -126,9 +128,9 @@ internal static class FloodBench
         $"victim {p.CpuShare:P1} of a core, its peers {p.OwnCpuShare:P1}");
 
     private static void Row(string what, string got, double ofAsked) =>
-        Console.WriteLine($"{what,-16} {got,20} {ofAsked,6:0.00} of what may be");
+        Console.WriteLine($"{what,-16} {got,20} {ofAsked,6:0.00} of the limit");
 
-    /// <summary>Two honest neighbours of the victim: one speaks, the other listens.</summary>
+    /// <summary>Two honest neighbours of the victim: a sender and a receiver.</summary>
     private sealed class Pair : IDisposable
     {
         private readonly HonestPeer _speaker, _listener;
@@ -166,7 +168,7 @@ internal static class FloodBench
             }
             catch (OperationCanceledException)
             {
-                // The window is over.
+                // The measurement window has ended.
             }
             var share = await cpu;
             process.Refresh();

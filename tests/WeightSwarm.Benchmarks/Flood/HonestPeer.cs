@@ -14,7 +14,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Flood;
 
-/// <summary>A neighbour that speaks the protocol: it says what it holds, and tells what it hears.</summary>
+/// <summary>A well-behaved gossip neighbour that publishes holdings and reports the records it receives.</summary>
 internal sealed class HonestPeer : IDisposable
 {
     private const long TtlMs = 30_000;
@@ -39,11 +39,11 @@ internal sealed class HonestPeer : IDisposable
         _call = new V1.Gossip.GossipClient(_channel).Session();
     }
 
-    /// <summary>Why the victim closed the stream; empty while it has not.</summary>
+    /// <summary>The reason the daemon closed the stream; empty while it is open.</summary>
     public string Closed { get; private set; } = "";
 
-    /// <summary>Greets, asks to be a neighbour and reads until the stream ends.</summary>
-    /// <param name="heard">Told the bytes of every record.</param>
+    /// <summary>Performs the handshake, asks to be a neighbour and reads until the stream ends.</summary>
+    /// <param name="heard">Called with the bytes of each received record.</param>
     public async Task RunAsync(Action<ByteString> heard)
     {
         await SendAsync(new Frame
@@ -62,10 +62,9 @@ internal sealed class HonestPeer : IDisposable
         }
     }
 
-    /// <summary>Says what a record says.</summary>
     public Task SayAsync(ByteString record) => SendAsync(new Frame { Push = new Push { Envelopes = { record } } });
 
-    /// <summary>The bytes of a record that it holds a new model.</summary>
+    /// <summary>Creates a serialised holding record for a new model.</summary>
     public ByteString Make(int number)
     {
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
@@ -77,7 +76,6 @@ internal sealed class HonestPeer : IDisposable
         return ByteString.CopyFrom(record.Bytes.Span);
     }
 
-    /// <summary>Shows that it is there.</summary>
     public Task PingAsync() => SendAsync(new Frame { Ping = new Ping { Nonce = 1 } });
 
     public void Dispose()

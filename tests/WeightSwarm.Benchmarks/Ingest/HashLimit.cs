@@ -3,11 +3,12 @@ using System.Globalization;
 namespace WeightSwarm.Benchmarks.Ingest;
 
 /// <summary>
-/// What the processor can do at most, by <c>openssl speed</c>: each byte takes part in one SHA-1 and two SHA-256.
+/// The processor's maximum hashing rate according to <c>openssl speed</c>. Each byte goes through SHA-1 once and
+/// SHA-256 twice.
 /// </summary>
-/// <param name="Cores">Processors.</param>
-/// <param name="Sha1">Bytes per second of all cores together, blocks of 16 KiB.</param>
-/// <param name="Sha256">The same of SHA-256.</param>
+/// <param name="Cores">Number of processors.</param>
+/// <param name="Sha1">SHA-1 bytes per second over all cores, with 16 KiB blocks.</param>
+/// <param name="Sha256">SHA-256 bytes per second, measured the same way.</param>
 internal sealed record HashLimit(int Cores, double Sha1, double Sha256)
 {
     public double BytesPerSecond => 1 / (1 / Sha1 + 2 / Sha256);
@@ -16,7 +17,8 @@ internal sealed record HashLimit(int Cores, double Sha1, double Sha256)
     public static HashLimit Measure() =>
         new(Environment.ProcessorCount, Speed("sha1"), Speed("sha256"));
 
-    // One process counts its own processor time, so that other load matters little; several would count the wall clock.
+    // With one process openssl measures CPU time, so other load matters little. With several it would measure wall
+    // time.
     private static double Speed(string algorithm)
     {
         var output =

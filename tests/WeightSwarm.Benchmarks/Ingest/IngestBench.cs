@@ -9,9 +9,9 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Benchmarks.Ingest;
 
 /// <summary>
-/// Hashing a model in one pass, beside what there was before: libtorrent's own hashing and then sha256sum. Goals: 90 %
-/// of what the processor can hash (1 / (1/SHA-1 + 2/SHA-256) over the cores), and 1.8 times libtorrent and sha256sum.
-/// Every round measures all of them one after the other; ratios are medians of the rounds.
+/// Compares hashing a model in one pass with running libtorrent's hashing and then sha256sum. Targets: 90% of the
+/// processor's limit (1 / (1/SHA-1 + 2/SHA-256) over all cores), and 1.8 times the speed of libtorrent plus sha256sum.
+/// Each round measures every program in turn; ratios are medians over the rounds.
 /// </summary>
 internal static class IngestBench
 {
@@ -19,7 +19,6 @@ internal static class IngestBench
 
     private const string BothAtOnce = "/usr/bin/python3 \"$1\" \"$2\" \"$3\" & sha256sum \"$2\"/*; wait";
 
-    /// <summary>One round.</summary>
     private sealed record Round(Cost Ours, Cost Libtorrent, Cost Sha256Sum, Cost Together);
 
     /// <summary>All rounds on one set of files.</summary>
@@ -49,8 +48,8 @@ internal static class IngestBench
         Console.Error.WriteLine($"{name}, {state}: {rounds} rounds");
         Agree(files, piece);
         var measured = Enumerable.Range(0, rounds).Select(_ => new Round(
-            Ready(files, cold, () => Ours(files, piece)),
-            Ready(files, cold, () => Libtorrent(files, piece)),
+            Ready(files, cold, () => MeasureOurs(files, piece)),
+            Ready(files, cold, () => MeasureLibtorrent(files, piece)),
             Ready(files, cold, () => Command.Time("/usr/bin/sha256sum", files.Files)),
             Ready(files, cold, () => Command.Time(
                 "/bin/bash", "-c", BothAtOnce, "both", Script(), files.Folder, Text(piece))))).ToArray();
@@ -64,7 +63,7 @@ internal static class IngestBench
         return run();
     }
 
-    /// <summary>A fast wrong answer is none.</summary>
+    /// <summary>Checks that our info hashes match libtorrent's before measuring speed.</summary>
     private static void Agree(BenchFiles files, long piece)
     {
         var ours = Hash(files, piece).Metainfo;
@@ -73,7 +72,7 @@ internal static class IngestBench
             throw new InvalidOperationException($"ours is {ours.InfoHashV2}, libtorrent's {theirs}");
     }
 
-    private static Cost Ours(BenchFiles files, long piece)
+    private static Cost MeasureOurs(BenchFiles files, long piece)
     {
         var (start, cpu) = (TimeProvider.System.GetTimestamp(), Environment.CpuUsage.TotalTime);
         Hash(files, piece);
@@ -89,7 +88,7 @@ internal static class IngestBench
         return result.Model ?? throw new InvalidOperationException(result.Reason);
     }
 
-    private static Cost Libtorrent(BenchFiles files, long piece) =>
+    private static Cost MeasureLibtorrent(BenchFiles files, long piece) =>
         Command.Time("/usr/bin/python3", Script(), files.Folder, Text(piece));
 
     private static void Print(HashLimit limit, List<Result> results)
@@ -106,9 +105,9 @@ internal static class IngestBench
             Row("libtorrent", result, round => round.Libtorrent);
             Row("sha256sum", result, round => round.Sha256Sum);
         }
-        Write($"peak memory of this process {PeakBytes() >> 20} MiB");
+        Write($"peak memory of this process {GetPeakBytes() >> 20} MiB");
         foreach (var result in results)
-            foreach (var (name, ratio) in Ratios(limit, result))
+            foreach (var (name, ratio) in ComputeRatios(limit, result))
                 Write($"{result.Files}, {result.State}: {ratio:0.00} {name}");
     }
 
@@ -119,7 +118,7 @@ internal static class IngestBench
         Write($"  {name,-28}{rate,7:0} MB/s   {cpu,6:0.000} s of processor per GB");
     }
 
-    private static SortedDictionary<string, double> Ratios(HashLimit limit, Result result)
+    private static SortedDictionary<string, double> ComputeRatios(HashLimit limit, Result result)
     {
         double Median(Func<Round, double> of) => Cost.Median(result.Rounds.Select(of));
         return new SortedDictionary<string, double>(StringComparer.Ordinal)
@@ -138,11 +137,11 @@ internal static class IngestBench
         {
             Benchmark = "ingest",
             Limit = limit,
-            PeakBytes = PeakBytes(),
-            Results = results.Select(result => new { result, Ratios = Ratios(limit, result) }),
+            PeakBytes = GetPeakBytes(),
+            Results = results.Select(result => new { result, Ratios = ComputeRatios(limit, result) }),
         }, JsonSerializerOptions.Web));
 
-    private static long PeakBytes()
+    private static long GetPeakBytes()
     {
         using var self = Process.GetCurrentProcess();
         return self.PeakWorkingSet64;

@@ -6,8 +6,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Benchmarks.Loading;
 
 /// <summary>
-/// Downloads a file through the endpoint with curl, beside <c>openssl dgst -sha256</c> on the same file: the endpoint
-/// verifies every piece, so hashing is its limit. Goals: 0.8 of openssl, and the first byte within 50 ms.
+/// Compares downloading a file through the endpoint using curl with <c>openssl dgst -sha256</c> on the same file. The
+/// endpoint verifies every piece, so hashing limits its speed. Targets: 0.8 of openssl's speed, and the first byte
+/// within 50 ms.
 /// </summary>
 internal static class LoadingBench
 {
@@ -30,7 +31,7 @@ internal static class LoadingBench
 
     private static async Task<List<Reading>> RunAsync(BenchFiles files, int rounds)
     {
-        // Short, for the control socket's path.
+        // Keep the name short: the control socket's path length is limited.
         var state = Directory.CreateTempSubdirectory("wsb-").FullName;
         var (daemon, _) = await DaemonProcess.StartAsync(state);
         try
@@ -54,7 +55,7 @@ internal static class LoadingBench
     {
         await daemon.Control.CreateNetworkAsync(
             new CreateNetworkRequest { Name = "bench", Copies = 1, Domains = "node" });
-        // Random bytes are no weights.
+        // Force is needed because random bytes are not valid weights.
         using var call = daemon.Control.Add(
             new AddRequest { Path = folder, Name = Model, Licence = "MIT", Force = true });
         while (await call.ResponseStream.MoveNext(default))
@@ -91,6 +92,6 @@ internal static class LoadingBench
             .Select(round => round.First(r => r.Server == Rival).Seconds
                 / round.First(r => r.Server == Ours).Seconds).ToArray();
         Console.WriteLine(
-            $"of openssl {Cost.Median(ratios):0.00} ({ratios.Min():0.00} to {ratios.Max():0.00}); goal 0.80");
+            $"relative to openssl {Cost.Median(ratios):0.00} ({ratios.Min():0.00} to {ratios.Max():0.00}); goal 0.80");
     }
 }

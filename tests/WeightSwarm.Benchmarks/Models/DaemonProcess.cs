@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Models;
 
-/// <summary>The program as its users run it, on loopback, and its control service.</summary>
+/// <summary>A real daemon process on loopback, with a client for its control service.</summary>
 internal sealed class DaemonProcess : IAsyncDisposable
 {
     private readonly PeerProcess _process;
@@ -22,11 +22,11 @@ internal sealed class DaemonProcess : IAsyncDisposable
 
     public Control.ControlClient Control { get; }
 
-    /// <summary>The native one that tests/bench names, else the one that was built beside the benchmarks.</summary>
+    /// <summary>The native executable set by tests/bench, or else the one built with the benchmarks.</summary>
     private static string Executable => Environment.GetEnvironmentVariable("PROGRAM_UNDER_TEST")
         ?? Path.Combine(AppContext.BaseDirectory, "weightswarm");
 
-    /// <summary>Starts it, and waits until it is ready; answers how long that took.</summary>
+    /// <summary>Starts a daemon and waits until it is ready. Also returns the startup time.</summary>
     public static async Task<(DaemonProcess Daemon, TimeSpan Start)> StartAsync(string state)
     {
         var started = Stopwatch.GetTimestamp();
@@ -37,7 +37,7 @@ internal sealed class DaemonProcess : IAsyncDisposable
         return (new DaemonProcess(process, state), Stopwatch.GetElapsedTime(started));
     }
 
-    /// <summary>Share of one core that it takes over some time, 1 being all of it.</summary>
+    /// <summary>Measures CPU use over the given time, as a fraction of one core.</summary>
     public async Task<double> CpuShareAsync(TimeSpan time)
     {
         var (cpu, from) = (_process.CpuSeconds(), Stopwatch.GetTimestamp());
@@ -45,7 +45,7 @@ internal sealed class DaemonProcess : IAsyncDisposable
         return (_process.CpuSeconds() - cpu) / Stopwatch.GetElapsedTime(from).TotalSeconds;
     }
 
-    /// <summary>A line of /proc/PID/status in bytes: VmRSS, RssAnon or VmHWM.</summary>
+    /// <summary>Returns a field of /proc/PID/status in bytes: VmRSS, RssAnon or VmHWM.</summary>
     public long Memory(string name)
     {
         var line = File.ReadLines($"/proc/{_process.Id}/status")
@@ -54,7 +54,7 @@ internal sealed class DaemonProcess : IAsyncDisposable
         return 1024 * long.Parse(kibibytes, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>SIGTERM; answers how long it took to end.</summary>
+    /// <summary>Sends SIGTERM and returns the time the daemon took to exit.</summary>
     public async Task<TimeSpan> StopAsync()
     {
         var from = Stopwatch.GetTimestamp();

@@ -3,9 +3,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Benchmarks.Models;
 
 /// <summary>
-/// The same for models that lie in a donation. One daemon adds them in place; the donation of a second one is filled
-/// with copies by hand, as after its store was lost, and it reads and verifies all of them before it holds them: the
-/// planner of a network in earnest would take hours over so many. Then the second one starts anew.
+/// The models benchmark for models stored in a donation. One daemon adds them in place. The files are copied directly
+/// into a second daemon's donation, as if its database had been lost, because with real timings the planner would take
+/// hours to fetch so many. The second daemon verifies them all and is then restarted.
 /// </summary>
 internal static class DonatedBench
 {
@@ -55,7 +55,7 @@ internal static class DonatedBench
         string root, string invite, List<ModelInfo> models)
     {
         var donation = Path.Combine(root, "donation");
-        // It knows the manifests; to fetch thousands of them one by one would say nothing about a start.
+        // Copy the manifests too: fetching thousands of them is irrelevant to startup time.
         foreach (var file in Directory.EnumerateFiles(
             Path.Combine(root, "a", "content"), "*", SearchOption.AllDirectories))
         {
@@ -69,7 +69,7 @@ internal static class DonatedBench
             await daemon.Control.JoinNetworkAsync(new JoinNetworkRequest { Invite = invite });
             while ((await daemon.Control.ListAsync(new ListRequest())).Models.Count < models.Count)
                 await Pause.BeforeLookingAgainAsync();
-            // Before there is a donation the planner takes nothing.
+            // The planner fetches nothing until there is a donation.
             Copy(root, donation, models);
             var from = TimeProvider.System.GetTimestamp();
             await daemon.Control.DonateAsync(new DonateRequest { Bytes = 10_000_000_000, Path = donation });
@@ -98,7 +98,7 @@ internal static class DonatedBench
         }
     }
 
-    /// <summary>Beside the donation, which is not there yet: DONATION/models/MODEL-ID/NAME.</summary>
+    /// <summary>Stages the files next to the future donation, to be moved to DONATION/models/MODEL-ID/NAME.</summary>
     private static void Copy(string root, string donation, List<ModelInfo> models)
     {
         for (var i = 0; i < models.Count; i++)
@@ -118,6 +118,6 @@ internal static class DonatedBench
         ModelsBench.Row("start", $"{r.StartSeconds:0.0} s", r.StartSeconds / 30);
         ModelsBench.Row("idle", $"{r.IdleShare:P2} of a core", r.IdleShare / 0.02);
         ModelsBench.Row("resident memory", $"{r.ResidentBytes / 1e6:0} MB", r.ResidentBytes / 400e6);
-        Console.WriteLine($"anonymous memory {r.AnonymousBytes / 1e6:0} MB of it");
+        Console.WriteLine($"of which anonymous memory {r.AnonymousBytes / 1e6:0} MB");
     }
 }

@@ -4,8 +4,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Benchmarks.Models;
 
 /// <summary>
-/// What thousands of models cost one daemon: its start, its idle processor time and its memory. Asked for 2,000 models:
-/// 30 s, 2 % of a core, 400 MB.
+/// Measures a daemon's startup time, idle CPU use and memory with thousands of models. Targets for 2,000 models: 30 s,
+/// 2% of a core, 400 MB.
 /// </summary>
 internal static class ModelsBench
 {
@@ -20,7 +20,7 @@ internal static class ModelsBench
     {
         var options = new BenchOptions(arguments, "models", "seconds", "place", "folder", "json");
         if (options.Text("place", "folder") == "donation") return DonatedBench.Run(options);
-        // Short, for the control socket's path.
+        // Keep the name short: the control socket's path length is limited.
         var name = $"weightswarm-models-{Guid.NewGuid():N}"[..30];
         var root = Path.Combine(options.Text("folder", Path.GetTempPath()), name);
         try
@@ -70,7 +70,7 @@ internal static class ModelsBench
         }
     }
 
-    /// <summary>Adds one model in place; answers what was catalogued.</summary>
+    /// <summary>Adds one model in place and returns its catalogue entry.</summary>
     public static async Task<ModelInfo> AddAsync(DaemonProcess daemon, string root, int model)
     {
         using var call = daemon.Control.Add(
@@ -80,7 +80,7 @@ internal static class ModelsBench
         return added ?? throw new InvalidOperationException($"model {model} was not added");
     }
 
-    /// <summary>Returns when a daemon holds so many slices.</summary>
+    /// <summary>Waits until the daemon holds the given number of single-slice models.</summary>
     public static async Task HoldsAsync(DaemonProcess daemon, int models)
     {
         while (true)
@@ -91,16 +91,16 @@ internal static class ModelsBench
         }
     }
 
-    /// <summary>What a start leaves to do is not idle: returns after a second in which little was done.</summary>
+    /// <summary>Waits until startup work is done, meaning one second of low CPU use.</summary>
     public static async Task SettlesAsync(DaemonProcess daemon)
     {
         for (var second = 0; second < MaxSettlingSeconds; second++)
             if (await daemon.CpuShareAsync(TimeSpan.FromSeconds(1)) < SettledShare) return;
         throw new InvalidOperationException(
-            $"the daemon takes over {SettledShare:P0} of a core for {MaxSettlingSeconds} s after its start");
+            $"the daemon still uses over {SettledShare:P0} of a core {MaxSettlingSeconds} s after startup");
     }
 
-    /// <summary>Writes folders of models, one small weight file each.</summary>
+    /// <summary>Creates model folders with one small weight file each.</summary>
     public static void Make(string root, int models)
     {
         var random = new Random(20_260_101);
@@ -114,7 +114,6 @@ internal static class ModelsBench
         }
     }
 
-    /// <summary>The folder of one of them.</summary>
     public static string FolderOf(string root, int model) =>
         Path.Combine(root, "models", model.ToString(CultureInfo.InvariantCulture));
 
@@ -125,10 +124,9 @@ internal static class ModelsBench
         Row("start", $"{r.StartSeconds:0.0} s", r.StartSeconds / 30);
         Row("idle", $"{r.IdleShareAfterRestart:P2} of a core", r.IdleShareAfterRestart / 0.02);
         Row("resident memory", $"{r.ResidentBytes / 1e6:0} MB", r.ResidentBytes / 400e6);
-        Console.WriteLine($"anonymous memory {r.AnonymousBytes / 1e6:0} MB of it");
+        Console.WriteLine($"of which anonymous memory {r.AnonymousBytes / 1e6:0} MB");
     }
 
-    /// <summary>One line of the table.</summary>
     public static void Row(string what, string got, double ofAsked) =>
-        Console.WriteLine($"{what,-16} {got,20} {ofAsked,6:0.00} of what may be");
+        Console.WriteLine($"{what,-16} {got,20} {ofAsked,6:0.00} of the limit");
 }

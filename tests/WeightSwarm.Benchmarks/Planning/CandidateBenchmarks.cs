@@ -6,7 +6,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Benchmarks;
 
 /// <summary>
-/// What one candidate of one slice costs, beside what one would write first. Goal: at most 40 ns.
+/// Cost of scoring one candidate for one slice, compared with naive implementations. Target: at most 40 ns.
 /// </summary>
 [Config(typeof(ShortInProcess))]
 public class CandidateBenchmarks
@@ -31,7 +31,7 @@ public class CandidateBenchmarks
         }
     }
 
-    /// <summary>The daemon's own: integers all the way, so that every machine agrees on the last bit.</summary>
+    /// <summary>The daemon's implementation: integer arithmetic, so that all machines get identical results.</summary>
     [Benchmark(Baseline = true, OperationsPerInvoke = Candidates)]
     public ulong Score()
     {
@@ -41,7 +41,7 @@ public class CandidateBenchmarks
         return least;
     }
 
-    /// <summary>And this node's place among them.</summary>
+    /// <summary>Scores all candidates and computes one node's rank.</summary>
     [Benchmark(OperationsPerInvoke = Candidates)]
     public int ScoreAndRank()
     {
@@ -49,7 +49,7 @@ public class CandidateBenchmarks
         return Rendezvous.GetRank(_scores[77], 77, _scores, _places, _eligible);
     }
 
-    /// <summary>The library's logarithm: the last bit may differ between machines.</summary>
+    /// <summary>Uses the library's logarithm, whose last bit may differ between machines.</summary>
     [Benchmark(OperationsPerInvoke = Candidates)]
     public double ScoreInFloatingPoint()
     {
@@ -62,7 +62,7 @@ public class CandidateBenchmarks
         return least;
     }
 
-    /// <summary>A cryptographic hash of the names for every candidate.</summary>
+    /// <summary>Computes a cryptographic hash for every candidate.</summary>
     [Benchmark(OperationsPerInvoke = Candidates)]
     public double ScoreBySha256()
     {

@@ -13,8 +13,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Benchmarks;
 
 /// <summary>
-/// What a planning pass costs, by the size of the network. Goals: 1 s for a full pass over
-/// 50,000 slices, 50 ms for the pass after the loss of one node, 1 ms for each deficit with 10,000 candidates.
+/// Cost of a planning pass by network size. Targets: 1 s for a full pass over 50,000 slices, 50 ms for the pass after
+/// losing one node, and 1 ms per deficit with 10,000 candidates.
 /// </summary>
 [MemoryDiagnoser]
 [Config(typeof(ShortInProcess))]
@@ -45,13 +45,13 @@ public class PlannerBenchmarks
         _thin = View(Nodes, models: 1_000, holdersPerModel: 20, target: 8);
         _thinInPlaces = InPlaces(_thin);
         _oneDeficit = View(Nodes, models: 1, holdersPerModel: 2, target: 3, slices: 1);
-        if (DeficitsAfterTheLoss(_oneLost) == 0) throw new InvalidOperationException("the node that goes held nothing");
+        if (DeficitsAfterTheLoss(_oneLost) == 0) throw new InvalidOperationException("the lost node held nothing");
     }
 
     [Benchmark]
     public int PassOver50000SlicesWithoutDeficit() => new Planner().Plan(_healthy, _own, _now).Steps.Length;
 
-    /// <summary>By turns the pass that finds a node over its grace, and the one that finds it back.</summary>
+    /// <summary>Alternates between a view with one node past its grace period and one with that node back.</summary>
     [Benchmark]
     public int PassAfterTheLossOfOneNode()
     {
@@ -62,7 +62,7 @@ public class PlannerBenchmarks
     [Benchmark]
     public int PassOver50000SlicesAllWithDeficit() => new Planner().Plan(_thin, _own, _now).Steps.Length;
 
-    /// <summary>The same when every node says its autonomous system, of 300, and its country, of 40.</summary>
+    /// <summary>All slices have a deficit, and nodes declare one of 300 autonomous systems and 40 countries.</summary>
     [Benchmark]
     public int PassOver50000SlicesAllWithDeficitInPlaces() =>
         new Planner().Plan(_thinInPlaces, _own, _now).Steps.Length;
@@ -75,7 +75,7 @@ public class PlannerBenchmarks
 
     private int DeficitsAfterTheLoss(SwarmView view) => new Planner().Plan(view, _own, _now).Steps.Length;
 
-    /// <summary>The holder of most models has been away for longer than its grace.</summary>
+    /// <summary>Marks the node holding the most models as absent beyond its grace period.</summary>
     private ImmutableSortedDictionary<NodeId, NodeView> WithoutOne(SwarmView view)
     {
         var most = view.Models.SelectMany(m => m.Holders).GroupBy(h => h.Node).MaxBy(g => g.Count())!.Key;

@@ -4,7 +4,7 @@ using BenchmarkDotNet.Toolchains.InProcess.Emit;
 
 namespace WeightSwarm.Benchmarks;
 
-/// <summary>In process: the benchmark project is not built again under the rules of the solution.</summary>
+/// <summary>Runs in process, which avoids rebuilding the benchmark project under the solution's build rules.</summary>
 internal sealed class ShortInProcess : ManualConfig
 {
     public ShortInProcess() => AddJob(Job.ShortRun.WithToolchain(InProcessEmitToolchain.Instance));

@@ -5,24 +5,24 @@ using WeightSwarm.Benchmarks.Speed;
 namespace WeightSwarm.Benchmarks.Seeding;
 
 /// <summary>
-/// Seeding from a cold hard disk, to one peer and to three at once, beside plain reading of the same file from the same
-/// disk. Every peer fetches all of it, and each run ends with the last of them: a disk that is read in order and once
-/// takes as long as plain reading. Goal: 0.8 of its rate.
+/// Compares seeding from a cold hard disk, to one peer and to three concurrently, with plainly reading the same file. A
+/// run ends when every peer has the whole file. Ideally the disk is read once, sequentially, and seeding takes as long
+/// as plain reading. Target: 0.8 of that rate.
 /// </summary>
 internal static class SeedingBench
 {
     private const string Plain = "plain reading";
 
-    /// <summary>One run.</summary>
-    /// <param name="Way">How the disk was read.</param>
-    /// <param name="Round">From 1.</param>
-    /// <param name="Seconds">Until all had every byte.</param>
-    /// <param name="Jumps">Of the disk's head.</param>
+    /// <summary>The result of one run.</summary>
+    /// <param name="Way">The read method.</param>
+    /// <param name="Round">Round number, starting at 1.</param>
+    /// <param name="Seconds">Time until every peer had the whole file.</param>
+    /// <param name="Jumps">Number of disk seeks.</param>
     internal sealed record Reading(string Way, int Round, double Seconds, int Jumps);
 
     public static int Run(string[] arguments)
     {
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("only root may mount the slow disk");
+        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("mounting the slow disk requires root");
         if (OwnNetwork.Enter("seeding", arguments) is { } code) return code;
         OwnNetwork.SetUp();
         var options = new BenchOptions(arguments, "bytes", "rounds", "times", "source", "target", "also", "json");
@@ -44,7 +44,7 @@ internal static class SeedingBench
             (Plain, folder => Task.FromResult(ReadInOrder(folder))),
             ("1 peer", folder => SeedAsync(payload, folder, 1, [])),
             ("3 peers", folder => SeedAsync(payload, folder, 3, [])),
-            // What this machine can do at most: the disk has no part in it.
+            // Baselines without the disk, showing this machine's maximum rate.
             ("1, from memory", _ => SeedAsync(payload, files.Root, 1, [])),
             ("3, from memory", _ => SeedAsync(payload, files.Root, 3, [])),
         };
@@ -55,7 +55,7 @@ internal static class SeedingBench
         for (var round = 1; round <= options.Number("rounds", 3); round++)
             foreach (var (name, read) in ways)
             {
-                // The disk is slow by its own clock alone: its bytes come from memory.
+                // Warm the backing files, so that the only delay is the simulated one.
                 files.Warm();
                 await using var disk = await SlowDisk.MountAsync(
                     files.Root, Path.Combine(scratch.Work, "disk"), options.Number("times", 5));
@@ -114,7 +114,7 @@ internal static class SeedingBench
     {
         double Rate(Reading reading) => bytes / 1e6 / reading.Seconds;
         var plain = readings.Where(reading => reading.Way == Plain).ToDictionary(reading => reading.Round);
-        Console.WriteLine("a cold hard disk     MB/s   jumps of its head   of plain reading (least to most)");
+        Console.WriteLine("cold hard disk       MB/s               seeks   vs. plain reading (min to max)");
         foreach (var way in readings.GroupBy(reading => reading.Way))
         {
             var ratios = way.Select(reading => plain[reading.Round].Seconds / reading.Seconds).ToArray();

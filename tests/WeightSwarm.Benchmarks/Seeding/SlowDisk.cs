@@ -5,7 +5,7 @@ using WeightSwarm.Benchmarks.Speed;
 namespace WeightSwarm.Benchmarks.Seeding;
 
 /// <summary>
-/// A folder as if it lay on a hard disk: slow_disk.py says how slow. Freshly mounted, so nothing is cached.
+/// Mounts a folder with the delays of a hard disk (see slow_disk.py). A fresh mount has nothing cached.
 /// </summary>
 internal sealed class SlowDisk : IAsyncDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class SlowDisk : IAsyncDisposable
         mountpoint, new PeerProcess(
             "/usr/bin/python3", Script(), folder, mountpoint, times.ToString(CultureInfo.InvariantCulture)));
 
-    /// <summary>Where it is mounted.</summary>
+    /// <summary>The mount point.</summary>
     public string Folder { get; }
 
     public static async Task<SlowDisk> MountAsync(string folder, string mountpoint, int times)
@@ -26,7 +26,7 @@ internal sealed class SlowDisk : IAsyncDisposable
         return disk;
     }
 
-    /// <summary>Unmounts it; answers how often its head jumped.</summary>
+    /// <summary>Unmounts the disk and returns the number of seeks.</summary>
     public async Task<int> EndAsync()
     {
         _process.Tell("end");

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Benchmarks.Speed;
 
-/// <summary>aria2 with the version 1 twin; its peers hear of each other through a tracker of our own.</summary>
+/// <summary>aria2 with the v1 torrent. Its peers find each other through a local tracker.</summary>
 internal sealed partial class Aria2Rival : Rival
 {
     private const int FirstPort = 29100;
@@ -30,7 +30,7 @@ internal sealed partial class Aria2Rival : Rival
     protected override Task<PeerProcess> StartLeecherAsync(string target) =>
         Task.FromResult(Start(target, 31, "--seed-time=0"));
 
-    // It takes two more seconds to end.
+    // Check the output, because the process takes two more seconds to exit.
     protected override bool IsFinished(PeerProcess leecher, string target) =>
         leecher.Last(line => line.Contains("Seeding is over", StringComparison.Ordinal)) is not null;
 

@@ -4,8 +4,8 @@ using System.Text;
 namespace WeightSwarm.Benchmarks.Speed;
 
 /// <summary>
-/// The engine's settings, one changed at a time from what the daemon runs with, from one seeder to one leecher over
-/// loopback, warm. Every setting is measured right beside the daemon's own, whose rate of that moment is its 1.00.
+/// Changes one engine setting at a time from the daemon's defaults and measures a warm-cache loopback transfer from one
+/// seeder to one leecher. Each setting alternates with the defaults, whose rate counts as 1.00.
 /// </summary>
 internal static class EngineBench
 {
@@ -19,20 +19,20 @@ internal static class EngineBench
 
     private static readonly TimeSpan _cut = TimeSpan.FromSeconds(60);
 
-    /// <summary>One setting beside the daemon's.</summary>
+    /// <summary>Transfers with one changed setting, paired with transfers using the defaults.</summary>
     internal sealed record Row(string Setting, Transfer[] Changed, Transfer[] Beside)
     {
         public double[] Ratios =>
             [.. Changed.Zip(Beside, (changed, own) => changed.MegabytesPerSecond / own.MegabytesPerSecond)];
 
-        /// <summary>The same by processor time, which other load disturbs less; below 1 is better.</summary>
+        /// <summary>Ratio of processor time, which other load affects less. Below 1 is better.</summary>
         public double CpuRatio =>
             Cost.Median(Changed.Zip(Beside, (changed, own) => changed.CpuSeconds / own.CpuSeconds));
     }
 
-    /// <summary>Seconds from the start of a seeder's process until it serves.</summary>
-    /// <param name="Vouched">With this node's word for every piece, as the daemon gives it.</param>
-    /// <param name="Checked">When the engine hashes the folder first.</param>
+    /// <summary>Seconds from starting a seeder's process until it serves data.</summary>
+    /// <param name="Vouched">With all pieces declared as verified, as the daemon does.</param>
+    /// <param name="Checked">With the engine hashing the folder first.</param>
     internal sealed record Starts(double Vouched, double Checked);
 
     public static int Run(string[] arguments)
@@ -78,7 +78,7 @@ internal static class EngineBench
         var (changed, beside) = (new List<Transfer>(), new List<Transfer>());
         for (var round = 1; round <= rounds; round++)
         {
-            // Whoever comes second meets another state of the disk; so they take turns.
+            // Alternate the order, because the second transfer finds the disk in a different state.
             Rival[] order = round % 2 == 0 ? [own, other] : [other, own];
             foreach (var rival in order)
                 (rival == own ? beside : changed).Add(
@@ -104,11 +104,11 @@ internal static class EngineBench
     private static string Table(List<Row> rows, Starts starts, long bytes, int rounds)
     {
         var text = new StringBuilder();
-        text.Append("# Settings of the engine\n\n")
+        text.Append("# Engine settings\n\n")
             .Append($"Written by `tests/bench engine` on {Report.Today}: {Environment.ProcessorCount} processors, ")
             .Append($"Linux {Report.Kernel}, {bytes >> 20} MiB,\none seeder to one leecher over loopback, warm, ")
-            .Append($"{rounds} rounds. Each line changes one setting of the daemon's; 1.00 is the daemon's own, ")
-            .Append("measured beside it:\nits rate, and (less is better) its processor time.\n\n")
+            .Append($"{rounds} rounds. Each row changes one setting. Rate and processor time (lower is better) ")
+            .Append("are relative to\nthe daemon's defaults, measured alongside.\n\n")
             .Append("| setting | MB/s | daemon's MB/s | ratio | least and most | processor time |\n")
             .Append("|---|---|---|---|---|---|\n");
         foreach (var row in rows)
@@ -117,7 +117,7 @@ internal static class EngineBench
                 .Append($"| {Cost.Median(row.Ratios):0.00} | {row.Ratios.Min():0.00} to {row.Ratios.Max():0.00} ")
                 .Append($"| {row.CpuRatio:0.00} |\n");
         }
-        text.Append("\nA seeder that has the daemon's word for what it hashed serves\n")
+        text.Append("\nA seeder whose pieces the daemon has already verified serves\n")
             .Append($"{starts.Vouched:0.0} s after its process starts; one whose engine checks the folder, ")
             .Append($"after {starts.Checked:0.0} s.\n");
         return text.ToString();

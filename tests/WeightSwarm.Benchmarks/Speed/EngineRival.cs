@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace WeightSwarm.Benchmarks.Speed;
 
 /// <summary>
-/// Ours or libtorrent's own Python client: both take TORRENT FOLDER ADDRESS, are told "connect ADDRESS PORT", and say
-/// "port N", "ready", "progress 0.5" and "finished". The hybrid torrent, on loopback.
+/// Our engine or libtorrent's Python client, with the hybrid torrent on loopback. Both take the arguments TORRENT
+/// FOLDER ADDRESS, read "connect ADDRESS PORT", and print "port N", "ready", "progress 0.5" and "finished".
 /// </summary>
 internal sealed class EngineRival : Rival
 {
@@ -20,7 +20,7 @@ internal sealed class EngineRival : Rival
         : base(name, payload) =>
         (_ours, _program, _arguments, _more) = (ours, program, arguments, more);
 
-    /// <summary>WeightSwarm's engine as the daemon sets it up, with other settings if wanted.</summary>
+    /// <summary>WeightSwarm's engine with the daemon's settings and optional overrides.</summary>
     public static EngineRival Ours(Payload payload, string name = "weightswarm", params string[] settings) =>
         new(name, payload, ours: true, Environment.ProcessPath!, [OwnPeer.Verb], settings);
 
@@ -59,7 +59,7 @@ internal sealed class EngineRival : Rival
         leecher.Last(line => line.StartsWith("progress ", StringComparison.Ordinal)) is { } line
             ? double.Parse(line[9..], CultureInfo.InvariantCulture) : 0;
 
-    // libtorrent maps files, and what is mapped the system does not forget.
+    // libtorrent memory-maps files, and mapped pages cannot be evicted from the page cache.
     public override async Task RestAsync(IReadOnlyList<PeerProcess> seeders)
     {
         if (_ours) return;

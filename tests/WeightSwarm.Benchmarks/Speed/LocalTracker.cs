@@ -7,8 +7,8 @@ using System.Text;
 namespace WeightSwarm.Benchmarks.Speed;
 
 /// <summary>
-/// The smallest HTTP tracker (BEP 3, compact as in BEP 23), for clients that cannot be told of a peer: whoever asks
-/// hears of the seeders that it was given.
+/// A minimal HTTP tracker (BEP 3, compact as in BEP 23) for clients that cannot be given a peer directly. Every
+/// announce returns the registered seeders.
 /// </summary>
 internal sealed class LocalTracker : IAsyncDisposable
 {
@@ -29,7 +29,7 @@ internal sealed class LocalTracker : IAsyncDisposable
 
     public void Add(IPEndPoint seeder) => _seeders.Enqueue(seeder);
 
-    /// <summary>The .torrent with this tracker in it; its info-hash stays the same.</summary>
+    /// <summary>Returns the .torrent with this tracker added. The info hash does not change.</summary>
     public byte[] AddTo(byte[] torrent) =>
         [.. Encoding.ASCII.GetBytes($"d8:announce{Url.Length}:{Url}"), .. torrent.AsSpan(1)];
 
@@ -74,7 +74,7 @@ internal sealed class LocalTracker : IAsyncDisposable
         }
         catch (IOException e)
         {
-            // A client that is cut leaves in the middle of asking.
+            // A client stopped at the time limit may disconnect mid-request.
             await Console.Error.WriteLineAsync($"the tracker lost a client: {e.Message}");
         }
     }

@@ -5,8 +5,8 @@ using System.Net;
 namespace WeightSwarm.Benchmarks.Speed;
 
 /// <summary>
-/// A network namespace for the benchmark alone, where root runs it: nothing in it can leave the machine, and it has
-/// addresses that are not 127.0.0.0/8. Its processes are a family of their own, too: none outlives the benchmark.
+/// A private network namespace for a benchmark run as root. No traffic can leave the machine, and it has addresses
+/// outside 127.0.0.0/8. A private PID namespace ensures that no process outlives the benchmark.
 /// </summary>
 internal static class OwnNetwork
 {
@@ -16,13 +16,16 @@ internal static class OwnNetwork
 
     public static IPAddress AddressOf(int number) => new([10, 99, 0, (byte)number]);
 
-    /// <summary>Runs this program again in such a namespace; null where that cannot be, or is so already.</summary>
+    /// <summary>
+    /// Reruns this program in the namespace and returns its exit code. Returns null if already inside, or if the
+    /// namespace cannot be created.
+    /// </summary>
     public static int? Enter(string verb, string[] arguments)
     {
         if (IsHere) return null;
         if (!Environment.IsPrivilegedProcess || !File.Exists("/usr/bin/unshare"))
         {
-            Console.Error.WriteLine("transmission is left out: a network namespace of our own takes root and unshare");
+            Console.Error.WriteLine("skipping transmission: a private network namespace requires root and unshare");
             return null;
         }
         string[] own = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc", "--"];
@@ -33,7 +36,7 @@ internal static class OwnNetwork
         return process.ExitCode;
     }
 
-    /// <summary>Gives the namespace that this process is in its loopback and its addresses.</summary>
+    /// <summary>Brings up loopback and assigns the addresses in the current namespace.</summary>
     public static void SetUp()
     {
         if (!IsHere) return;

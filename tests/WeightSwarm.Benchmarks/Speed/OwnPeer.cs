@@ -7,9 +7,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Benchmarks.Speed;
 
 /// <summary>
-/// One peer of ours in a process of its own, with the daemon's engine settings: TORRENT FOLDER ADDRESS seed|check|leech
-/// [name=value ...]. A seeder has what a daemon has of a folder that it hashed: its word for every piece; with "check"
-/// the engine hashes the folder again.
+/// Runs our engine as a peer in its own process, with the daemon's settings: TORRENT FOLDER ADDRESS seed|check|leech
+/// [name=value ...]. With "seed" all pieces are declared verified, as the daemon does for a folder it has hashed. With
+/// "check" the engine hashes the folder again.
 /// </summary>
 internal static class OwnPeer
 {

@@ -4,7 +4,9 @@ using System.Globalization;
 
 namespace WeightSwarm.Benchmarks.Speed;
 
-/// <summary>A BitTorrent client in a process of its own: what it says is kept, and it ends with this object.</summary>
+/// <summary>
+/// A child process, such as a BitTorrent client. Its output is captured, and it is killed on disposal.
+/// </summary>
 internal sealed class PeerProcess : IAsyncDisposable
 {
     private const double TicksPerSecond = 100;
@@ -29,27 +31,28 @@ internal sealed class PeerProcess : IAsyncDisposable
 
     public int Id => _process.Id;
 
-    /// <summary>Ends when the process has ended and all that it said is read.</summary>
+    /// <summary>Completes when the process has exited and all its output has been read.</summary>
     public Task Reading { get; }
 
     public bool HasEnded => _process.HasExited;
 
-    /// <summary>What it said last that matches, or null.</summary>
+    /// <summary>Returns the last matching output line, or null.</summary>
     public string? Last(Func<string, bool> matches) => _lines.LastOrDefault(matches);
 
-    /// <summary>Whether it said a line that begins so, after so many lines.</summary>
+    /// <summary>Returns the first output line with the given prefix after skipping some lines, or null.</summary>
     public string? Find(string start, int after = 0) =>
         _lines.Skip(after).FirstOrDefault(line => line.StartsWith(start, StringComparison.Ordinal));
 
     public int Lines => _lines.Count;
 
-    /// <summary>Waits for a line that begins so; the program's end, or its complaint, is a failure.</summary>
+    /// <summary>Waits for a line with the given prefix. Throws if the process exits or reports an error.</summary>
     public async Task<string> LineAsync(string start, int after = 0)
     {
         while (true)
         {
             if (Find(start, after) is { } line) return line;
-            if (HasEnded || Find("error") is not null) throw new InvalidOperationException($"no '{start}': {Tail}");
+            if (HasEnded || Find("error") is not null)
+                throw new InvalidOperationException($"expected '{start}': {Tail}");
             await Pause.BeforeLookingAgainAsync();
         }
     }
@@ -62,7 +65,7 @@ internal sealed class PeerProcess : IAsyncDisposable
         _process.StandardInput.Flush();
     }
 
-    /// <summary>Processor seconds of all its threads until now; 0 once it has ended.</summary>
+    /// <summary>Returns the CPU seconds used by all threads so far, or 0 after the process has exited.</summary>
     public double CpuSeconds()
     {
         try
@@ -86,7 +89,7 @@ internal sealed class PeerProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    // Progress lines end with a carriage return, which ReadLine takes for the end of a line, too.
+    // Progress lines end with a carriage return, which ReadLine also treats as a line ending.
     private async Task ReadAsync(StreamReader reader)
     {
         while (await reader.ReadLineAsync() is { } line)

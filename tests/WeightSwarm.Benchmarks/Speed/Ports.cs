@@ -3,15 +3,15 @@ using System.Net.Sockets;
 
 namespace WeightSwarm.Benchmarks.Speed;
 
-/// <summary>For clients that do not say when they listen.</summary>
+/// <summary>Port probing for clients that do not report when they are listening.</summary>
 internal static class Ports
 {
-    /// <summary>Waits until somebody accepts connections there.</summary>
+    /// <summary>Waits until the address accepts connections.</summary>
     public static async Task ListensAsync(IPEndPoint address, PeerProcess peer)
     {
         while (!await AnswersAsync(address))
         {
-            if (peer.HasEnded) throw new InvalidOperationException($"nobody listens on {address}: {peer.Tail}");
+            if (peer.HasEnded) throw new InvalidOperationException($"nothing is listening on {address}: {peer.Tail}");
             await Pause.BeforeLookingAgainAsync();
         }
     }

@@ -2,28 +2,28 @@ using System.Diagnostics;
 
 namespace WeightSwarm.Benchmarks.Speed;
 
-/// <summary>A BitTorrent client that seeds from several processes, and fetches with one more.</summary>
+/// <summary>A BitTorrent client under test, with several seeder processes and one leecher.</summary>
 internal abstract class Rival(string name, Payload payload) : IAsyncDisposable
 {
     private readonly List<PeerProcess> _seeders = [];
 
     public string Name => name;
 
-    /// <summary>Too slow to be measured in every round.</summary>
+    /// <summary>Whether the client is too slow to measure in every round.</summary>
     public virtual bool OnceOnly => false;
 
     protected Payload Payload => payload;
 
-    /// <summary>Starts seeders, and waits until they have checked what they seed.</summary>
+    /// <summary>Starts seeders and waits until they have verified their data.</summary>
     public async Task StartSeedersAsync(int count)
     {
         for (var i = 0; i < count; i++) _seeders.Add(await StartSeederAsync(i));
     }
 
-    /// <summary>Closes what the seeders have open, so that the system can forget it.</summary>
+    /// <summary>Closes the seeders' files so that they can be evicted from the page cache.</summary>
     public virtual Task RestAsync(IReadOnlyList<PeerProcess> seeders) => Task.CompletedTask;
 
-    /// <summary>Opens it again.</summary>
+    /// <summary>Reopens the seeders' files.</summary>
     public virtual void Wake(IReadOnlyList<PeerProcess> seeders)
     {
     }
@@ -47,7 +47,7 @@ internal abstract class Rival(string name, Payload payload) : IAsyncDisposable
                 return new Transfer(
                     name, round, (long)(payload.Files.Bytes * Progress(leecher)), now.TotalSeconds, cpu, Cut: true);
             if (leecher.HasEnded && !IsFinished(leecher, target))
-                throw new InvalidOperationException($"{name} ended: {leecher.Tail}");
+                throw new InvalidOperationException($"{name} exited: {leecher.Tail}");
             await Pause.BeforeLookingAgainAsync();
         }
         var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
@@ -61,17 +61,17 @@ internal abstract class Rival(string name, Payload payload) : IAsyncDisposable
 
     protected abstract Task<PeerProcess> StartSeederAsync(int number);
 
-    /// <summary>Starts one that is ready to fetch; the clock starts when it returns.</summary>
+    /// <summary>Starts a leecher and waits until it is ready. Timing starts afterwards.</summary>
     protected abstract Task<PeerProcess> StartLeecherAsync(string target);
 
-    /// <summary>Brings them together, unless they find each other.</summary>
+    /// <summary>Connects the leecher to the seeders, unless they discover each other.</summary>
     protected virtual void Connect(PeerProcess leecher, IReadOnlyList<PeerProcess> seeders)
     {
     }
 
-    /// <summary>All bytes are in the files.</summary>
+    /// <summary>Whether all data has been written to the files.</summary>
     protected abstract bool IsFinished(PeerProcess leecher, string target);
 
-    /// <summary>0 to 1, for a fetch that is cut.</summary>
+    /// <summary>Returns the progress from 0 to 1, for a fetch stopped at the time limit.</summary>
     protected abstract double Progress(PeerProcess leecher);
 }

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Benchmarks.Speed;
 
-/// <summary>Folders that a benchmark writes into; gone at its end.</summary>
+/// <summary>A benchmark's temporary folders, deleted on disposal.</summary>
 internal sealed class Scratch : IDisposable
 {
     private readonly string _root;
@@ -11,15 +11,15 @@ internal sealed class Scratch : IDisposable
         Directory.CreateDirectory(Work);
     }
 
-    /// <summary>For small files.</summary>
+    /// <summary>Folder for small files.</summary>
     public string Work => Path.Combine(_root, "work");
 
-    /// <summary>One fetch into a fresh folder, which is deleted, with the source in memory or not.</summary>
+    /// <summary>Runs one fetch into a temporary folder, with a cold or warm page cache.</summary>
     public async Task<Transfer> FetchAsync(Rival rival, Payload payload, int round, TimeSpan cut, bool cold)
     {
         var target = Path.Combine(_root, $"{rival.Name}-{round}");
         Directory.CreateDirectory(target);
-        // What the last one wrote is not to be written back while this one is measured.
+        // Flush the previous run's writes so that they do not affect this measurement.
         Command.Output("/bin/sync");
         var transfer = await rival.FetchAsync(target, round, cut, () =>
         {
@@ -33,7 +33,7 @@ internal sealed class Scratch : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    /// <summary>A fast wrong answer is none: sizes, and the bytes at the end of every piece of a megabyte.</summary>
+    /// <summary>Compares file sizes and the last 64 bytes of every MiB with the source.</summary>
     private static void Check(Payload payload, string target)
     {
         byte[] wanted = new byte[64], found = new byte[64];
@@ -50,7 +50,7 @@ internal sealed class Scratch : IDisposable
                 RandomAccess.Read(fetched, found, at);
                 same = wanted.AsSpan().SequenceEqual(found);
             }
-            if (!same) throw new InvalidOperationException($"{copy} is not what was seeded");
+            if (!same) throw new InvalidOperationException($"{copy} differs from the seeded file");
         }
     }
 }

@@ -4,18 +4,18 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Benchmarks.Speed;
 
 /// <summary>
-/// Transfers over loopback, from one seeder and from three, beside libtorrent's own Python client (the same hybrid
-/// torrent, its default settings without uTP), aria2 and Transmission (the version 1 twin). Goal: 95 % of libtorrent.
-/// Every round runs all rivals, in another order than the round before; the ratio is the median of the rounds' ratios.
+/// Compares loopback transfers from one and three seeders with libtorrent's Python client (same hybrid torrent, default
+/// settings without uTP), and with aria2 and Transmission (v1 torrent). Target: 95% of libtorrent's rate. Each round
+/// runs all clients, reversing the previous order; the result is the median of the rounds' ratios.
 /// </summary>
 internal static class SpeedBench
 {
     private static readonly int[] _shapes = [1, 3];
 
-    /// <summary>All transfers with so many seeders.</summary>
+    /// <summary>All transfers for one number of seeders.</summary>
     internal sealed record Result(int Seeders, string State, Transfer[] Transfers)
     {
-        /// <summary>Ours over libtorrent's, of each round in which neither was cut.</summary>
+        /// <summary>Our rate divided by libtorrent's, for each round in which both finished in time.</summary>
         public double[] Ratios =>
         [
             .. from ours in Transfers
@@ -52,13 +52,16 @@ internal static class SpeedBench
         return results;
     }
 
-    /// <summary>Writes the hybrid .torrent of some files, which must be whole pieces: nothing is padded then.</summary>
+    /// <summary>
+    /// Writes the files' hybrid .torrent. Sizes must be multiples of the piece length, to avoid padding.
+    /// </summary>
     internal static async Task<Payload> PrepareAsync(BenchFiles files, string work)
     {
         var hashed = await new ModelHasher().HashAsync(FolderScan.Run(files.Folder), Path.GetFileName(files.Folder));
         var model = hashed.Model ?? throw new InvalidOperationException(hashed.Reason);
         if (model.Metainfo.Files.Any(file => file.Bytes % model.Metainfo.PieceLength != 0))
-            throw new ArgumentException($"a quarter of --bytes must be whole pieces of {model.Metainfo.PieceLength}");
+            throw new ArgumentException(
+                $"a quarter of --bytes must be a multiple of the piece length, {model.Metainfo.PieceLength}");
         var hybrid = Path.Combine(work, "hybrid.torrent");
         await File.WriteAllBytesAsync(hybrid, model.Metainfo.ToEngineBytes());
         return new Payload(files, hybrid, model.Metainfo.ToVersion1Bytes(), work);

@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace WeightSwarm.Benchmarks.Speed;
 
 /// <summary>
-/// Transmission 3.00 with the version 1 twin. It takes no loopback peers from trackers, so its peers have addresses of
-/// this benchmark's own network namespace.
+/// Transmission 3.00 with the v1 torrent. It ignores loopback peers from trackers, so its peers use addresses in the
+/// benchmark's network namespace.
 /// </summary>
 internal sealed partial class TransmissionRival : Rival
 {
@@ -28,7 +28,8 @@ internal sealed partial class TransmissionRival : Rival
         var seeder = await StartAsync(Payload.Files.Root, 11 + number, "-v");
         while (seeder.Last(line => line.Contains("Seeding", StringComparison.Ordinal)) is null)
         {
-            if (seeder.HasEnded) throw new InvalidOperationException($"transmission does not seed: {seeder.Tail}");
+            if (seeder.HasEnded)
+                throw new InvalidOperationException($"transmission did not start seeding: {seeder.Tail}");
             await Pause.BeforeLookingAgainAsync();
         }
         _tracker.Add(new IPEndPoint(OwnNetwork.AddressOf(11 + number), FirstPort + 11 + number));

@@ -1,12 +1,13 @@
 namespace WeightSwarm.Benchmarks;
 
-/// <summary>The files that a benchmark works on, and whether the system has them in memory.</summary>
+/// <summary>A benchmark's input files, with control over whether they are in the page cache.</summary>
 internal sealed class BenchFiles : IDisposable
 {
     private const int Seed = 20260101;
 
     /// <summary>
-    /// Writes so many weight files of equal size, and (unless they are to be alone) a few small ones, as a hub has.
+    /// Writes equally sized weight files. Unless there is one shard or <paramref name="alone"/> is set, adds the small
+    /// files typical of a model repository.
     /// </summary>
     public BenchFiles(string parent, string name, int shards, long bytes, bool alone = false)
     {
@@ -22,15 +23,14 @@ internal sealed class BenchFiles : IDisposable
         Write("tokenizer.json", 1_800_000, random);
     }
 
-    /// <summary>The folder that <see cref="Folder"/> lies in.</summary>
+    /// <summary>The parent of <see cref="Folder"/>.</summary>
     public string Root { get; }
 
-    /// <summary>The folder with the files.</summary>
     public string Folder { get; }
     public long Bytes => Files.Sum(file => new FileInfo(file).Length);
     public string[] Files => Directory.GetFiles(Folder);
 
-    /// <summary>Reads every byte, so that the system keeps it in memory.</summary>
+    /// <summary>Reads all files into the page cache.</summary>
     public void Warm()
     {
         var buffer = new byte[1 << 20];
@@ -43,7 +43,7 @@ internal sealed class BenchFiles : IDisposable
         }
     }
 
-    /// <summary>Makes the system forget the files' bytes: for all files as root, else with advice for each.</summary>
+    /// <summary>Evicts the files from the page cache. As root, drops the whole cache.</summary>
     public void Chill()
     {
         Command.Output("/bin/sync");

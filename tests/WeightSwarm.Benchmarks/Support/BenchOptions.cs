@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace WeightSwarm.Benchmarks;
 
-/// <summary>A command line that cannot be read; the message says which part, and what may stand there.</summary>
+/// <summary>An invalid command line. The message names the argument and what is expected.</summary>
 internal sealed class BenchUsageException(string message) : Exception(message);
 
 /// <summary>Options of the form <c>--name value</c>.</summary>
@@ -17,7 +17,7 @@ internal sealed class BenchOptions
             var name = arguments[i].StartsWith("--", StringComparison.Ordinal) ? arguments[i][2..] : "";
             if (!known.Contains(name) || i + 1 == arguments.Length)
                 throw new BenchUsageException(
-                    $"'{arguments[i]}' is no option with a value; known: --{string.Join(", --", known)}");
+                    $"'{arguments[i]}' is an unknown option or has no value; options: --{string.Join(", --", known)}");
             _values[name] = arguments[i + 1];
         }
     }
@@ -32,7 +32,7 @@ internal sealed class BenchOptions
             : throw new BenchUsageException($"--{name} takes a whole number, not '{text}'");
     }
 
-    /// <summary>Bytes; K, M and G are powers of 1024.</summary>
+    /// <summary>Returns a size in bytes. K, M and G are powers of 1024.</summary>
     public long Bytes(string name, long otherwise)
     {
         if (!_values.TryGetValue(name, out var text)) return otherwise;

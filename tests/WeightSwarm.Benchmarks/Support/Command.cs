@@ -3,13 +3,13 @@ using System.Globalization;
 
 namespace WeightSwarm.Benchmarks;
 
-/// <summary>Runs another program, and times it.</summary>
+/// <summary>Runs and times external programs.</summary>
 internal static class Command
 {
-    /// <summary>The program's output; its failure is ours.</summary>
+    /// <summary>Returns the program's output. Throws if it fails.</summary>
     public static string Output(string program, params string[] arguments) => Run(program, arguments).Output;
 
-    /// <summary>What a program took, its start included.</summary>
+    /// <summary>Measures a program's run time, including startup.</summary>
     public static Cost Time(string program, params string[] arguments)
     {
         var error = Run("/bin/bash", ["-c", "TIMEFORMAT='%R %U %S'; time \"$@\" > /dev/null", "time", program,
@@ -31,6 +31,6 @@ internal static class Command
         process.WaitForExit();
         if (process.ExitCode == 0) return (output, error.Result);
         throw new InvalidOperationException(
-            $"{program} {string.Join(' ', arguments)} ended with {process.ExitCode}: {error.Result}");
+            $"{program} {string.Join(' ', arguments)} exited with {process.ExitCode}: {error.Result}");
     }
 }

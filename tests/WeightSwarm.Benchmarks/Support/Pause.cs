@@ -2,18 +2,20 @@ using System.Runtime.CompilerServices;
 
 namespace WeightSwarm.Benchmarks;
 
-/// <summary>The only place in the benchmarks where time passes by itself.</summary>
+/// <summary>All deliberate delays in the benchmarks.</summary>
 internal static class Pause
 {
-    /// <summary>Between two looks at a condition of another process: 20 ms.</summary>
+    /// <summary>Waits 20 ms between polls of another process.</summary>
     public static Task BeforeLookingAgainAsync() => Task.Delay(TimeSpan.FromMilliseconds(20));
 
     /// <summary>
-    /// For as long as something is measured: a rate is what happens within a time, and no condition ends that.
+    /// Waits for a measurement window: a rate is measured over a fixed time, not until a condition holds.
     /// </summary>
     public static Task WhileMeasuringAsync(TimeSpan window) => Task.Delay(window);
 
-    /// <summary>Turns at a rate, for what goes on while something is measured; from 0, until cancelled.</summary>
+    /// <summary>
+    /// Yields a counter from 0 at the given period until cancelled, to pace load during a measurement.
+    /// </summary>
     public static async IAsyncEnumerable<int> Every(
         TimeSpan period, [EnumeratorCancellation] CancellationToken cancellation)
     {

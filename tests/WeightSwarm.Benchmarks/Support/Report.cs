@@ -2,14 +2,14 @@ using System.Text.Json;
 
 namespace WeightSwarm.Benchmarks;
 
-/// <summary>What a benchmark measured, with what it was measured on, to be kept. Names no machine.</summary>
+/// <summary>Saves a benchmark's results with a description of the system that does not identify the machine.</summary>
 internal static class Report
 {
     private static readonly JsonSerializerOptions _layout = new(JsonSerializerOptions.Web) { WriteIndented = true };
 
     public static string Today => TimeProvider.System.GetUtcNow().ToString("yyyy-MM-dd");
 
-    /// <summary>Its version without what its builder put behind it.</summary>
+    /// <summary>The kernel version without its build suffix.</summary>
     public static string Kernel =>
         new([.. File.ReadAllText("/proc/sys/kernel/osrelease").TakeWhile(c => char.IsAsciiDigit(c) || c == '.')]);
 

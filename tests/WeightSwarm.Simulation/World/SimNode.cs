@@ -12,7 +12,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// One node: a real core, and a driver that carries out its outputs on the simulated disk, network and clock.
+/// A simulated node: a real core and a driver that executes its outputs on the simulated disk, network and clock.
 /// </summary>
 internal sealed class SimNode
 {
@@ -43,37 +43,36 @@ internal sealed class SimNode
     public SimDisk Disk { get; }
     public Transfers Transfers { get; }
     public Rereads Rereads { get; }
-    /// <summary>What befalls its disk is drawn from here, and moves no other dice.</summary>
+    /// <summary>Random source for disk faults, separate so that they do not affect other random draws.</summary>
     public SplitMix64 Chance { get; }
     public NodeFaults Faults { get; } = new();
-    /// <summary>Counts the starts and stops: what was planned in another life does not happen.</summary>
+    /// <summary>Incremented on every start and stop, so that events from an earlier run can be dropped.</summary>
     public int Life { get; private set; }
-    /// <summary>When it started last, by its own clock.</summary>
+    /// <summary>Time of the last start, on the node's own clock.</summary>
     public long StartedUnixMs { get; private set; }
     public bool Up => _core is not null;
-    /// <summary>The autonomous system that it says it is in; 0: it does not say.</summary>
+    /// <summary>The declared autonomous system, or 0 for none.</summary>
     public uint Asn { get; set; }
-    /// <summary>The country that it says it stands in; empty: it does not say.</summary>
+    /// <summary>The declared country, or empty for none.</summary>
     public string Country { get; set; } = "";
-    /// <summary>What acts in place of a core, if this node is no honest one.</summary>
+    /// <summary>Attacker logic that replaces the core, or null for an honest node.</summary>
     public IHostile? Hostile { get; set; }
-    /// <summary>Something takes its connections.</summary>
+    /// <summary>Whether a core or an attacker accepts connections.</summary>
     public bool Listens => Up || Hostile is not null;
-    /// <summary>Something acts on what comes.</summary>
+    /// <summary>Whether a core or an attacker processes input.</summary>
     public bool Acts => Awake || Hostile is not null;
-    /// <summary>It runs and is not asleep.</summary>
     public bool Awake => Up && !Asleep;
-    /// <summary>False after a power cut: nothing answers, not even with a refusal.</summary>
+    /// <summary>False while the host is off and does not even refuse connections.</summary>
     public bool HostUp { get; private set; } = true;
     public SimClock Clock { get; } = new();
-    /// <summary>The host sleeps: nothing happens in it until it wakes up.</summary>
+    /// <summary>Whether the host is suspended. It processes nothing until it wakes up.</summary>
     public bool Asleep { get; private set; }
     /// <summary>Addresses to try at the next start.</summary>
     public ImmutableArray<IPEndPoint> Bootstrap { get; set; } = [];
     public SwarmCore Core => _core ?? throw new InvalidOperationException($"node {Number} is down");
     public Instant Now => Clock.At(_world.NowMs);
 
-    /// <summary>From now on it is a clone of another: with its key, and all that is on its disk.</summary>
+    /// <summary>Makes this node a clone of another, with its key and disk contents.</summary>
     public void Clone(SimNode other)
     {
         _key = other._key;
@@ -116,7 +115,7 @@ internal sealed class SimNode
         if (Bootstrap.Length > 0) Handle(new CoreInput.Bootstrap(Bootstrap), EventKind.Start);
     }
 
-    /// <summary>The power goes: with it what the disk did not have, or said that it had.</summary>
+    /// <summary>Cuts the power, losing unflushed writes and those the disk lied about.</summary>
     public void LosePower()
     {
         Disk.LosePower(Chance);
@@ -124,16 +123,16 @@ internal sealed class SimNode
         Stop(hostToo: true, Chance);
     }
 
-    /// <summary>While it is down its database is lost.</summary>
+    /// <summary>Deletes the database of a stopped node.</summary>
     public void LoseStore()
     {
         Disk.LoseStore();
         Faults.HasOldRecords = true;
     }
 
-    /// <summary>The process, or with it the host in good order, ends now.</summary>
-    /// <param name="hostToo">Nothing answers any more.</param>
-    /// <param name="torn">Draws what is left of what was being written; null: all.</param>
+    /// <summary>Stops the process, and optionally shuts down the host cleanly.</summary>
+    /// <param name="hostToo">Whether the host stops responding too.</param>
+    /// <param name="torn">Random source for how much unflushed data survives; null keeps all of it.</param>
     public void Stop(bool hostToo, SplitMix64? torn = null)
     {
         _world.Log.Add(_world.NowMs, Number, EventKind.Stop);
@@ -149,8 +148,8 @@ internal sealed class SimNode
     }
 
     /// <summary>
-    /// The volume of the donation vanishes, comes up empty or read-only: the daemon does not find its marker there, or
-    /// cannot write, and takes it for away.
+    /// Makes the donation's volume unavailable. To the daemon, a missing, empty or read-only volume is the same: its
+    /// marker file is missing or not writable.
     /// </summary>
     public void Unmount()
     {
@@ -160,7 +159,7 @@ internal sealed class SimNode
         Transfers.TellRoom();
     }
 
-    /// <summary>The volume is back, with all that was on it.</summary>
+    /// <summary>Makes the volume available again, with its data intact.</summary>
     public void Mount()
     {
         Disk.Mounted = true;
@@ -177,7 +176,7 @@ internal sealed class SimNode
             Handle(new CoreInput.SlicesAway(model, gone.GetValueOrDefault(model) ?? SliceSet.Empty), EventKind.Fault);
     }
 
-    /// <summary>What the daemon says when its owner, or a volume, asks to have something given up.</summary>
+    /// <summary>Sends the release demand that the daemon sends on behalf of an owner or a volume.</summary>
     public void Demand(ReleaseReason reason, long bytes, long? deadlineUnixMs = null)
     {
         var held = Disk.Recorded.Where(k => Disk.Intact.Contains(k) && Disk.Intact[k] > 0).GroupBy(k => k.Model)
@@ -218,8 +217,8 @@ internal sealed class SimNode
     }
 
     /// <summary>
-    /// The lid is closed, for so long. What was on its way stays in the kernel's buffers, or is sent again, until the
-    /// host wakes up; its clocks go on as <see cref="SimClock"/> says.
+    /// Suspends the host for the given time. Frames in transit are buffered or retransmitted until it wakes up. See
+    /// <see cref="SimClock"/> for the effect on its clocks.
     /// </summary>
     public void Sleep(long forMs, bool countsSleep)
     {
@@ -234,7 +233,7 @@ internal sealed class SimNode
             Clock.WakeUp(_world.NowMs, countsSleep);
             Asleep = false;
             _world.Log.Say(_world.NowMs, Number, "wakes up");
-            _world.Net.Settle();
+            _world.Net.DeliverWaiting();
             PlanTick();
         });
     }
@@ -270,8 +269,8 @@ internal sealed class SimNode
     }
 
     /// <summary>
-    /// The core is ticked at the first of its moments, one every <see cref="SimWorld.TickMs"/>, at which it wants to
-    /// be; or at all of them, which must come to the same.
+    /// Schedules the next tick that the core needs, on a grid of <see cref="SimWorld.TickMs"/>. Ticking at every grid
+    /// point instead must give the same result.
     /// </summary>
     private void PlanTick()
     {
@@ -286,11 +285,9 @@ internal sealed class SimNode
         _wake.PlanAt(_world, _firstTickMs + ticks * _world.TickMs);
     }
 
-    /// <summary>
-    /// The next moment of a kind. One for later that an earlier one has overtaken finds out when its time comes.
-    /// </summary>
-    /// <param name="rank">Ticks of one moment come in order of their nodes, broadcast's after the node's own.</param>
-    /// <param name="ring">What is to be done then.</param>
+    /// <summary>A reschedulable timer. An alarm superseded by an earlier one is ignored when it fires.</summary>
+    /// <param name="rank">Orders simultaneous ticks by node, each node's broadcast tick after its main tick.</param>
+    /// <param name="ring">Called when the timer fires.</param>
     private sealed class Wake(int rank, Action ring)
     {
         private readonly Queue<Alarm> _spare = new();
@@ -363,7 +360,7 @@ internal sealed class SimNode
         Span<byte> id = stackalloc byte[32];
         record.Id.CopyTo(id);
         _world.Log.Add(_world.NowMs, Number, EventKind.Persist, id);
-        if (_world.Log.Traced) _world.Log.Say(_world.NowMs, Number, "keeps " + TraceWords.Of(_world, record));
+        if (_world.Log.Traced) _world.Log.Say(_world.NowMs, Number, "stores " + TraceWords.Of(_world, record));
         _world.Oracle.Accepted(this, record);
         _world.Metrics.Accepted(this, record);
         Disk.Keep(record);
@@ -376,7 +373,7 @@ internal sealed class SimNode
         Span<byte> id = stackalloc byte[32];
         record.Id.CopyTo(id);
         _world.Log.Add(_world.NowMs, Number, EventKind.Forget, id);
-        if (_world.Log.Traced) _world.Log.Say(_world.NowMs, Number, "forgets " + TraceWords.Of(_world, record));
+        if (_world.Log.Traced) _world.Log.Say(_world.NowMs, Number, "deletes " + TraceWords.Of(_world, record));
         Disk.Forget(record);
     }
 }

@@ -7,10 +7,10 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>All nodes, the network between them and the time that they share. One seed decides everything.</summary>
+/// <summary>All nodes, their network and their shared virtual time. A run is fully determined by its seed.</summary>
 internal sealed class SimWorld : IDisposable
 {
-    /// <summary>The wall clock at the beginning: 2027-01-15 08:00 UTC.</summary>
+    /// <summary>Wall clock time at the start: 2027-01-15 08:00 UTC.</summary>
     public const long EpochUnixMs = 1_800_000_000_000;
 
     private readonly Schedule _schedule = new();
@@ -40,11 +40,11 @@ internal sealed class SimWorld : IDisposable
     }
 
     public ulong Seed { get; }
-    /// <summary>The network's own key.</summary>
+    /// <summary>The network's founder key.</summary>
     public SimKey Founder { get; }
     public Policy Policy { get; }
     public Timings Timings => Policy.Timings;
-    /// <summary>Strangers may join it: what a node knows of others is kept over restarts.</summary>
+    /// <summary>Whether anyone may join. Nodes then remember their peers across restarts.</summary>
     public bool IsOpen => Policy.Domains == DomainRule.Subnet;
     public SplitMix64 Random { get; }
     public NetworkId Network { get; }
@@ -58,39 +58,39 @@ internal sealed class SimWorld : IDisposable
     public Audits Audits { get; }
     public Progress Progress { get; }
     public long NowMs => _schedule.NowMs;
-    /// <summary>Bytes of a piece of every model.</summary>
+    /// <summary>Piece size of every model.</summary>
     public int PieceBytes { get; init; } = 1 << 20;
-    /// <summary>How often cores are woken, ms.</summary>
+    /// <summary>Interval between core ticks.</summary>
     public long TickMs { get; init; }
-    /// <summary>From which size on the network is parted into buckets.</summary>
+    /// <summary>Thresholds for sharding the network into buckets.</summary>
     public BucketRules Buckets { get; init; } = BucketRules.Default;
-    /// <summary>The run ends at the latest then, however far its story has come.</summary>
+    /// <summary>Time at which the run stops, even if the scenario has not finished.</summary>
     public long EndMs { get; set; } = long.MaxValue;
-    /// <summary>Cores are ticked at every moment, not only at those at which they want to be.</summary>
+    /// <summary>Whether cores are ticked at every interval, not only when they have work due.</summary>
     public bool TicksAlways { get; set; }
-    /// <summary>Frames go from node to node as bytes, as on a wire, not as the objects that were sent.</summary>
+    /// <summary>Whether frames are serialised and parsed, as on a real network, instead of passed as objects.</summary>
     public bool ThroughBytes { get; set; }
-    /// <summary>Told of every fetch that a core begins.</summary>
+    /// <summary>Called whenever a core starts a fetch.</summary>
     public Action<SimNode, Hash256, int>? FetchBegan { get; set; }
     public KnownRecords Known { get; } = new();
     public Registers Registers { get; } = new();
-    /// <summary>Bulk data advances in steps of so many ms.</summary>
+    /// <summary>Time step of bulk transfers.</summary>
     public long FetchStepMs { get; init; } = 200;
-    /// <summary>A fetch that does not move for so long has failed, ms.</summary>
+    /// <summary>Time without progress after which a fetch fails.</summary>
     public long FetchTimeoutMs { get; init; } = 5_000;
     public long DownBytesPerSecond { get; init; } = 100_000_000;
     public long UpBytesPerSecond { get; init; } = 50_000_000;
-    /// <summary>What is read to be verified is read so fast.</summary>
+    /// <summary>Read speed during verification.</summary>
     public long ReadBytesPerSecond { get; init; } = 150_000_000;
-    /// <summary>A fetch begins, and takes its room, so long after it was planned, ms.</summary>
+    /// <summary>Delay from planning a fetch until it starts and reserves its space.</summary>
     public long OpenMs { get; set; }
-    /// <summary>To flush a slice takes so long, ms.</summary>
+    /// <summary>Time to flush a slice.</summary>
     public long FlushMs { get; init; }
-    /// <summary>How often a node was started or stopped.</summary>
+    /// <summary>Number of node starts and stops so far.</summary>
     public long Starts { get; private set; }
-    /// <summary>Nodes that run.</summary>
+    /// <summary>The running nodes.</summary>
     public IEnumerable<SimNode> Live => Nodes.Where(n => n.Up);
-    /// <summary>The number of a running node, drawn at random.</summary>
+    /// <summary>Returns the number of a random running node.</summary>
     public int AnyLive() => Live.ElementAt((int)Random.NextBelow(Live.Count())).Number;
 
     public IReadOnlyCollection<Entry> Entries => _entries.Values;
@@ -105,8 +105,8 @@ internal sealed class SimWorld : IDisposable
 
     public void At(long ms, Due due) => _schedule.At(ms, due);
 
-    /// <summary>Lets so much time go by.</summary>
-    /// <exception cref="RunOverException">The run ends before, at <see cref="EndMs"/>.</exception>
+    /// <summary>Advances virtual time.</summary>
+    /// <exception cref="RunOverException"><see cref="EndMs"/> is reached first.</exception>
     public void RunFor(long ms)
     {
         var until = NowMs + ms;
@@ -116,8 +116,8 @@ internal sealed class SimWorld : IDisposable
         if (until > EndMs) throw new RunOverException();
     }
 
-    /// <summary>Runs until the condition holds, looking every so often; the time that it took, ms.</summary>
-    /// <exception cref="ScenarioFailedException">It does not hold in time.</exception>
+    /// <summary>Runs until the condition holds, polling at the given interval. Returns the elapsed ms.</summary>
+    /// <exception cref="ScenarioFailedException">The condition does not hold in time.</exception>
     public long RunUntil(string what, long withinMs, long everyMs, Func<bool> condition, Func<string>? seen = null)
     {
         var start = NowMs;
@@ -132,7 +132,7 @@ internal sealed class SimWorld : IDisposable
         return NowMs - start;
     }
 
-    /// <summary>Starts a node that knows the addresses of some others.</summary>
+    /// <summary>Starts a node with the given nodes as bootstrap peers.</summary>
     public void Start(int node, params int[] knows)
     {
         Starts++;
@@ -141,7 +141,7 @@ internal sealed class SimWorld : IDisposable
         Repairs.Look(Nodes[node]);
     }
 
-    /// <summary>Ends a node's process, or with it the whole host.</summary>
+    /// <summary>Stops a node's process, and optionally its host.</summary>
     public void Stop(int node, bool hostToo)
     {
         Starts++;
@@ -149,7 +149,6 @@ internal sealed class SimWorld : IDisposable
         Repairs.Look(Nodes[node]);
     }
 
-    /// <summary>The power of a node goes.</summary>
     public void CutPower(int node)
     {
         Starts++;
@@ -157,15 +156,15 @@ internal sealed class SimWorld : IDisposable
         Repairs.Look(Nodes[node]);
     }
 
-    /// <summary>The founder's charter comes out at a node.</summary>
+    /// <summary>Publishes the founder's charter at a node.</summary>
     public void PublishCharter(int at, params Curator[] curators) => Publish(
         at, Founder, RecordKind.Charter, [], RecordBodies.MapCharter(new Charter("simulation", [.. curators], Policy)));
 
-    /// <summary>The founder catalogues a model at a node, which holds all of it in place.</summary>
+    /// <summary>Catalogues a model with the founder's key, at a node that holds it in place.</summary>
     public Entry AddModel(int at, int number, int slices, long sliceBytes, int copies = 0) =>
         AddModel(at, Founder, number, slices, sliceBytes, copies);
 
-    /// <summary>A key catalogues a model at a node, which holds all of it in place.</summary>
+    /// <summary>Catalogues a model with the given key, at a node that holds it in place.</summary>
     public Entry AddModel(int at, SimKey key, int number, int slices, long sliceBytes, int copies = 0)
     {
         var entry = MakeEntry(number, slices, sliceBytes, copies);
@@ -174,7 +173,7 @@ internal sealed class SimWorld : IDisposable
         return entry;
     }
 
-    /// <summary>A node that has a model's files holds all of it in place.</summary>
+    /// <summary>Makes a node hold all of a model in place.</summary>
     public void HoldInPlace(int at, Entry entry)
     {
         foreach (var slice in Enumerable.Range(0, entry.Slices))
@@ -186,14 +185,14 @@ internal sealed class SimWorld : IDisposable
             new CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(entry.Slices), InPlace: true), EventKind.Verified);
     }
 
-    /// <summary>A key writes its entry of a model, for the first time or another.</summary>
+    /// <summary>Publishes or updates a model's entry with the given key.</summary>
     public void Catalogue(int at, SimKey key, Entry entry)
     {
         _entries[entry.ModelId] = entry;
         Publish(at, key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry));
     }
 
-    /// <summary>The founder's entry wants another number of copies from now on.</summary>
+    /// <summary>Changes the replica target in the founder's entry.</summary>
     public void ChangeCopies(int at, Hash256 model, int copies) =>
         Catalogue(at, Founder, _entries[model] with { Copies = copies });
 

@@ -2,12 +2,12 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>Slices on a disk, with the bytes that each takes of the donation.</summary>
+/// <summary>Slices on a disk, with the donation bytes each uses.</summary>
 internal sealed class SliceStore
 {
     private readonly SortedDictionary<(Hash256 Model, int Slice), long> _slices = [];
 
-    /// <summary>Told of every slice that comes (true) or goes.</summary>
+    /// <summary>Called when a slice is added (true) or removed (false).</summary>
     public Action<Hash256, int, bool>? Changed { get; set; }
 
     public int Count => _slices.Count;

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>More draws from the one source of chance.</summary>
+/// <summary>Additional draws from a seeded random source.</summary>
 internal static class SplitMixExtensions
 {
     public static void Fill(this SplitMix64 random, Span<byte> bytes)
@@ -16,7 +16,7 @@ internal static class SplitMixExtensions
         }
     }
 
-    /// <summary>So many different numbers below the bound, in ascending order.</summary>
+    /// <summary>Returns distinct random numbers below the bound, in ascending order.</summary>
     public static List<int> Pick(this SplitMix64 random, int bound, int count)
     {
         var picked = new SortedSet<int>();

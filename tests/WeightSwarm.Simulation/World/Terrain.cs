@@ -1,29 +1,29 @@
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>Which way packets pass between nodes, and who accepts connections.</summary>
+/// <summary>Network topology: the directions in which packets pass, and which nodes accept connections.</summary>
 internal sealed class Terrain(int nodes)
 {
     private readonly HashSet<long> _blocked = [], _undialable = [];
 
-    /// <summary>The side of the cut that each node is on; equal numbers reach each other.</summary>
+    /// <summary>Each node's partition. Only nodes with equal numbers reach each other.</summary>
     public int[] Side { get; } = new int[nodes];
 
-    /// <summary>Nodes behind a NAT that lets nobody in: they dial out, and are never dialled.</summary>
+    /// <summary>Nodes behind NAT, which dial out but cannot be dialled.</summary>
     public bool[] DialsOnly { get; } = new bool[nodes];
 
-    /// <summary>Packets of one node to another are dropped; those the other way pass.</summary>
+    /// <summary>Drops packets in one direction only.</summary>
     public void Block(int from, int to) => _blocked.Add(Key(from, to));
 
-    /// <summary>Packets of one node to another pass again.</summary>
+    /// <summary>Lets packets pass again in one direction.</summary>
     public void Unblock(int from, int to) => _blocked.Remove(Key(from, to));
 
-    /// <summary>One node cannot dial another, which can dial it: a firewall, or a route that one lacks.</summary>
+    /// <summary>Prevents dialling in one direction only, as a firewall or missing route does.</summary>
     public void Forbid(int from, int to) => _undialable.Add(Key(from, to));
 
     public bool Passes(int from, int to) =>
         Side[from] == Side[to] && (_blocked.Count == 0 || !_blocked.Contains(Key(from, to)));
 
-    /// <summary>A connection needs packets both ways, and somebody to let it in.</summary>
+    /// <summary>Whether packets pass both ways and the target accepts the connection.</summary>
     public bool CanDial(int from, int to) => Passes(from, to) && Passes(to, from) && !DialsOnly[to] &&
         (_undialable.Count == 0 || !_undialable.Contains(Key(from, to)));
 

@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 
-/// <summary>Records in words, for a trace.</summary>
+/// <summary>Formats records for traces.</summary>
 internal static class TraceWords
 {
     public static string Of(SimWorld world, Record record) =>

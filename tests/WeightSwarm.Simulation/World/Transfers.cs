@@ -6,9 +6,9 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// The bulk data of one node. A fetch advances in steps from the least busy node that really has the slice and can be
-/// reached; both ends share their bandwidth evenly among what they do. Room is the donation less what is held and
-/// fetched.
+/// Simulates one node's bulk transfers. A fetch advances in steps from the least busy reachable node that has the
+/// slice. Both ends share their bandwidth evenly among their transfers. Free space is the quota minus stored and
+/// reserved bytes.
 /// </summary>
 internal sealed class Transfers(SimWorld world, SimNode node)
 {
@@ -18,13 +18,13 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     private sealed class Fetch(long bytes, long here)
     {
         public long Bytes { get; } = bytes;
-        /// <summary>Left by an earlier fetch.</summary>
+        /// <summary>Bytes left by an earlier fetch.</summary>
         public long Here { get; } = here;
         public long Done { get; set; } = here;
         public WriteBack Disk { get; } = new(here);
-        /// <summary>What was held and is not right: the daemon mends it, whatever its plan wants.</summary>
+        /// <summary>Whether this repairs a damaged slice, which the daemon does regardless of its plan.</summary>
         public bool Repairs { get; init; }
-        /// <summary>All of it is here, and is being flushed.</summary>
+        /// <summary>Whether all data has arrived and is being flushed.</summary>
         public bool Secures { get; set; }
         public int Percent { get; set; }
         public long LastMovedMs { get; set; }
@@ -33,16 +33,16 @@ internal sealed class Transfers(SimWorld world, SimNode node)
 
     private long _fetchBytes;
 
-    /// <summary>Fetches under way.</summary>
+    /// <summary>Number of fetches in progress.</summary>
     public int Count => _fetches.Count;
 
-    /// <summary>Fetches of other nodes that read from this one.</summary>
+    /// <summary>Number of fetches by other nodes from this one.</summary>
     public int Uploads { get; private set; }
 
     public long RoomBytes => node.Disk.Mounted && !node.Disk.IsFull
         ? Math.Max(0, node.Disk.QuotaBytes - node.Disk.UsedBytes - _fetchBytes) : 0;
 
-    /// <summary>Bytes promised to fetches under way.</summary>
+    /// <summary>Bytes reserved for fetches in progress.</summary>
     public long ReservedBytes => _fetchBytes;
 
     public void TellRoom() => node.Handle(
@@ -64,7 +64,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         if (_fetches.TryGetValue(key, out var known) && known.Repairs || node.Rereads.Take(key)) return;
         if (known is not null || node.Disk.Has(model, slice))
             throw new ScenarioFailedException(
-                $"node {node.Number} fetches slice {slice}, which it has or fetches already");
+                $"node {node.Number} fetches slice {slice}, which it already has or is fetching");
         if (node.Disk.Trash.Remove(key, out var kept))
         {
             node.Disk.Intact.Add(key, kept);
@@ -80,7 +80,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
             });
     }
 
-    /// <summary>Fetches what is not right of a slice that was held.</summary>
+    /// <summary>Fetches the damaged data of a slice that was held.</summary>
     public void Repair(Hash256 model, int slice)
     {
         if (!_fetches.ContainsKey((model, slice)))
@@ -107,7 +107,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     public void Stop(Hash256 model, int slice)
     {
         world.Log.Add(world.NowMs, node.Number, EventKind.StopFetch, slice);
-        world.Log.Say(world.NowMs, node.Number, $"gives up fetching slice {slice}");
+        world.Log.Say(world.NowMs, node.Number, $"cancels the fetch of slice {slice}");
         _opening.Remove((model, slice));
         if (!_fetches.TryGetValue((model, slice), out var fetch) || fetch.Repairs || fetch.Secures) return;
         End((model, slice));
@@ -115,8 +115,8 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         Later(0, TellRoom);
     }
 
-    /// <summary>The process ends, or the power: what is right of what was fetched stays where it lies.</summary>
-    /// <param name="torn">Draws what a power cut leaves; null: the kernel goes on.</param>
+    /// <summary>Ends all fetches when the process stops or power is lost. Valid partial data stays on disk.</summary>
+    /// <param name="torn">Random source for what survives a power cut; null if the kernel keeps running.</param>
     public void DropAll(SplitMix64? torn)
     {
         _opening.Clear();
@@ -128,7 +128,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         }
     }
 
-    /// <summary>The volume refuses, or is gone: nothing that is on its way comes to an end.</summary>
+    /// <summary>Fails all fetches because the volume is full or unavailable.</summary>
     public void FailAll()
     {
         foreach (var key in _fetches.Keys.ToList()) Fail(key);
@@ -166,11 +166,11 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         Later(world.FetchStepMs, () => Advance(key, fetch));
     }
 
-    /// <summary>What of a slice is here that is being fetched, piece by piece; null when it is not.</summary>
+    /// <summary>Returns which pieces of a slice have arrived, or null if it is not being fetched.</summary>
     public bool[]? PiecesOf((Hash256 Model, int Slice) key) =>
         _fetches.TryGetValue(key, out var fetch) ? PiecesOf(key, fetch) : null;
 
-    /// <summary>They come in an order of the node's own, as it takes the rarest first.</summary>
+    /// <summary>Pieces arrive in a node-specific order, imitating rarest-first.</summary>
     private bool[] PiecesOf((Hash256 Model, int Slice) key, Fetch fetch)
     {
         var pieces = new bool[world.Entry(key.Model).GetPieceRange(key.Slice).Count];
@@ -179,7 +179,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         return pieces;
     }
 
-    /// <summary>Steps of so many come to every place once.</summary>
+    /// <summary>Returns a stride that visits every piece exactly once.</summary>
     private static int Stride(int pieces) => pieces % 61 == 0 ? 1 : 61;
 
     private void Complete((Hash256 Model, int Slice) key, Fetch fetch)
@@ -194,7 +194,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
             });
     }
 
-    /// <summary>Flushed, recorded, and then told of, in this order.</summary>
+    /// <summary>Records the flushed slice, and only then notifies the core.</summary>
     private void Finish((Hash256 Model, int Slice) key, Fetch fetch)
     {
         End(key);
@@ -214,7 +214,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         TellRoom();
     }
 
-    /// <summary>Keeps the source while it serves; else takes the one that serves the fewest.</summary>
+    /// <summary>Keeps the current source if it can still serve; otherwise picks the least busy one.</summary>
     private void Choose(Fetch fetch, (Hash256 Model, int Slice) key)
     {
         if (fetch.Source is { } old && Serves(old, key)) return;

@@ -3,10 +3,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>
-/// How much of what one fetch has written is on the disk. A write goes into the kernel's pages; from there it reaches
-/// the disk when somebody flushes the file, or by itself when it is half a minute old, as Linux does it
-/// (vm.dirty_expire_centisecs). The end of the process takes nothing of it, that of the power all that is younger, and
-/// some of that is torn: written in part, in any order.
+/// Tracks how much of a fetch's data has reached the disk. Writes go to the page cache and reach the disk on a flush or
+/// after 30 seconds, as on Linux (vm.dirty_expire_centisecs). Killing the process loses nothing. A power cut loses
+/// newer writes, some of them torn: partly written, in any order.
 /// </summary>
 internal sealed class WriteBack(long onDisk)
 {
@@ -15,7 +14,7 @@ internal sealed class WriteBack(long onDisk)
     private readonly Queue<(long AtMs, long Bytes)> _fresh = new();
     private long _written = onDisk, _onDisk = onDisk;
 
-    /// <summary>So many bytes are written by now, in all.</summary>
+    /// <summary>Records the total number of bytes written so far.</summary>
     public void Wrote(long nowMs, long bytes)
     {
         _written = bytes;
@@ -23,10 +22,10 @@ internal sealed class WriteBack(long onDisk)
         Age(nowMs);
     }
 
-    /// <summary>What the kernel has.</summary>
+    /// <summary>Bytes handed to the kernel.</summary>
     public long Written => _written;
 
-    /// <summary>What is right after a power cut: what was on the disk, and any part of the rest.</summary>
+    /// <summary>Returns the valid bytes after a power cut: those on disk plus a random share of the rest.</summary>
     public long Torn(long nowMs, SplitMix64 random)
     {
         Age(nowMs);
@@ -40,8 +39,7 @@ internal sealed class WriteBack(long onDisk)
 }
 
 /// <summary>
-/// The cache of a disk that says flushed and is not: for some minutes, what it was told to flush can still be lost with
-/// the power.
+/// The cache of a disk that lies about flushing: flushed writes can be lost in a power cut for some minutes.
 /// </summary>
 internal sealed class LyingCache
 {
@@ -49,21 +47,21 @@ internal sealed class LyingCache
 
     private readonly Queue<(long AtMs, Action Undo)> _said = new();
 
-    /// <summary>So much may be lost.</summary>
+    /// <summary>Returns the number of writes that can still be lost.</summary>
     public int Count(long nowMs)
     {
         Age(nowMs);
         return _said.Count;
     }
 
-    /// <summary>It said that something is written, and this is how to lose it.</summary>
+    /// <summary>Records an acknowledged write and the action that undoes it.</summary>
     public void Said(long nowMs, Action undo)
     {
         Age(nowMs);
         _said.Enqueue((nowMs, undo));
     }
 
-    /// <summary>The power goes: each file is lost or not, whatever the others are.</summary>
+    /// <summary>Simulates a power cut that loses each write independently.</summary>
     public void LoseAny(long nowMs, SplitMix64 random)
     {
         Age(nowMs);
@@ -74,8 +72,8 @@ internal sealed class LyingCache
     }
 
     /// <summary>
-    /// The power goes: all from some moment on is lost, as of a log that is read up to its first gap. The newest is
-    /// undone first.
+    /// Simulates a power cut that loses all writes after a random point, like a log read up to its first gap. The
+    /// newest write is undone first.
     /// </summary>
     public void LoseEnd(long nowMs, SplitMix64 random)
     {
