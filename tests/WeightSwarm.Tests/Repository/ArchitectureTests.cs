@@ -3,8 +3,7 @@ using System.Xml.Linq;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>The arrows between projects and between their folders, and what none may do. A change here changes the
-/// design.</summary>
+/// <summary>Allowed dependencies between projects and folders. Changing these changes the design.</summary>
 public class ArchitectureTests
 {
     private static readonly Dictionary<string, (string[] References, string Why)> _arrows = new()
@@ -13,9 +12,9 @@ public class ArchitectureTests
             "the CLI is a thin shell around Node, and shares value types and formatters with Core"),
         ["WeightSwarm.Node"] = (["WeightSwarm.Core", "WeightSwarm.Torrent"],
             "Node is the one place where decisions, BitTorrent and gRPC meet"),
-        ["WeightSwarm.Core"] = ([], "decisions are pure: they know neither transport nor engine nor disk"),
+        ["WeightSwarm.Core"] = ([], "decisions are pure, with no transport, engine or disk"),
         ["WeightSwarm.Torrent"] = ([], "it wraps the engine, and must be replaceable by another one"),
-        ["WeightSwarm.Simulation"] = (["WeightSwarm.Core"], "virtual time drives Core, and nothing that waits"),
+        ["WeightSwarm.Simulation"] = (["WeightSwarm.Core"], "the simulator drives only Core, in virtual time"),
     };
 
     [Fact]
@@ -32,7 +31,7 @@ public class ArchitectureTests
 
     [Fact]
     public void Projects_BelowSrc_AllHaveArrows() => RepositoryFiles.AssertNone(
-        "a project below src/ has no entry in the table of arrows: say there what it may reference, and why",
+        "a project in src/ is missing from the table of allowed references",
         RepositoryFiles.Below("src", ".csproj")
             .Where(path => !_arrows.ContainsKey(Path.GetFileNameWithoutExtension(path))));
 
@@ -41,7 +40,7 @@ public class ArchitectureTests
     [InlineData("WeightSwarm.Torrent")]
     public void Project_ReferencesPackages_OnlyThoseOfTheDesign(string project, params string[] packages)
     {
-        // PrivateAssets="all" marks tools of the build, which no program sees.
+        // PrivateAssets="all" marks build-time tools.
         var actual = Items(project, "PackageReference").Where(item => (string?)item.Attribute("PrivateAssets") != "all")
             .Select(item => (string)item.Attribute("Include")!);
         Assert.True(packages.SequenceEqual(actual),
@@ -74,8 +73,7 @@ public class ArchitectureTests
 
     [Fact]
     public void Types_AreWritten_InOneFileEach() => RepositoryFiles.AssertNone(
-        "a type that needs several files has several jobs, and everything in it can change everything else: give each "
-        + "job a type of its own, with its own state",
+        "a type spread over several files has several jobs: give each job its own type",
         RepositoryFiles.Below("src", ".cs").Concat(RepositoryFiles.Below("tests", ".cs"))
             .SelectMany(path => PartialTypes(path).Select(type => (Type: type, Path: path)))
             .Distinct().GroupBy(part => part.Type, part => part.Path).Where(type => type.Count() > 1)
@@ -83,12 +81,12 @@ public class ArchitectureTests
 
     [Fact]
     public void Types_HaveAtMost500Lines() => RepositoryFiles.AssertNone(
-        "nobody holds a class of more than 500 lines in mind: find the second job in it, and give it its own type",
+        "a source file has more than 500 lines: split it by responsibility",
         RepositoryFiles.Below("src", ".cs").Where(path => RepositoryFiles.Lines(path).Length > 500));
 
     [Fact]
     public void UnsafeCode_IsAllowed_InTorrentAlone() => RepositoryFiles.AssertNone(
-        "only WeightSwarm.Torrent may hold unsafe code: a fault elsewhere must not be able to corrupt memory",
+        "only WeightSwarm.Torrent may contain unsafe code, so that a bug elsewhere cannot corrupt memory",
         RepositoryFiles.All
             .Where(path => Path.GetExtension(path) is ".csproj" or ".props" or ".targets")
             .Where(path => Path.GetFileName(path) != "WeightSwarm.Torrent.csproj")
@@ -96,8 +94,8 @@ public class ArchitectureTests
 
     [Fact]
     public void Clocks_AreRead_OnlyWhereTheyAreGivenOut() => RepositoryFiles.AssertNone(
-        "take a TimeProvider or an Instant as an argument, so that tests can drive the time; only composition roots "
-        + "hand out the system's clock",
+        "take a TimeProvider or an Instant as an argument so that tests can control time; only composition roots use " +
+        "the system clock",
         RepositoryFiles.Matches(
             RepositoryFiles.Below("src", ".cs").Where(path =>
                 !path.StartsWith("src/WeightSwarm.Node/Hosting/", StringComparison.Ordinal)
@@ -106,13 +104,13 @@ public class ArchitectureTests
 
     [Fact]
     public void Sql_IsWritten_InStoreAlone() => RepositoryFiles.AssertNone(
-        "SQL and its rows stay in Node/Store: give the store a method that says what is wanted",
+        "SQL belongs in Node/State/Store: add a method to the store",
         RepositoryFiles.Matches(
             RepositoryFiles.Below("src", ".cs").Where(path =>
                 !path.StartsWith("src/WeightSwarm.Node/State/Store/", StringComparison.Ordinal)),
             new Regex(@"\bSqlite(Command|Connection|DataReader|Transaction)\b")));
 
-    /// <summary>The full names of the types that a file says to be partial: tools may write the rest of them.</summary>
+    /// <summary>Returns the full names of a file's partial types, which source generators may complete.</summary>
     private static IEnumerable<string> PartialTypes(string path)
     {
         var text = RepositoryFiles.Text(path);

@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>The page of the settings says what the program's own table says.</summary>
+/// <summary>The configuration page matches the table of settings.</summary>
 public class ConfigurationPageTests
 {
     private const string Page = "docs/reference/configuration.md";
@@ -20,11 +20,11 @@ public class ConfigurationPageTests
     public void Page_HasTheSampleFile_AsItIsPrinted() => AssertOnPage($"```toml\n{SampleConfig.Generate()}```\n");
 
     private static void AssertOnPage(string text) => Assert.True(
-        RepositoryFiles.Text(Page).Contains(text, StringComparison.Ordinal), $"{Page} must have this:\n{text}");
+        RepositoryFiles.Text(Page).Contains(text, StringComparison.Ordinal), $"{Page} must contain:\n{text}");
 
     private static string Row(Setting setting) =>
-        $"| `{setting.Name}` | {Code(setting.Flag)} | {Code(setting.Variable)} | {setting.Default} "
-        + $"| {(setting.IsLive ? "at once" : "restart")} |";
+        $"| `{setting.Name}` | {Code(setting.Flag)} | {Code(setting.Variable)} | {setting.Default} | " +
+        $"{(setting.IsLive ? "reload" : "restart")} |";
 
     private static string Code(string name) => name.Length == 0 ? "" : $"`{name}`";
 }

@@ -3,12 +3,12 @@ using WeightSwarm.Node.Api.Http;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>The page of the metrics, the rules for alerts and the program know the same names.</summary>
+/// <summary>The metrics page, the alert rules and the daemon use the same metric names.</summary>
 public class MetricsPageTests
 {
     private const string Page = "docs/reference/metrics.md", Rules = "deploy/alerts.yml";
 
-    /// <summary>Of the first released version: rules and dashboards of users are made of them.</summary>
+    /// <summary>Metrics of the first release, which users' rules and dashboards depend on.</summary>
     private static readonly string[] _released =
     [
         "weightswarm_build_info", "weightswarm_disk_pledged_bytes", "weightswarm_disk_used_bytes", "weightswarm_peers",
@@ -32,7 +32,7 @@ public class MetricsPageTests
 
     [Fact]
     public void Rules_NameMetrics_ThatThereAre() => RepositoryFiles.AssertNone(
-        "a rule names a metric that the daemon does not have, and never fires",
+        "an alert rule uses a metric that does not exist, so it never fires",
         Regex.Matches(RepositoryFiles.Text(Rules), @"\bweightswarm_\w+").Select(match => match.Value)
             .Except(MetricTable.All.Select(metric => metric.Name)));
 

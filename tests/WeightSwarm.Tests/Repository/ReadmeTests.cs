@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Cli;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>What README and the pages behind it tell people to type exists, and they lead to each other.</summary>
+/// <summary>The commands and links in the README and docs exist.</summary>
 public class ReadmeTests
 {
     private static readonly string _readme = RepositoryFiles.Text("README.md");
@@ -20,7 +20,7 @@ public class ReadmeTests
             .Select(match => Regex.Matches(match.Groups[1].Value, "(?<= )[a-z]+(?= |$)").Select(word => word.Value))
             .ToArray();
         Assert.True(named.Length >= 50, $"the pages name only {named.Length} commands");
-        RepositoryFiles.AssertNone("a page names a verb that the program does not have",
+        RepositoryFiles.AssertNone("a page names a command that does not exist",
             named.Where(words => !Exists(root, [.. words])).Select(words => $"weightswarm {string.Join(' ', words)}"));
     }
 
@@ -31,7 +31,7 @@ public class ReadmeTests
             .Select(match => match.Groups[1].Value).Distinct().ToArray();
         Assert.Contains("deploy/try", named);
         Assert.Contains("tests/run", named);
-        RepositoryFiles.AssertNone("README names a command that is not there, or that cannot be run",
+        RepositoryFiles.AssertNone("README names a script that is missing or not executable",
             named.Where(path => !path.StartsWith("out/", StringComparison.Ordinal)).Where(path =>
                 !File.Exists(RepositoryFiles.Absolute(path)) || !RepositoryFiles.IsExecutable(path)));
     }
@@ -43,7 +43,7 @@ public class ReadmeTests
             .Select(match => (Page: page, Target: Path.Combine(Path.GetDirectoryName(page)!, match.Groups[1].Value))))
             .ToArray();
         Assert.NotEmpty(links);
-        RepositoryFiles.AssertNone("a page links to what is not there",
+        RepositoryFiles.AssertNone("a page has a broken link",
             links.Where(link => !File.Exists(RepositoryFiles.Absolute(link.Target)))
                 .Select(link => $"{link.Page}: {link.Target}"));
     }
@@ -63,14 +63,14 @@ public class ReadmeTests
             foreach (Match link in Regex.Matches(RepositoryFiles.Text(page), @"\]\(([\w./-]+\.md)\)"))
                 open.Push(Path.GetRelativePath(".", Path.Combine(Path.GetDirectoryName(page)!, link.Groups[1].Value)));
         }
-        RepositoryFiles.AssertNone("no page leads here: put it into the table of README",
+        RepositoryFiles.AssertNone("no page links to this one: add it to the README",
             RepositoryFiles.Below("docs", ".md").Where(page => !reached.Contains(page)));
     }
 
     private static IEnumerable<string> Pages() =>
         RepositoryFiles.All.Where(path => Path.GetExtension(path) == ".md");
 
-    /// <summary>Lines of a page's code blocks, and what stands between backticks.</summary>
+    /// <summary>Returns the lines of a page's code blocks, and its inline code.</summary>
     private static IEnumerable<string> Code(string page)
     {
         var parts = RepositoryFiles.Text(page).Split("```");
@@ -80,7 +80,7 @@ public class ReadmeTests
                 .Select(match => match.Groups[1].Value.Replace('\n', ' ')));
     }
 
-    /// <summary>The words name a verb, sub-verbs as far as there are any, and then arguments.</summary>
+    /// <summary>Whether the words are a command and its subcommands, followed by any arguments.</summary>
     private static bool Exists(Command command, ReadOnlySpan<string> words)
     {
         if (command.Subcommands.Count == 0) return true;

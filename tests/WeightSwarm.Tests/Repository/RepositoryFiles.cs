@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>The files of this repository, without what builds leave behind.</summary>
+/// <summary>The repository's files, without build output.</summary>
 internal static class RepositoryFiles
 {
     /// <summary>Absolute path of the repository.</summary>
@@ -14,7 +14,7 @@ internal static class RepositoryFiles
     /// <summary>All files, as paths relative to the repository with '/' between segments.</summary>
     public static IReadOnlyList<string> All => _all.Value;
 
-    /// <summary>Those below a folder whose names end so.</summary>
+    /// <summary>Returns the files under a folder whose names have the given suffix.</summary>
     public static IEnumerable<string> Below(string folder, string ending) => All.Where(path =>
         path.StartsWith(folder + "/", StringComparison.Ordinal) && path.EndsWith(ending, StringComparison.Ordinal));
 
@@ -24,7 +24,6 @@ internal static class RepositoryFiles
 
     public static string[] Lines(string path) => File.ReadAllLines(Absolute(path));
 
-    /// <summary>Whether the owner may run it.</summary>
     public static bool IsExecutable(string path) =>
         File.GetUnixFileMode(Absolute(path)).HasFlag(UnixFileMode.UserExecute);
 
@@ -35,7 +34,7 @@ internal static class RepositoryFiles
         where pattern.IsMatch(line.Text)
         select $"{path}:{line.Number}: {line.Text.Trim()}";
 
-    /// <summary>Fails with the reason and the list of what goes against it.</summary>
+    /// <summary>Fails with the reason and the findings, if there are any.</summary>
     public static void AssertNone(string reason, IEnumerable<string> findings)
     {
         var found = findings.ToArray();
@@ -53,7 +52,7 @@ internal static class RepositoryFiles
         }
     }
 
-    // The folders that .gitignore names, so that there is one list.
+    // Read from .gitignore so that there is only one list.
     private static readonly Lazy<HashSet<string>> _ignored = new(() =>
     [
         ".git",

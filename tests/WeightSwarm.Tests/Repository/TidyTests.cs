@@ -2,18 +2,18 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>Rules of the house that a reader would otherwise have to check by eye.</summary>
+/// <summary>Repository conventions that would otherwise need manual review.</summary>
 public class TidyTests
 {
     private const int WidestLine = 120;
     private const int LongestFile = 500;
 
-    // Written by tools, or quoted from elsewhere: not ours to lay out.
+    // Generated or third-party files.
     private static readonly string[] _notOurs =
         ["packages.lock.json", "package-lock.json", "WeightSwarm.sln", "LICENSE"];
     private static readonly string[] _binary = [".png", ".torrent", ".gguf", ".safetensors", ".bin", ".gz"];
 
-    // Without the slashes around them, so that this file does not name what it looks for.
+    // Written without slashes so that this file does not match itself.
     private static readonly string[] _foldersOfOneMachine = ["work", "root", "tmp/ws"];
 
     private static IEnumerable<string> Texts =>
@@ -30,19 +30,19 @@ public class TidyTests
 
     [Fact]
     public void Files_AreNoLonger_ThanTheHouseAllows() => RepositoryFiles.AssertNone(
-        $"a file has one idea and at most {LongestFile} lines: give the second idea a file of its own",
+        $"a file has at most {LongestFile} lines: split it by responsibility",
         OurTexts.Select(path => (Path: path, Count: RepositoryFiles.Lines(path).Length))
             .Where(file => file.Count > LongestFile).Select(file => $"{file.Path}: {file.Count} lines"));
 
     [Fact]
     public void Leftovers_AreNone() => RepositoryFiles.AssertNone(
-        "finish what is marked as unfinished, or take the mark out",
+        "finish the work or remove the marker",
         RepositoryFiles.Matches(
             OurTexts, AnyOf("TO" + "DO", "FIX" + "ME", "HA" + "CK", "X" + "XX", "NotImplemented" + "Exception")));
 
     [Fact]
     public void Paths_OfOneMachine_AreNone() => RepositoryFiles.AssertNone(
-        "a path of the machine that something was built on means nothing on another one",
+        "do not commit machine-specific paths",
         RepositoryFiles.Matches(
             Texts, new Regex(string.Join('|', _foldersOfOneMachine.Select(folder => $@"(?<![\w.\-*$}}])/{folder}/")))));
 
@@ -85,8 +85,8 @@ public class TidyTests
 
     [Fact]
     public void Tests_WaitForConditions_AndNeverSleep() => RepositoryFiles.AssertNone(
-        "wait for a condition with Support/Eventually.cs: a sleep is too short on a busy machine and too long on an "
-        + "idle one (an endless delay that ends when it is cancelled is no sleep; a benchmark's window has one place)",
+        "wait for a condition with Support/Eventually.cs: a sleep is too short on a busy machine and too long on an " +
+        "idle one (an infinite, cancellable delay is allowed; benchmarks use Support/Pause.cs)",
         RepositoryFiles.Matches(
             TestSources.Where(path => !path.EndsWith("/Support/Eventually.cs", StringComparison.Ordinal)
                 && path != "tests/WeightSwarm.Benchmarks/Support/Pause.cs"),
@@ -94,7 +94,7 @@ public class TidyTests
 
     [Fact]
     public void Tests_AreSkipped_Never() => RepositoryFiles.AssertNone(
-        "a skipped test tests nothing: mend it or remove it",
+        "a skipped test tests nothing: fix it or remove it",
         RepositoryFiles.Matches(TestSources, new Regex(@"\[(Fact|Theory)\(.*\bSkip\s*=")));
 
     private static Regex AnyOf(params string[] words) => new($@"\b({string.Join('|', words)})\b");
