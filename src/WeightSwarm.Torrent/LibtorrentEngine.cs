@@ -151,12 +151,6 @@ public sealed class LibtorrentEngine : ITorrentEngine
         }, cancellation);
     }
 
-    /// <summary>Sets one torrent's rate limits in bytes per second; 0 is unlimited.</summary>
-    public Task SetTorrentLimitsAsync(
-        string key, int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) => RunAsync(
-            () => _torrents.GetRequired(key).Native.SetLimits(uploadBytesPerSecond, downloadBytesPerSecond),
-            cancellation);
-
     /// <inheritdoc />
     public Task<TorrentStatus?> GetStatusAsync(string key, CancellationToken cancellation) =>
         QueryTorrentAsync(key, static torrent => torrent.GetStatus(), cancellation);

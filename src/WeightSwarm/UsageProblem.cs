@@ -36,19 +36,19 @@ internal static class UsageProblem
             .Select(commands => Suggest(typed, commands)).FirstOrDefault(near => near.Count > 0) ?? [];
     }
 
-    private static IEnumerable<(string Word, string Whole)> FindExactMatches(
-        string typed, IEnumerable<(string Word, string Whole)> commands) =>
+    private static IEnumerable<(string Word, string FullName)> FindExactMatches(
+        string typed, IEnumerable<(string Word, string FullName)> commands) =>
         commands.Where(verb => verb.Word.Equals(typed, StringComparison.OrdinalIgnoreCase));
 
-    private static IReadOnlyList<string> Suggest(string typed, IEnumerable<(string Word, string Whole)> commands)
+    private static IReadOnlyList<string> Suggest(string typed, IEnumerable<(string Word, string FullName)> commands)
     {
-        var byWord = commands.ToLookup(verb => verb.Word, verb => verb.Whole);
+        var byWord = commands.ToLookup(verb => verb.Word, verb => verb.FullName);
         return [.. NameSuggestions.Find(typed, byWord.Select(verb => verb.Key)).SelectMany(word => byWord[word])
             .Distinct()];
     }
 
     /// <summary>Returns each subcommand's name and aliases, paired with its full command path.</summary>
-    private static IEnumerable<(string Word, string Whole)> ListSubcommands(
+    private static IEnumerable<(string Word, string FullName)> ListSubcommands(
         Command command, string[] path, bool recursive)
     {
         foreach (var verb in command.Subcommands)

@@ -98,6 +98,7 @@ public sealed class SwarmCore
             case CoreInput.SlicesHeld held: replication.AddHeldSlices(held.Model, held.Slices, held.InPlace); break;
             case CoreInput.SlicesAway away: replication.SetUnavailableSlices(
                 away.Model, away.Slices, timings, now); break;
+            case CoreInput.FetchRequested request: replication.OnFetchRequested(request.Entry, request.Slice); break;
             case CoreInput.SliceVerified done: replication.OnSliceVerified(done.Model, done.Slice); break;
             case CoreInput.SliceLost lost: replication.OnSliceLost(lost.Model, lost.Slice, timings, now); break;
             case CoreInput.ModelDropped dropped: replication.DropModel(dropped.Model, timings, now); break;
@@ -227,8 +228,6 @@ public sealed class SwarmCore
     public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
     /// <summary>Returns all live records of an author.</summary>
     public IReadOnlyList<Record> ListRecords(NodeId author) => _parts.Records.ListByAuthor(author);
-    /// <summary>The signed charter, or null until it is known.</summary>
-    public Record? CharterRecord => FindRecord(RecordKey.Create(new NodeId(Network.Hash), RecordKind.Charter, []));
     /// <summary>Returns every author's entry for a model, including withdrawals.</summary>
     public IReadOnlyList<CuratedEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
     /// <summary>Returns the signed entry that catalogues or withdraws a model, or null.</summary>
@@ -285,8 +284,6 @@ public sealed class SwarmCore
 
     /// <summary>Whether the circuit breaker for mass outages is open, so that only urgent repairs run.</summary>
     public bool CircuitBreakerOpen => _parts.Replication.CircuitBreakerOpen;
-    /// <summary>The local health score, from 0 (healthy) to 8.</summary>
-    public int Health => _parts.Trust.GetHealth(Now);
     /// <summary>Explains why this node is degraded; null if it is not.</summary>
     public string? DegradedReason => _parts.Trust.ExplainDegraded(Now);
     /// <summary>Explains why the wall clock is suspect; null if it is not.</summary>

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
-using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -53,23 +52,18 @@ public static class DaemonHost
         AddLogging(builder.Logging, settings.Get<LogLevel>(SettingTable.LogLevel));
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = _shutdownTimeout);
         builder.Services
-            .AddMachine(options, settings)
-            .AddStore()
-            .AddDonations()
-            .AddPausing(options)
-            .AddTorrents()
-            .AddOrigins()
-            .AddWeights()
-            .AddGossip()
-            .AddReplication()
-            .AddRecovery()
-            .AddCuration()
-            .AddUpstream(options)
-            .AddScrub()
-            .AddDiagnostics()
-            .AddNotices()
-            .AddWeb(options)
-            .AddControl();
+            .AddPlatform(options)
+            .AddState(settings)
+            .AddNetworking(options)
+            .AddStorage()
+            .AddCatalogue()
+            .AddImport()
+            .AddExport()
+            .AddMonitoring()
+            .AddLifecycle()
+            .AddApi()
+            .AddHosting()
+            .AddBackgroundServices(options);
         replace(builder.Services);
         return builder.Build();
     }

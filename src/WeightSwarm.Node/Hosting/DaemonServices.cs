@@ -13,6 +13,7 @@ using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Lifecycle.Upgrades;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
@@ -29,186 +30,142 @@ using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>
-/// Registers the daemon's services, one method per subsystem. Hosted services start in registration order.
+/// Registers the daemon's services, one method per layer. Background services are in <see cref="StartupOrder"/>.
 /// </summary>
 internal static class DaemonServices
 {
-    public static IServiceCollection AddMachine(
-        this IServiceCollection services, DaemonOptions options, NodeSettings settings) => services
+    public static IServiceCollection AddPlatform(this IServiceCollection services, DaemonOptions options) => services
         .AddSingleton(options)
-        .AddSingleton(settings)
-        .AddSingleton<LiveSettings>()
         .AddSingleton(TimeProvider.System)
         .AddSingleton<Clock>()
         .AddSingleton<HostFailure>()
-        .AddSingleton(SystemdNotifier.FromEnvironment())
-        .AddSingleton<IVolumes, LinuxVolumes>();
+        .AddSingleton<LocalWebPort>();
 
-    public static IServiceCollection AddStore(this IServiceCollection services) => services
+    public static IServiceCollection AddState(this IServiceCollection services, NodeSettings settings) => services
+        .AddSingleton(settings)
+        .AddSingleton<LiveSettings>()
+        .AddSingleton<SwarmInbox>()
         .AddSingleton(s => StateFolder.Acquire(s.GetRequiredService<DaemonOptions>().StateFolder))
         .AddSingleton(s => NodeKey.LoadOrCreate(s.GetRequiredService<StateFolder>().NodeKeyPath))
         .AddSingleton(s => RecordSalvage.OpenStore(
             s.GetRequiredService<StateFolder>().FolderPath, s.GetRequiredService<TimeProvider>()))
-        .AddSingleton(s =>
-            SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Drills)
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Scrubs)
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Content);
 
-    public static IServiceCollection AddDonations(this IServiceCollection services) => services.AddSingleton(s =>
-    {
-        var store = s.GetRequiredService<NodeStore>();
-        var ledger = new DonationLedger(
-            store.Donations, s.GetRequiredService<NodeKey>().Id, s.GetRequiredService<StateFolder>().FolderPath,
-            s.GetRequiredService<IVolumes>(), s.GetRequiredService<TimeProvider>());
-        if (store.WasRebuilt) ledger.RecoverDefault();
-        return ledger;
-    });
-
-    public static IServiceCollection AddTorrents(this IServiceCollection services) => services
-        .AddSingleton<IEngineFactory, LibtorrentFactory>()
-        .AddSingleton<EngineHost>()
-        .AddSingleton<BandwidthLimiter>()
-        .AddHosted<BandwidthLoop>()
-        .AddSingleton<TrafficMeter>()
-        .AddHosted<TrafficLoop>();
-
-    public static IServiceCollection AddPausing(this IServiceCollection services, DaemonOptions options)
-    {
-        services.AddSingleton<ManualPause>().AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPause>());
-        // A loopback-only daemon is for testing, so it ignores metered links and the battery.
-        if (!options.IsLoopbackOnly)
-            services.AddSingleton<IMeteredLink, NetworkManagerLink>()
-                .AddSingleton<IPauseSource, MeteredPause>()
-                .AddSingleton<IPauseSource>(
-                    s => new BatteryPause(BatteryPause.SystemFolder, s.GetRequiredService<LiveSettings>()));
-        return services.AddSingleton<WorkGate>().AddHosted<PauseLoop>();
-    }
-
-    public static IServiceCollection AddOrigins(this IServiceCollection services) => services
-        .AddSingleton<OriginTracker>()
-        .AddHosted<WebSeedShim>();
-
-    public static IServiceCollection AddWeights(this IServiceCollection services) => services
-        .AddSingleton<SourceGuard>()
-        .AddSingleton<ModelAdder>()
-        .AddSingleton<CommitEntryMatcher>()
-        .AddSingleton<PrivacyCheck>()
-        .AddSingleton<CatalogueSurvey>()
-        .AddSingleton<PartialModelAdopter>()
-        .AddSingleton<ModelAdopter>()
-        .AddSingleton<ModelInterestTracker>()
-        .AddSingleton<ModelRestorer>()
-        .AddHosted<RestoreDrill>();
-
-    public static IServiceCollection AddGossip(this IServiceCollection services) => services
-        .AddSingleton<SwarmInbox>()
+    public static IServiceCollection AddNetworking(this IServiceCollection services, DaemonOptions options) => services
+        .AddPauseSources(options)
+        .AddSingleton(s =>
+            SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
+        .AddSingleton(s => new Listings(s.GetRequiredService<SwarmInbox>(), Listing.Find))
         .AddSingleton<ReachabilityTracker>()
         .AddSingleton<OwnEndpoints>()
         .AddSingleton<ContentServer>()
         .AddSingleton<ContentFetcher>()
         .AddSingleton<GossipGate>()
         .AddSingleton<GossipDialer>()
-        .AddHosted<PossessionProofServer>()
-        .AddHosted<GossipServer>()
-        .AddHosted<SessionTable>()
+        .AddSingleton<ModelInterestTracker>()
+        .AddSingleton<NatHolderCaller>()
+        .AddSingleton<ModelContentProvider>()
+        .AddSingleton<FileFinder>()
+        .AddSingleton<OriginTracker>()
+        .AddSingleton<WorkGate>()
+        .AddSingleton<IEngineFactory, LibtorrentFactory>()
+        .AddSingleton<EngineHost>()
+        .AddSingleton<BandwidthLimiter>()
+        .AddSingleton<TrafficMeter>();
+
+    public static IServiceCollection AddStorage(this IServiceCollection services) => services
+        .AddSingleton(CreateLedger)
+        .AddSingleton(CreateScrubTimings)
+        .AddSingleton<Func<IScrubReader>>(() => new DiskReader())
         .AddSingleton<ChallengeExchange>()
         .AddSingleton<LeafChallenger>()
         .AddSingleton<AuditLayouts>()
-        .AddHosted<ReleaseProofRequester>()
-        .AddHosted<AuditSender>()
-        .AddHosted<TimedChallengeServer>()
-        .AddHosted<TimedChallengeSender>()
-        .AddHosted<ProgressServer>()
-        .AddHosted<ProgressChallengeSender>()
-        .AddSingleton<FrameRouter>()
-        .AddHosted<ProposalImport>()
-        .AddHosted<SwarmLoop>()
-        .AddHosted<NetworkService>()
-        .AddHosted<DhtRendezvous>()
-        .AddHosted<PortMapper>()
-        .AddHosted<AddressMonitor>();
-
-    public static IServiceCollection AddCuration(this IServiceCollection services) => services
-        .AddSingleton<CatalogueKeys>()
-        .AddSingleton<CatalogueService>()
-        .AddHosted<CatalogueMaintenance>()
-        .AddSingleton<CuratorService>()
-        .AddSingleton<ProposalService>()
-        .AddSingleton<DeclineService>();
-
-    public static IServiceCollection AddReplication(this IServiceCollection services) => services
-        .AddSingleton<NatHolderCaller>()
-        .AddSingleton<ModelContentProvider>()
-        .AddSingleton<CommitProofs>()
+        .AddSingleton<IVolumes, LinuxVolumes>()
+        .AddSingleton<IHeldModels, HeldModels>()
+        .AddSingleton<FetchQueue>()
+        .AddSingleton<ReplicaTable>()
+        .AddSingleton<ReplicaWarnings>()
+        .AddSingleton<HoldingTracker>()
+        .AddSingleton<V1Torrents>()
+        .AddSingleton<ModelTorrents>()
+        .AddSingleton<IdenticalFiles>()
+        .AddSingleton<ExportedFiles>()
+        .AddSingleton<SharedDamage>()
+        .AddSingleton<SliceFlusher>()
+        .AddSingleton<StraySliceScanner>()
+        .AddSingleton<LocalModels>()
+        .AddSingleton<TrashBin>()
+        .AddSingleton<LeftoverScanner>()
+        .AddSingleton<ModelOpener>()
+        .AddSingleton<SliceFetcher>()
+        .AddSingleton<FileRecogniser>()
+        .AddSingleton<InPlaceFindings>()
+        .AddSingleton<FilesInPlace>()
+        .AddSingleton<ModelIngester>()
+        .AddSingleton<DonationVolumeMonitor>()
+        .AddSingleton<DiskErrorHandler>()
+        .AddSingleton<SliceRepair>()
+        .AddSingleton<EngineEventHandler>()
+        .AddSingleton<OriginFeeds>()
+        .AddSingleton<SliceImporter>()
+        .AddSingleton<EntryResolver>()
+        .AddSingleton<ModelLoader>()
+        .AddSingleton<ReplicaReconciler>()
+        .AddSingleton<ModelDeletion>()
+        .AddSingleton<UnlistedReleases>()
+        .AddSingleton<ModelUnsharing>()
+        .AddSingleton<DonationReturns>()
+        .AddSingleton<FileDeduplicator>()
+        .AddSingleton<ReplicaUpdate>()
         .AddSingleton<Quarantine>()
         .AddSingleton<DiskHealthMonitor>()
-        .AddSingleton<IHeldModels, HeldModels>()
-        .AddReplica()
-        .AddHosted<EntryRebuilder>()
-        .AddHosted<CommitProofFetcher>();
-
-    // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
-    public static IServiceCollection AddUpstream(this IServiceCollection services, DaemonOptions options) =>
-        options is { IsLoopbackOnly: true, LocalOrigins: false } ? services : services
-            .AddSingleton<HubOriginProbe>()
-            .AddSingleton<WebOriginProbe>()
-            .AddHosted<OriginMonitor>();
-
-    public static IServiceCollection AddScrub(this IServiceCollection services) => services
         .AddSingleton<ILoadGauge, LoadGauge>()
-        .AddSingleton<Func<IScrubReader>>(() => new DiskReader())
-        .AddSingleton(CreateScrubTimings)
         .AddSingleton<ScrubProgress>()
         .AddSingleton<ReadSpeed>()
-        .AddSingleton<HeldVerifier>()
-        .AddHosted<ScrubLoop>();
+        .AddSingleton<HeldVerifier>();
 
-    // Resolve eagerly: after a failed start, a loop that is still running would find the container disposed.
-    private static ScrubTimingsProvider CreateScrubTimings(IServiceProvider services)
-    {
-        var (inbox, gate) = (services.GetRequiredService<SwarmInbox>(), services.GetRequiredService<WorkGate>());
-        var table = services.GetRequiredService<ReplicaTable>();
-        return cancellation => inbox.QueryAsync(
-            core => gate.IsPaused
-                ? null : core?.Charter?.Policy.Timings ?? (table.Models.IsEmpty ? null : Timings.Real),
-            cancellation);
-    }
+    public static IServiceCollection AddCatalogue(this IServiceCollection services) => services
+        .AddSingleton<CatalogueKeys>()
+        .AddSingleton<CatalogueService>()
+        .AddSingleton<CuratorService>()
+        .AddSingleton<ProposalService>()
+        .AddSingleton<DeclineService>()
+        .AddSingleton<CommitProofs>();
 
-    public static IServiceCollection AddWeb(this IServiceCollection services, DaemonOptions options)
-    {
-        services
-            .AddSingleton<LocalWebPort>()
-            .AddSingleton<Metrics>()
-            .AddSingleton<ReadinessCheck>()
-            .AddHosted<CopyRecorder>()
-            .AddSingleton<OwnerAuthenticator>()
-            .AddSingleton<TestRestoreRunner>()
-            .AddSingleton<IWebPart, OwnerSignIn>()
-            .AddSingleton<IWebPart, PageAssets>()
-            .AddSingleton<IWebPart, OverviewPage>()
-            .AddSingleton<IWebPart, DashboardActions>()
-            .AddSingleton<CommitProofCache>()
-            .AddSingleton<IWebPart, ModelPage>()
-            .AddLoading()
-            .AddHosted<LocalHttpServer>();
-        return options.LanPort is null ? services : services.AddHosted<LanHttpServer>();
-    }
+    public static IServiceCollection AddImport(this IServiceCollection services) => services
+        .AddSingleton<SourceGuard>()
+        .AddSingleton<ModelAdder>()
+        .AddSingleton<PrivacyCheck>()
+        .AddSingleton<CatalogueSurvey>()
+        .AddSingleton<PartialModelAdopter>()
+        .AddSingleton<ModelAdopter>()
+        .AddSingleton<CommitEntryMatcher>()
+        .AddSingleton<CommitProofBackfill>()
+        .AddSingleton<TorrentDownloader>();
 
-    private static IServiceCollection AddLoading(this IServiceCollection services) => services
+    public static IServiceCollection AddExport(this IServiceCollection services) => services
         .AddSingleton<ModelLibrary>()
         .AddSingleton<OnDemandFetcher>()
         .AddSingleton<PieceStream>()
         .AddSingleton<FileRequestHandler>()
-        .AddSingleton<HubEndpoint>();
+        .AddSingleton<HubEndpoint>()
+        .AddSingleton<ModelRestorer>();
 
-    public static IServiceCollection AddDiagnostics(this IServiceCollection services) => services
+    public static IServiceCollection AddMonitoring(this IServiceCollection services) => services
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<MetadataLoop>())
         .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
         .AddSingleton<IDiagnosticSource, ReplicaDiagnostics>()
         .AddSingleton<IDiagnosticSource, StateDiagnostics>()
@@ -228,22 +185,25 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DeliveryTracker>())
         .AddSingleton<DiagnosticList>()
         .AddSingleton<LatestDiagnostics>()
-        .AddHosted<DiagnosticMonitor>();
-
-    public static IServiceCollection AddNotices(this IServiceCollection services) => services
         .AddSingleton<DeliveryTracker>()
         .AddSingleton<Receivers>()
         .AddSingleton<NotificationSender>()
-        .AddHosted<NoticeLoop>();
+        .AddSingleton<HubOriginProbe>()
+        .AddSingleton<WebOriginProbe>();
 
-    public static IServiceCollection AddControl(this IServiceCollection services) => services
+    public static IServiceCollection AddLifecycle(this IServiceCollection services) => services
+        .AddSingleton<IModelFolderObserver>(s => s.GetRequiredService<MetadataLoop>())
+        .AddSingleton<NetworkSwitch>()
+        .AddSingleton<RuleChanges>()
+        .AddSingleton<MetadataWriter>()
+        .AddSingleton<MetadataImporter>()
+        .AddSingleton<DiskTakeOver>();
+
+    public static IServiceCollection AddApi(this IServiceCollection services) => services
         .AddSingleton<DaemonFacts>()
         .AddSingleton<HealthReader>()
         .AddSingleton<TransferMapper>()
         .AddSingleton<StatusHandler>()
-        .AddHosted<OfferQueue>()
-        .AddSingleton<NetworkSwitch>()
-        .AddSingleton<RuleChanges>()
         .AddSingleton<NetworkHandler>()
         .AddSingleton<LeaveHandler>()
         .AddSingleton<OfferHandler>()
@@ -263,19 +223,56 @@ internal static class DaemonServices
         .AddSingleton<NotifyHandler>()
         .AddSingleton<LabelHandler>()
         .AddSingleton<OpenWebHandler>()
-        .AddSingleton<CommitProofBackfill>()
         .AddSingleton<DownloadHandler>()
         .AddSingleton<AdoptHandler>()
-        .AddSingleton<FileFinder>()
         .AddSingleton<FindHandler>()
         .AddSingleton<LocateHandler>()
-        .AddSingleton<TorrentDownloader>()
-        .AddHosted<DownloadJobs>()
         .AddSingleton<ControlService>()
-        .AddHosted<ControlServer>()
-        .AddHosted<ReloadLoop>()
-        .AddHosted<ConfiguredDonations>()
-        .AddHosted<DatabaseBackupLoop>()
-        .AddHosted<DeadlineLoop>()
-        .AddHosted<ReadinessNotifier>();
+        .AddSingleton<TestRestoreRunner>()
+        .AddSingleton<IWebPart, OwnerSignIn>()
+        .AddSingleton<IWebPart, PageAssets>()
+        .AddSingleton<IWebPart, OverviewPage>()
+        .AddSingleton<IWebPart, DashboardActions>()
+        .AddSingleton<CommitProofCache>()
+        .AddSingleton<IWebPart, ModelPage>()
+        .AddSingleton<Metrics>()
+        .AddSingleton<ReadinessCheck>()
+        .AddSingleton<OwnerAuthenticator>();
+
+    public static IServiceCollection AddHosting(this IServiceCollection services) => services
+        .AddSingleton(SystemdNotifier.FromEnvironment())
+        .AddSingleton<FrameRouter>();
+
+    private static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)
+    {
+        services.AddSingleton<ManualPause>().AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPause>());
+        // A loopback-only daemon is for testing, so it ignores metered links and the battery.
+        if (!options.IsLoopbackOnly)
+            services.AddSingleton<IMeteredLink, NetworkManagerLink>()
+                .AddSingleton<IPauseSource, MeteredPause>()
+                .AddSingleton<IPauseSource>(
+                    s => new BatteryPause(BatteryPause.SystemFolder, s.GetRequiredService<LiveSettings>()));
+        return services;
+    }
+
+    private static DonationLedger CreateLedger(IServiceProvider s)
+    {
+        var store = s.GetRequiredService<NodeStore>();
+        var ledger = new DonationLedger(
+            store.Donations, s.GetRequiredService<NodeKey>().Id, s.GetRequiredService<StateFolder>().FolderPath,
+            s.GetRequiredService<IVolumes>(), s.GetRequiredService<TimeProvider>());
+        if (store.WasRebuilt) ledger.RecoverDefault();
+        return ledger;
+    }
+
+    // Resolve eagerly: after a failed start, a loop that is still running would find the container disposed.
+    private static ScrubTimingsProvider CreateScrubTimings(IServiceProvider services)
+    {
+        var (inbox, gate) = (services.GetRequiredService<SwarmInbox>(), services.GetRequiredService<WorkGate>());
+        var table = services.GetRequiredService<ReplicaTable>();
+        return cancellation => inbox.QueryAsync(
+            core => gate.IsPaused
+                ? null : core?.Charter?.Policy.Timings ?? (table.Models.IsEmpty ? null : Timings.Real),
+            cancellation);
+    }
 }

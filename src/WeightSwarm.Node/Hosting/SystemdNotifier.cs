@@ -63,10 +63,6 @@ internal sealed class SystemdNotifier
     /// <summary>Sends WATCHDOG=1.</summary>
     public NotifyOutcome PingWatchdog() => Send("WATCHDOG=1");
 
-    /// <summary>Sends EXTEND_TIMEOUT_USEC=, allowing the start or stop this much more time from now.</summary>
-    public NotifyOutcome ExtendTimeout(TimeSpan by) => Send(
-        string.Create(CultureInfo.InvariantCulture, $"EXTEND_TIMEOUT_USEC={(long)by.TotalMicroseconds}"));
-
     private NotifyOutcome Send(string message)
     {
         if (_socket.Length == 0) return NotifyOutcome.Disabled;

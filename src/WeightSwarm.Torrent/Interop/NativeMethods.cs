@@ -121,10 +121,6 @@ internal static unsafe partial class NativeMethods
         SessionHandle session, ulong tag, NativeBuffer* peers, NativeError* error);
 
     [LibraryImport(Library)]
-    public static partial int ws_torrent_limits(
-        SessionHandle session, ulong tag, int upload, int download, NativeError* error);
-
-    [LibraryImport(Library)]
     public static partial int ws_torrent_add_web_seed(
         SessionHandle session, ulong tag, NativeSpan url, NativeError* error);
 

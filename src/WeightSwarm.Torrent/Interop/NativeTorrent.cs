@@ -113,13 +113,6 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
         return MemoryMarshal.Cast<byte, NativePeer>(CopyAndFree(&peers)).ToArray();
     }
 
-    public void SetLimits(int upload, int download)
-    {
-        NativeError error;
-        var result = NativeMethods.ws_torrent_limits(session, tag, upload, download, &error);
-        Check(result, &error, "set a torrent's rate limits");
-    }
-
     public void AddWebSeed(string url)
     {
         var bytes = Encoding.UTF8.GetBytes(url);

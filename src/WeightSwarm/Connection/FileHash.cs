@@ -1,13 +1,12 @@
-using System.Buffers;
-using System.Security.Cryptography;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Connection;
 
 /// <summary>Hashes a file in the CLI process, because the daemon may not be able to read it.</summary>
 internal static class FileHash
 {
-    private const int BufferBytes = 1 << 20, Digits = 64;
+    private const int   Digits = 64;
 
     /// <summary>
     /// Returns the SHA-256 in hex. A file named after a hash, as in model caches, is not read: the result is only used
@@ -18,24 +17,11 @@ internal static class FileHash
     {
         var real = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
         if (GetHashFromName(real) is { } known) return known;
-        await using var file = new FileStream(
-            path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0, FileOptions.SequentialScan);
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
-        try
-        {
-            for (ulong done = 0; ;)
-            {
-                var read = await file.ReadAsync(buffer, cancellation);
-                if (read == 0) return Convert.ToHexStringLower(hash.GetHashAndReset());
-                hash.AppendData(buffer, 0, read);
-                report($"reading {Path.GetFileName(path)}", done += (ulong)read, (ulong)file.Length);
-            }
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        using var file = FileHasher.Open(path);
+        var (phase, bytes) = ($"reading {Path.GetFileName(path)}", RandomAccess.GetLength(file));
+        void Report(ReadOnlySpan<byte> block, long offset) =>
+            report(phase, (ulong)(offset + block.Length), (ulong)bytes);
+        return (await Task.Run(() => FileHasher.Compute(file, bytes, Report, cancellation), cancellation)).ToString();
     }
 
     private static string? GetHashFromName(string path)

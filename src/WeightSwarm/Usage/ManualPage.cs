@@ -87,9 +87,7 @@ internal static class ManualPage
             """);
         foreach (var option in program.Options) AppendOption(page, option);
         page.Append(".SH COMMANDS\n");
-        foreach (var command in program.All.Skip(1)
-            .Where(command => command.Subcommands.Count == 0 || command.Arguments.Count > 0))
-            AppendCommand(page, command);
+        foreach (var command in program.All.Skip(1)) AppendCommand(page, command);
         return page.Append(Footer).ToString();
     }
 

@@ -2,33 +2,46 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>
-/// What docs/internals/architecture.md names is there: a page that leads newcomers astray is worse than none.
-/// </summary>
+/// <summary>The architecture page matches the code.</summary>
 public class ArchitecturePageTests
 {
     private const string Page = "docs/internals/architecture.md";
 
-    private static readonly (string File, string Method)[] _places = [.. Regex.Matches(
-            RepositoryFiles.Text(Page), @"^\| [^|]+ \| `([^`]+\.cs)` \| (.+) \|$", RegexOptions.Multiline)
-        .SelectMany(row => Regex.Matches(row.Groups[2].Value, @"`(\w+)`")
-            .Select(method => ("src/" + row.Groups[1].Value, method.Groups[1].Value)))];
+    [Theory]
+    [InlineData("WeightSwarm.Core")]
+    [InlineData("WeightSwarm.Node")]
+    public void Layers_UseOnlyThoseBelowThemInTheDiagram(string project)
+    {
+        var diagram = Regex.Match(RepositoryFiles.Text(Page), $@"(?m)^{project} .*\n(?:  (\w+) .*\n)+");
+        var layers = diagram.Groups[1].Captures.Select(layer => layer.Value).ToList();
+        var dependencies = FolderDependencies.Read(project, project);
+
+        Assert.Equal(dependencies.Layers.Order(), layers.Order());
+        RepositoryFiles.AssertNone(
+            $"a layer may use only those below it in {Page}",
+            from layer in layers
+            from use in dependencies.GetUses(layer)
+            where layers.IndexOf(use.Key) < layers.IndexOf(layer)
+            select $"{layer} uses {use.Key} in {use.Value}");
+    }
 
     [Fact]
-    public void Page_SaysOfFifteenBehaviours_WhereTheyAre() =>
-        Assert.InRange(_places.Select(place => place.File).Distinct().Count(), 15, int.MaxValue);
+    public void TableOfTasks_NamesTheFolderOfEachType()
+    {
+        var rows = Regex.Matches(RepositoryFiles.Text(Page), @"(?m)^\| [^|]+ \| `(\w+)\..* \| `([\w/]+)` \|$");
+
+        Assert.InRange(rows.Count, 15, int.MaxValue);
+        RepositoryFiles.AssertNone(
+            $"{Page} names a file that does not exist",
+            rows.Select(row => $"src/WeightSwarm.{row.Groups[2].Value}/{row.Groups[1].Value}.cs")
+                .Except(RepositoryFiles.All));
+    }
 
     [Fact]
-    public void Methods_OfTheTable_AreInTheirFiles() => RepositoryFiles.AssertNone(
-        $"{Page} names a method that is not in the file: say where the behaviour is now",
-        _places.Where(place => !RepositoryFiles.All.Contains(place.File) || !Defines(place.File, place.Method))
-            .Select(place => $"{place.Method} in {place.File}"));
-
-    [Fact]
-    public void Methods_InTheText_AreInTheFilesOfTheirTypes() => RepositoryFiles.AssertNone(
+    public void NamedMethods_Exist() => RepositoryFiles.AssertNone(
         $"{Page} names a method that its type does not have",
-        Regex.Matches(RepositoryFiles.Text(Page), @"`(\w+)\.(\w+)`").Cast<Match>()
-            .Where(name => name.Groups[1].Value is not "CoreInput" and not "WeightSwarm")
+        Regex.Matches(RepositoryFiles.Text(Page), @"`(\w+)\.(\w+)`")
+            .Where(name => name.Groups[1].Value is not ("CoreInput" or "CoreOutput" or "WeightSwarm"))
             .Where(name => !RepositoryFiles.Below("src", $"/{name.Groups[1].Value}.cs")
                 .Any(path => Defines(path, name.Groups[2].Value)))
             .Select(name => name.Value));

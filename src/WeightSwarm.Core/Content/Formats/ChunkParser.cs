@@ -15,8 +15,6 @@ public abstract class ChunkParser(string file, int maxItemBytes, long start = 0)
     private int _retryAt;
     private long _skip;
 
-    /// <summary>The file's relative path.</summary>
-    public string File => file;
     /// <summary>The parse error, or null.</summary>
     public FormatError? Error { get; private set; }
     /// <summary>Whether parsing has completed or failed, so no more input is needed.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Formats;
 
@@ -162,6 +163,6 @@ public sealed record ModelInspection(
             if (byPath.TryGetValue(shard.File, out var file) && file is { Kind: ModelFileKind.Safetensors, Error: null }
                 && file.Tensors.Tensors != shard.Tensors)
                 yield return string.Create(CultureInfo.InvariantCulture,
-                    $"'{shard.File}' has {file.Tensors.Tensors} tensors, but the index lists {shard.Tensors}");
+                    $"'{shard.File}' has {Plural.Format(file.Tensors.Tensors, "tensor")}, but the index lists {shard.Tensors}");
     }
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Values;
+
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
@@ -22,7 +24,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
             else ReadValue();
         }
         while (_error is null && _depth > 0);
-        if (_error is null && _position != _bytes.Length) Fail($"{_bytes.Length - _position} bytes follow the value");
+        if (_error is null && _position != _bytes.Length) Fail($"{Plural.Format(_bytes.Length - _position, "extra byte")} after the value");
         return _error;
     }
 

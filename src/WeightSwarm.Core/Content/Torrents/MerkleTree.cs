@@ -67,6 +67,25 @@ public static class MerkleTree
     public static Hash256 ComputePieceHash(ReadOnlySpan<byte> leaves, long pieceLength) =>
         ComputeRoot(leaves, GetPieceHeight(pieceLength), default);
 
+    /// <summary>
+    /// Hashes each 16 KiB of <paramref name="data"/> into <paramref name="row"/>; returns the bytes written.
+    /// </summary>
+    public static int HashLeaves(ReadOnlySpan<byte> data, Span<byte> row)
+    {
+        var written = 0;
+        for (var at = 0; at < data.Length; at += PieceLength.LeafBytes, written += Size)
+            HashLeaf(data.Slice(at, Math.Min(PieceLength.LeafBytes, data.Length - at))).CopyTo(row[written..]);
+        return written;
+    }
+
+    /// <summary>Returns the leaf hashes of <paramref name="data"/> as a new row.</summary>
+    public static byte[] HashLeaves(ReadOnlySpan<byte> data)
+    {
+        var row = new byte[CountLeaves(data.Length) * Size];
+        HashLeaves(data, row);
+        return row;
+    }
+
     /// <summary>Computes the pieces root of a single-piece file from its leaves.</summary>
     public static Hash256 ComputeSmallFileRoot(ReadOnlySpan<byte> leaves) =>
         ComputeRoot(leaves, GetHeight(leaves.Length / Size), default);

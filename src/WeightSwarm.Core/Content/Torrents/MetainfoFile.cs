@@ -14,6 +14,4 @@ namespace WeightSwarm.Core.Content.Torrents;
 public sealed record MetainfoFile(
     string Path, long Bytes, Hash256 PiecesRoot, long Offset, long PadBytes, int FirstPiece, int Pieces)
 {
-    /// <summary>Splits <see cref="Path"/> into segments.</summary>
-    public string[] GetSegments() => Path.Split('/');
 }

@@ -21,9 +21,6 @@ public sealed record PublishedTorrent(
     /// <summary>Parser limits for third-party torrents.</summary>
     public static BencodeLimits Limits { get; } = new(100, 10_000_000);
 
-    /// <summary>Total size of the files.</summary>
-    public long Bytes => Files.Sum(file => file.Bytes);
-
     /// <summary>Parses a complete .torrent.</summary>
     /// <returns>Null with a reason if it is malformed or a file would be outside its folder.</returns>
     public static PublishedTorrent? Parse(ReadOnlyMemory<byte> bytes, out string reason)

@@ -8,9 +8,6 @@ namespace WeightSwarm.Core.Content.Torrents;
 /// </summary>
 public sealed record TorrentHints
 {
-    /// <summary>No hints.</summary>
-    public static readonly TorrentHints None = new();
-
     /// <summary>BitTorrent addresses of nodes that hold the model.</summary>
     public IReadOnlyList<IPEndPoint> Peers { get; init; } = [];
 

@@ -1,6 +1,7 @@
 using System.Net;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Admission;
@@ -26,7 +27,7 @@ public sealed class BanList
     {
         var times = (_bans.GetValueOrDefault(peer)?.Times ?? 0) + 1;
         var ban = new Ban(
-            peer, remote, nowMs + (FirstBanMs << Math.Min(times - 1, MaxDoublings)), times, reason);
+            peer, remote, nowMs + Backoff.Compute(FirstBanMs, times - 1, FirstBanMs << MaxDoublings), times, reason);
         Put(ban, nowMs);
         return ban;
     }

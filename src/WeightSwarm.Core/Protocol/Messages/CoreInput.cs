@@ -90,6 +90,9 @@ public abstract record CoreInput
     /// <summary>This node checked a model's origin and has a finding to publish or republish.</summary>
     public sealed record OriginSeen(Hash256 Model, OriginFinding Finding) : CoreInput;
 
+    /// <summary>A local reader needs a slice. It is fetched without a claim, unless the model is declined.</summary>
+    public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
+
     /// <summary>Every piece of a slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 

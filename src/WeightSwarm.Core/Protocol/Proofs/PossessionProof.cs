@@ -28,7 +28,7 @@ public static class PossessionProof
         var perPiece = layout.PieceLength / PieceLength.LeafBytes;
         var (pieceInFile, leafInPiece) = ((int)(place.Leaf / perPiece), (int)(place.Leaf % perPiece));
         var block = piece.Slice(leafInPiece * PieceLength.LeafBytes, layout.GetLeafBytes(place));
-        var row = HashLeaves(piece.Span);
+        var row = MerkleTree.HashLeaves(piece.Span);
         if (file.Pieces <= 1)
             return new LeafProof(
                 block, MerkleTree.BuildProof(row, leafInPiece, layout.GetTreeHeight(place.File), default));
@@ -62,14 +62,5 @@ public static class PossessionProof
         var leaf = MerkleTree.HashLeaf(proof.Block.Span);
         return MerkleTree.VerifyProof(leaf, place.Leaf, proof.Uncles, layout.GetFile(place.File).PiecesRoot)
             ? null : "does not match the file's pieces root";
-    }
-
-    private static byte[] HashLeaves(ReadOnlySpan<byte> piece)
-    {
-        var row = new byte[MerkleTree.CountLeaves(piece.Length) * Hash256.Size];
-        for (int leaf = 0, at = 0; at < piece.Length; leaf++, at += PieceLength.LeafBytes)
-            MerkleTree.HashLeaf(piece.Slice(at, Math.Min(PieceLength.LeafBytes, piece.Length - at)))
-                .CopyTo(row.AsSpan(leaf * Hash256.Size));
-        return row;
     }
 }

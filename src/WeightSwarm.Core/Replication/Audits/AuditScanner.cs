@@ -182,8 +182,9 @@ internal sealed class AuditScanner(NodeId self, AuditTracker tracker, AuditQueue
     {
         foreach (var (copy, failedMs) in tracker.Failed)
         {
-            var periods = 1L << Math.Min(tracker.Get(copy).Fails - 1, MaxDoublings);
-            if (now.UnixMs - failedMs < periods * timings.AuditMs || queue.Find(copy) is not null) continue;
+            var delayMs = Backoff.Compute(
+                timings.AuditMs, tracker.Get(copy).Fails - 1, timings.AuditMs << MaxDoublings);
+            if (now.UnixMs - failedMs < delayMs || queue.Find(copy) is not null) continue;
             AddRetry(copy, now.MonotonicMs + AuditSchedule.GetJitterMs(copy, timings.AuditMs / 12));
         }
     }

@@ -20,7 +20,7 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
     private const int ProofBytes = 17_200, BytesPerSecond = 50_000;
 
     private readonly AuditQueue _queue = new();
-    private readonly SortedDictionary<CopyKey, (Nonce Nonce, ScheduledAudit Duty)> _open = [];
+    private readonly SortedDictionary<CopyKey, (Nonce Nonce, ScheduledAudit Audit)> _open = [];
     private readonly SortedSet<NodeId> _challengedHolders = [];
     private readonly SortedDictionary<NodeId, long> _suspectMs = [];
     private AuditScanner? _scanner;
@@ -82,7 +82,7 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
         if (!_open.TryGetValue(ended.Copy, out var open) || open.Nonce != ended.Nonce) return false;
         _open.Remove(ended.Copy);
         _challengedHolders.Remove(ended.Copy.Holder);
-        var (audit, timings) = (open.Duty, view.Policy.Timings);
+        var (audit, timings) = (open.Audit, view.Policy.Timings);
         var context = new AuditContext(
             now.UnixMs, IsAdvertised(view, ended.Copy), GetStartMs(view, ended.Copy.Holder), breakerOpen);
         var verdict = Tracker.RecordOutcome(ended.Copy, ended.Outcome, audit.Leaves, context, timings, ended.Fault);

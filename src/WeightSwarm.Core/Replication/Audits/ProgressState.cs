@@ -95,7 +95,7 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
     {
         var (_, tries, denials) = _next.GetValueOrDefault(ended.Claim);
         if (ended.Outcome == ChallengeOutcome.NotHeld) denials++;
-        var gapMs = timings.PlanMs << Math.Min(tries, MaxDoublings);
+        var gapMs = Backoff.Compute(timings.PlanMs, tries, timings.PlanMs << MaxDoublings);
         _next[ended.Claim] = new RetryState(now.MonotonicMs + gapMs, tries + 1, denials);
         if (ended.Outcome == ChallengeOutcome.Failed || denials > 1) views.OnDisproved(ended.Claim);
         else views.OnUnproven(ended.Claim);

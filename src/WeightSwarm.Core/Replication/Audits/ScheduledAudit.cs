@@ -33,8 +33,6 @@ internal sealed class AuditQueue
     private readonly SortedDictionary<CopyKey, ScheduledAudit> _byCopy = [];
     private readonly SortedSet<(long DueMs, CopyKey Copy)> _queue = [];
 
-    public int Count => _byCopy.Count;
-
     /// <summary>Earliest due time (monotonic), or <see cref="long.MaxValue"/> if the queue is empty.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 

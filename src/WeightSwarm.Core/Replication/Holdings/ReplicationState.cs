@@ -156,6 +156,12 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         PublishHolding(model, held, timings, now);
     }
 
+    /// <summary>Starts an unplanned fetch for a local reader, unless the model is declined.</summary>
+    public void OnFetchRequested(Entry entry, int slice)
+    {
+        if (Declines.FindMatchingRule(entry) is null) outbox.Add(new CoreOutput.StartFetch(entry.ModelId, slice));
+    }
+
     public void OnSliceVerified(Hash256 model, int slice) =>
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
 

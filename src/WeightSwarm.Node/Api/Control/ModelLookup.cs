@@ -70,7 +70,7 @@ internal static class ModelLookup
                 $"models");
         var candidates = string.Join(", ", ModelSearch.FormatDistinctNames(found));
         throw new ControlException(
-            ControlExit.Usage, "ambiguous", $"'{name}' may mean {candidates}; specify one of these");
+            ControlExit.Usage, "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no charter yet.</summary>

@@ -54,7 +54,7 @@ internal sealed class PlanHandler(SwarmInbox inbox, Clock clock, OriginTracker o
 
     private static V1.PlanLine MapLine(SwarmCore core, PlanRange range)
     {
-        var entry = core.View?.Models.FirstOrDefault(m => m.Entry.ModelId == range.Model)?.Entry;
+        var entry = core.View?.Find(range.Model)?.Entry;
         return new V1.PlanLine
         {
             Action = WhyMapper.Format(range.Action),

@@ -21,8 +21,8 @@ internal sealed class OwnerSignIn(OwnerAuthenticator pass) : IWebPart
         if (pass.SignIn(context, key) is not { } scope)
             return PageResponse.SendAsync(context, StatusCodes.Status403Forbidden, new Page("Link expired", Html.Of($"""
                 <section class="answer care"><h1>This link is no longer valid.</h1>
-                <p class="lead">A link works once, for ten minutes. {CommandMarkup.Inline("`weightswarm open`")} creates a
-                new one. You can <a href="/">view the dashboard read-only</a> without it.</p></section>
+                <p class="lead">A link works once, for ten minutes. {CommandMarkup.Inline("`weightswarm open`")}
+                creates a new one. You can <a href="/">view the dashboard read-only</a> without it.</p></section>
                 """)));
         // An HTTP redirect would count as part of the referring site's navigation, and omit the cookie.
         context.Response.Headers["Refresh"] = $"0; url={scope}/";

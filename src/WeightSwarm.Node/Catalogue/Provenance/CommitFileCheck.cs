@@ -1,7 +1,6 @@
-using System.Security.Cryptography;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
@@ -52,8 +51,7 @@ internal static class CommitFileCheck
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             if (file.Length != expected.Bytes) return null;
             // Local corruption is no evidence against the commit.
-            if (!isHashed && new Hash256(SHA256.HashData(file)) != expected.Sha256) return null;
-            file.Position = 0;
+            if (!isHashed && FileHasher.Compute(file.SafeFileHandle, expected.Bytes) != expected.Sha256) return null;
             return GitObject.ComputeBlobId(file, expected.Bytes);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

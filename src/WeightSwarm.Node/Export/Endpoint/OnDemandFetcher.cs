@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
@@ -50,7 +51,7 @@ internal sealed class OnDemandFetcher(
                 $"download tool such as curl");
         await CheckSourcesAsync(file, missing, cancellation);
         CheckSpace(file, replica, missing.Where(slice => replica?[slice] is null or SliceState.Missing));
-        foreach (var slice in missing) queue.Start(entry.ModelId, slice);
+        foreach (var slice in missing) inbox.Post(new CoreInput.FetchRequested(entry, slice));
         return wants.AddInterest(entry.ModelId);
     }
 
@@ -74,7 +75,7 @@ internal sealed class OnDemandFetcher(
         var model = file.Content.Entry.ModelId;
         var slice = file.Content.Entry.GetSliceIndex(piece);
         // Retry a fetch that could not start earlier or has since been cancelled.
-        queue.Start(model, slice);
+        inbox.Post(new CoreInput.FetchRequested(file.Content.Entry, slice));
         await PrioritiseAsync(file, piece, cancellation);
         using var timer = new PeriodicTimer(_pollInterval, clock.Time);
         for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)

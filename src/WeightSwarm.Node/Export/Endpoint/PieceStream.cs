@@ -113,7 +113,7 @@ internal sealed partial class PieceStream(
             return;
         }
         // That read bypassed the page cache, so the bad bytes may be there.
-        using var cached = File.OpenHandle(Path.Combine(model.Root, model.Files.Of(piece).Path));
+        using var cached = File.OpenHandle(Path.Combine(model.Root, model.Files.GetFile(piece).Path));
         LinuxFiles.DropCached(cached, 0, 0);
     }
 

@@ -1,9 +1,6 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Hashing;
-using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Export.Restore;
@@ -32,8 +29,6 @@ internal sealed record FileVerdict(ManifestFile File, VerifyOutcome Outcome, str
 /// <summary>Verifies a folder's files against the SHA-256 hashes in a manifest. Modifies nothing.</summary>
 internal static class FileVerifier
 {
-    private const int BlockBytes = 1 << 20;
-
     /// <summary>Verifies files in parallel, and returns the verdicts in the same order.</summary>
     /// <param name="folder">The folder that the paths are relative to.</param>
     /// <param name="files">The expected files.</param>
@@ -73,7 +68,9 @@ internal static class FileVerifier
                 file, VerifyOutcome.WrongSize, $"'{path}' has {stamp.Bytes} bytes, not {file.Bytes}");
         try
         {
-            var sha256 = Hash(path, file, meter, cancellation);
+            using var handle = FileHasher.Open(path);
+            var sha256 = FileHasher.Compute(
+                handle, file.Bytes, (block, _) => meter.Add(block.Length, file.Path), cancellation);
             return sha256 == file.Sha256
                 ? new FileVerdict(file, VerifyOutcome.Intact, "")
                 : new FileVerdict(file, VerifyOutcome.Corrupt, $"'{path}' has SHA-256 {sha256}, not {file.Sha256}");
@@ -81,22 +78,6 @@ internal static class FileVerifier
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return new FileVerdict(file, VerifyOutcome.Unreadable, $"'{path}' cannot be read: {e.Message}");
-        }
-    }
-
-    private static Hash256 Hash(string path, ManifestFile file, Meter meter, CancellationToken cancellation)
-    {
-        using var handle = WeightFile.Open(path);
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var block = GC.AllocateUninitializedArray<byte>((int)Math.Clamp(file.Bytes, 1, BlockBytes));
-        for (long offset = 0; ;)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            var read = RandomAccess.Read(handle, block, offset);
-            if (read == 0) return new Hash256(hash.GetHashAndReset());
-            hash.AppendData(block.AsSpan(0, read));
-            offset += read;
-            meter.Add(read, file.Path);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
@@ -20,10 +21,9 @@ internal sealed class RestoreFetch(
     Action<RestoreProgress> report)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200),
-        _saveTimeout = TimeSpan.FromSeconds(3), _eventTimeout = TimeSpan.FromSeconds(3);
+        _saveTimeout = TimeSpan.FromSeconds(3);
     private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
 
-    private readonly TaskCompletionSource<TorrentFileError> _fileError = new();
     private readonly BanMonitor _bans = new();
     private string _key = "";
     private bool _isChecked;
@@ -55,20 +55,17 @@ internal sealed class RestoreFetch(
         Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
-        var watching = WatchAsync();
+        var poller = new TorrentPoller(engine, clock, CreateError, _bans.OnPieceFailed);
         RoundEnd end;
-        do
-        {
-            end = await RunRoundAsync(sources, timeout, cancellation);
-            if (watching.IsFaulted) await watching;
-        }
+        do end = await RunRoundAsync(poller, sources, timeout, cancellation);
         while (end == RoundEnd.LiftBans);
         return end == RoundEnd.Done;
     }
 
     /// <summary>Runs one round, from adding the torrent to the engine until removing it.</summary>
     private async Task<RoundEnd> RunRoundAsync(
-        Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout, CancellationToken cancellation)
+        TorrentPoller poller, Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
+        CancellationToken cancellation)
     {
         _isChecked = false;
         _key = await engine.AddAsync(new TorrentSpec
@@ -81,7 +78,7 @@ internal sealed class RestoreFetch(
         }, cancellation);
         try
         {
-            return await PollUntilDoneAsync(sources, new StallDetector(clock, timeout), cancellation);
+            return await PollUntilDoneAsync(poller, sources, new StallDetector(clock, timeout), cancellation);
         }
         finally
         {
@@ -92,23 +89,19 @@ internal sealed class RestoreFetch(
     }
 
     private async Task<RoundEnd> PollUntilDoneAsync(
-        Func<CancellationToken, Task<RestoreSources>> sources, StallDetector stall, CancellationToken cancellation)
+        TorrentPoller poller, Func<CancellationToken, Task<RestoreSources>> sources, StallDetector stall,
+        CancellationToken cancellation)
     {
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
         var earlier = FetchedBytes;
-        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
-        do
+        await foreach (var status in poller.PollAsync(_key, _pollInterval, cancellation))
         {
-            var status = await engine.GetStatusAsync(_key, cancellation)
-                ?? throw new TorrentEngineException("the restore's torrent is no longer in its engine");
             (FetchedBytes, Peers) = (earlier + status.TotalDownloadedBytes, status.Peers);
             _isChecked = status.State is not TorrentState.Checking;
             report(new RestoreProgress(
                 _isChecked ? "fetching" : "checking", status.TotalWantedDoneBytes, status.TotalWantedBytes,
                 status.Peers, status.DownloadBytesPerSecond, ""));
-            if (_fileError.Task.IsCompleted || status.State == TorrentState.Error)
-                throw await CreateErrorAsync(status.Error);
-            if (status.State is TorrentState.Finished or TorrentState.Seeding) return RoundEnd.Done;
+            if (TorrentPoller.IsComplete(status)) break;
             if (_bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
                 return RoundEnd.LiftBans;
             // No data arrives while the folder is being hashed, however long that takes.
@@ -116,8 +109,7 @@ internal sealed class RestoreFetch(
             await ConnectAsync(sources, cancellation);
             await SaveIfDueAsync(cancellation);
         }
-        while (await timer.WaitForNextTickAsync(cancellation));
-        return RoundEnd.Stalled;
+        return RoundEnd.Done;
     }
 
     private async Task ConnectAsync(
@@ -146,7 +138,7 @@ internal sealed class RestoreFetch(
             // A file error occurred. The last saved progress is still valid, and the engine's status reports the error.
             return;
         }
-        _saveGapMs = Math.Min(MaxSaveIntervalMs, _saveGapMs * 2);
+        _saveGapMs = Backoff.Compute(_saveGapMs, 1, MaxSaveIntervalMs);
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
     }
 
@@ -173,32 +165,11 @@ internal sealed class RestoreFetch(
         }
     }
 
-    private async Task WatchAsync()
+    private ControlException CreateError(TorrentFileError error)
     {
-        await foreach (var engineEvent in engine.ReadEventsAsync(CancellationToken.None))
-            if (engineEvent is TorrentFileError error) _fileError.TrySetResult(error);
-            else if (engineEvent is PieceFailed) _bans.OnPieceFailed();
-    }
-
-    private async Task<ControlException> CreateErrorAsync(string stopped)
-    {
-        try
-        {
-            // The error state may be visible before the event that names the file and says whether the disk is full.
-            var error = await _fileError.Task.WaitAsync(_eventTimeout, clock.Time);
-            return CreateError(error.File, error.Message, error.NoSpace);
-        }
-        catch (TimeoutException)
-        {
-            return CreateError("", stopped, noSpace: false);
-        }
-    }
-
-    private ControlException CreateError(string file, string message, bool noSpace)
-    {
-        var (model, path) = (selection.Content.Entry.Model, file.Length > 0 ? file : "a file");
-        var description = $"{model}: cannot write {path}: {message}";
-        return noSpace
+        var (model, path) = (selection.Content.Entry.Model, error.File.Length > 0 ? error.File : "a file");
+        var description = $"{model}: cannot write {path}: {error.Message}";
+        return error.NoSpace
             ? new ControlException(
                 ControlExit.NoSpace, "no-space",
                 $"{description}; free some space and run the same command again: the partial download is kept in " +

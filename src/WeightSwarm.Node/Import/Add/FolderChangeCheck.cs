@@ -51,7 +51,7 @@ internal sealed class FolderChangeCheck(Clock clock)
     {
         try
         {
-            using var handle = WeightFile.Open(file.FullPath);
+            using var handle = FileHasher.Open(file.FullPath);
             return LinuxFiles.HasWriter(handle);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -109,85 +110,122 @@ internal sealed class ModelAdder(
         var origin = ParseOrigin(request);
         phase("scanning");
         var plan = await PlanAsync(request, cancellation);
-        var scan = plan.Scan;
-        if (await _matcher.FindServedAsync(scan, cancellation) is { } served)
-            return CreateExistingOutcome(
-                served.Entry, served.Scan, charter, request, origin, plan) with { AlreadyHeld = true };
-        var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, scan, cancellation);
-        // A download was verified against its hub, so it cannot be a damaged copy of a catalogued entry.
-        if (request.Extent != Extent.Unknown) candidates = candidates with { Named = [] };
-        else if (plan.Extent != Extent.Unknown)
-            candidates = await _matcher.ExcludeSelectionsAsync(candidates, scan, cancellation);
+        if (await _matcher.FindServedAsync(plan.Scan, cancellation) is { } served)
+            return CreateExistingOutcome(served.Entry, served.Scan, charter, request, origin, plan)
+                with { AlreadyHeld = true };
+        var candidates = await FindCandidatesAsync(request, plan, cancellation);
         var name = plan.Name ?? GuessName(candidates) ?? throw plan.CreateNoNameError();
-        request = request with { Name = name.ToString(), Revision = plan.Revision };
-        if (candidates.SameSize.IsEmpty
-            && await _matcher.IncludeSpareFilesAsync(name, scan, cancellation) is { } earlier)
-        {
-            phase("hashing");
-            var withSpare = await HashAsync(earlier, name.GetTorrentName(request.Revision), progress, cancellation);
-            if (await _matcher.FindExactAsync(withSpare, cancellation) is { } catalogued)
-            {
-                await JoinAsync(catalogued, request, scan.Root, withSpare, cancellation);
-                store.Ingest.Delete(name.GetTorrentName(request.Revision));
-                return CreateExistingOutcome(catalogued, earlier, charter, request, origin, plan);
-            }
-        }
+        var add = new PendingAdd(
+            request with { Name = name.ToString(), Revision = plan.Revision }, plan, name, candidates, charter,
+            startedIn, origin, progress, phase);
+        if (await TryJoinWithSpareFilesAsync(add, cancellation) is { } joined) return joined;
+
         // A folder that differs from the catalogued model of that name is more likely a damaged copy than a new
         // revision, unless the user signals a new revision by giving a licence.
         var mayBeNew = plan.Name is not null && (request.Licence.Length > 0 || candidates.Named.IsEmpty);
         var licence = mayBeNew ? plan.Licence : "";
-        using var key = licence.Length > 0 ? await keys.FindForModelAsync(request.Name, cancellation) : null;
+        using var key = licence.Length > 0 ? await keys.FindForModelAsync(add.Request.Name, cancellation) : null;
         var mayAdd = key is not null || licence.Length > 0 && candidates.Named.IsEmpty;
-        if (!mayAdd && candidates.SameSize.IsEmpty)
+        if (candidates.SameSize.IsEmpty) await CheckNewModelAsync(add, mayAdd, key, cancellation);
+
+        var (facts, model) = await InspectAndHashAsync(add, cancellation);
+        if (await _matcher.FindExactAsync(model, cancellation) is { } existing)
+            return await JoinExistingAsync(add, existing, facts, model, cancellation);
+        if (mayAdd) return await PublishAsync(add, key, licence, facts, model, cancellation);
+        throw plan.Name is null ? plan.CreateNoNameError() : await _matcher.CreateMismatchErrorAsync(
+            add.Request, plan.CardProblem, candidates.Named,
+            manifest => FolderDifference.Compare(manifest, model.Manifest), cancellation);
+    }
+
+    private async Task<CatalogueCandidates> FindCandidatesAsync(
+        AddModelRequest request, AddPlan plan, CancellationToken cancellation)
+    {
+        var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
+        // A download was verified against its hub, so it cannot be a damaged copy of a catalogued entry.
+        if (request.Extent != Extent.Unknown) return candidates with { Named = [] };
+        return plan.Extent == Extent.Unknown
+            ? candidates : await _matcher.ExcludeSelectionsAsync(candidates, plan.Scan, cancellation);
+    }
+
+    /// <summary>Joins an entry that also contains files which the scan skipped; null if there is none.</summary>
+    private async Task<AddOutcome?> TryJoinWithSpareFilesAsync(PendingAdd add, CancellationToken cancellation)
+    {
+        if (!add.Candidates.SameSize.IsEmpty
+            || await _matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not { } scan) return null;
+        add.Phase("hashing");
+        var model = await HashAsync(scan, add.TorrentName, add.Progress, cancellation);
+        if (await _matcher.FindExactAsync(model, cancellation) is not { } entry) return null;
+        await JoinAsync(entry, add.Request, add.Scan.Root, model, cancellation);
+        store.Ingest.Delete(add.TorrentName);
+        return CreateExistingOutcome(entry, scan, add.Charter, add.Request, add.Origin, add.Plan);
+    }
+
+    /// <summary>Rejects, before any hashing, a folder that matches no entry and cannot become one.</summary>
+    private async Task CheckNewModelAsync(
+        PendingAdd add, bool mayAdd, CatalogueKey? key, CancellationToken cancellation)
+    {
+        if (!mayAdd)
             throw await _matcher.CreateMismatchErrorAsync(
-                request, plan.CardProblem, candidates.Named, manifest => FolderDifference.Compare(manifest, scan),
-                cancellation);
-        if (candidates.SameSize.IsEmpty && !request.Force) HubCache.CheckComplete(plan.Path);
-        if (key is null && candidates.SameSize.IsEmpty)
-            await proposals.CheckProposalLimitAsync(cancellation);
+                add.Request, add.Plan.CardProblem, add.Candidates.Named,
+                manifest => FolderDifference.Compare(manifest, add.Scan), cancellation);
+        if (!add.Request.Force) HubCache.CheckComplete(add.Plan.Path);
+        if (key is null) await proposals.CheckProposalLimitAsync(cancellation);
+    }
+
+    private async Task<(ModelInspection Facts, HashedModel Model)> InspectAndHashAsync(
+        PendingAdd add, CancellationToken cancellation)
+    {
+        var (request, scan) = (add.Request, add.Scan);
         // Nobody else writes to a donation, and the engine may have a file open that is shared with another model.
         if (request.Donation is null) FolderChangeCheck.CheckWriters(scan);
-        phase("inspecting");
+        add.Phase("inspecting");
+        var force = request.Force || !add.Candidates.SameSize.IsEmpty;
         var facts = await Task.Run(
-            () => RelatedFiles.AddTo(
-                WeightCheck.Run(scan, request.Force || !candidates.SameSize.IsEmpty, cancellation), scan, request.Name),
-            cancellation);
-        phase("hashing");
-        var model = await HashAsync(scan, name.GetTorrentName(request.Revision), progress, cancellation);
-        phase("cataloguing");
+            () => RelatedFiles.AddTo(WeightCheck.Run(scan, force, cancellation), scan, request.Name), cancellation);
+        add.Phase("hashing");
+        var model = await HashAsync(scan, add.TorrentName, add.Progress, cancellation);
+        add.Phase("cataloguing");
         if (request.Donation is null)
-            await _changeCheck.CheckAsync(scan, () => plan.Rescan(cancellation), cancellation);
-        var notes = BuildNotes(plan, facts, model, request);
-        if (await _matcher.FindExactAsync(model, cancellation) is { } existing)
-        {
-            await JoinAsync(existing, request, scan.Root, model, cancellation);
-            store.Ingest.Delete(name.GetTorrentName(request.Revision));
-            notes.AddRange(UnchangedNotes.Format(
-                existing, charter.Policy.Copies, request.Copies, origin, GetExplicitLicence(request, plan)));
-            return new AddOutcome(existing, true, notes, GetPaths(scan)) { Facts = facts };
-        }
-        if (!mayAdd)
-            throw plan.Name is null ? plan.CreateNoNameError() : await _matcher.CreateMismatchErrorAsync(
-                request, plan.CardProblem, candidates.Named,
-                manifest => FolderDifference.Compare(manifest, model.Manifest), cancellation);
+            await _changeCheck.CheckAsync(scan, () => add.Plan.Rescan(cancellation), cancellation);
+        return (facts, model);
+    }
+
+    private async Task<AddOutcome> JoinExistingAsync(
+        PendingAdd add, Entry entry, ModelInspection facts, HashedModel model, CancellationToken cancellation)
+    {
+        var notes = BuildNotes(add.Plan, facts, model, add.Request);
+        await JoinAsync(entry, add.Request, add.Scan.Root, model, cancellation);
+        store.Ingest.Delete(add.TorrentName);
+        notes.AddRange(UnchangedNotes.Format(
+            entry, add.Charter.Policy.Copies, add.Request.Copies, add.Origin,
+            GetExplicitLicence(add.Request, add.Plan)));
+        return new AddOutcome(entry, true, notes, GetPaths(add.Scan)) { Facts = facts };
+    }
+
+    /// <summary>Catalogues a new model with <paramref name="key"/>, or proposes it if there is no key.</summary>
+    private async Task<AddOutcome> PublishAsync(
+        PendingAdd add, CatalogueKey? key, string licence, ModelInspection facts, HashedModel model,
+        CancellationToken cancellation)
+    {
+        var (request, scan, notes) = (add.Request, add.Scan, BuildNotes(add.Plan, facts, model, add.Request));
         WeightCheck.ThrowIfBroken(facts, request.Force);
         if (request is { Donation: null, Force: false }) DonatedFilesCheck.CheckHashes(scan.Root, model);
-        var entry = CreateEntry(model, name, request, licence, charter.Policy);
+        var entry = CreateEntry(model, add.Name, request, licence, add.Charter.Policy);
         var proof = await _proofs.MakeAsync(request, scan.Root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
-        var extent = request.Extent != Extent.Unknown ? request.Extent : plan.Extent;
-        entry = entry with { Facts = facts.Facts, Origin = origin, ProofHash = proof.Hash, Extent = extent };
+        var extent = request.Extent != Extent.Unknown ? request.Extent : add.Plan.Extent;
+        entry = entry with { Facts = facts.Facts, Origin = add.Origin, ProofHash = proof.Hash, Extent = extent };
         if (extent == Extent.Unconfirmed)
-            notes.Add($"these files may be only part of the commit; to compare them with Hugging Face and add the " +
+            notes.Add("these files may be only part of the commit; to compare them with Hugging Face and add the " +
                 $"rest, run `weightswarm add {ShellText.Quote($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
         {
-            if (network.Network != startedIn) throw NetworkService.NetworkChanged(entry.Model);
+            if (network.Network != add.StartedIn) throw NetworkService.NetworkChanged(entry.Model);
             await CatalogueAsync(key, entry, request, scan.Root, model, cancellation);
         }
-        store.Ingest.Delete(name.GetTorrentName(request.Revision));
+        store.Ingest.Delete(add.TorrentName);
         if (await _matcher.DescribeClosestAsync(
-            candidates.Named, manifest => FolderDifference.Compare(manifest, model.Manifest),
+            add.Candidates.Named, manifest => FolderDifference.Compare(manifest, model.Manifest),
             cancellation) is { } other)
             notes.Add($"a new revision: it differs from {other}");
         return new AddOutcome(entry, false, notes, GetPaths(scan)) { Facts = facts, Proposed = key is null };
@@ -374,4 +412,14 @@ internal sealed class ModelAdder(
         HashOutcome.Unreadable => new ControlException(ControlExit.Failure, "unreadable", hashed.Reason),
         _ => new ControlException(ControlExit.Usage, "unsuitable", hashed.Reason),
     };
+
+    /// <summary>An add whose folder has been scanned and whose name is known.</summary>
+    private sealed record PendingAdd(
+        AddModelRequest Request, AddPlan Plan, ModelName Name, CatalogueCandidates Candidates, Charter Charter,
+        NetworkId? StartedIn, string Origin, IProgress<WeightProgress> Progress, Action<string> Phase)
+    {
+        public FolderScanResult Scan => Plan.Scan;
+
+        public string TorrentName => Name.GetTorrentName(Request.Revision);
+    }
 }

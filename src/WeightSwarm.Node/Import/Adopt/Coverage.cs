@@ -48,7 +48,7 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
         return SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice =>
         {
             var (first, count) = Entry.GetPieceRange(slice);
-            return files.Of(first, count).All(file => paths.Contains(file.Path));
+            return files.GetFiles(first, count).All(file => paths.Contains(file.Path));
         }));
     }
 

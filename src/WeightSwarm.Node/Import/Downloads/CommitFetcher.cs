@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.HuggingFace;
@@ -51,7 +52,8 @@ internal sealed class CommitFetcher(DaemonOptions options, OriginTracker origins
             {
                 onRetry(e.Message);
                 await Task.Delay(
-                    TimeSpan.FromMilliseconds(origins.Timings.OriginRetryMs << attempt), clock.Time, cancellation);
+                    TimeSpan.FromMilliseconds(Backoff.Compute(origins.Timings.OriginRetryMs, attempt)), clock.Time,
+                    cancellation);
             }
             catch (SocketException e)
             {

@@ -1,6 +1,5 @@
-using System.Text;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.HuggingFace;
@@ -52,7 +51,7 @@ internal sealed class DownloadVerifier(IngestStore ingest, IngestKey key) : IDis
 
     private static string ComputeGitId(string path, long bytes)
     {
-        var header = Encoding.ASCII.GetBytes(FormattableString.Invariant($"blob {bytes}\0"));
-        return Convert.ToHexStringLower(Sha1.Compute([.. header, .. File.ReadAllBytes(path)]));
+        using var file = File.OpenRead(path);
+        return GitObject.ComputeBlobId(file, bytes);
     }
 }

@@ -56,11 +56,16 @@ internal sealed class JobRunner(
 
     private async Task<AddOutcome> AttemptAsync(Job job, CancellationToken cancellation)
     {
-        var stored = job.Stored;
-        var name = stored.ParseName();
         var donation = await WaitForDonationAsync(job, cancellation);
-        var folder = stored.GetDownloadFolder(donation.Path);
-        if (stored.IsTorrent) return await RunTorrentAsync(job, folder, cancellation);
+        var folder = job.Stored.GetDownloadFolder(donation.Path);
+        return await (job.Stored.IsTorrent
+            ? RunTorrentAsync(job, folder, cancellation) : RunHubAsync(job, donation, folder, cancellation));
+    }
+
+    private async Task<AddOutcome> RunHubAsync(
+        Job job, Donation donation, DownloadFolder folder, CancellationToken cancellation)
+    {
+        var (stored, name) = (job.Stored, job.Stored.ParseName());
         var model = folder.ReadModel() ?? throw CreateDownloadGoneError(stored, folder);
         var filesUrl = new Hub(new Uri(stored.Hub + "/")).GetFilesUrl(stored.Model, model.Commit);
         var moved = Directory.Exists(folder.Files)

@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Threading.Channels;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Linux;
@@ -20,7 +20,6 @@ internal sealed class ModelDownload(
     DownloadVerifier check, Func<Timings> timings, Clock clock, JobProgress progress, Action checkCanContinue)
 {
     private const long RangeBytes = 16 << 20;
-    private const int BufferBytes = 256 << 10;
 
     // A rejection may be transient; this many in a row are treated as final.
     private const int MaxRejections = 4, MaxHashFailures = 2;
@@ -115,9 +114,8 @@ internal sealed class ModelDownload(
         for (var rejections = 0; range.Length > 0;)
         {
             await WaitForBackoffAsync(cancellation);
-            var (received, end) = await AttemptAsync(file, range, target, cancellation);
-            var diagnostic =
-                RangeResponseValidator.CheckPartialDelivery(end, received, isComplete: received == range.Length);
+            var (received, diagnostic) =
+                await source.CopyAsync(server, files, file, range, timings, WriteAsync, cancellation);
             range = range with { First = range.First + received };
             if (diagnostic is null)
             {
@@ -134,9 +132,17 @@ internal sealed class ModelDownload(
             rejections = received > 0 ? 1 : rejections + 1;
             if (rejections == MaxRejections) throw CreateRejectedError(model.Files[file].Path, diagnostic);
             await Task.Delay(
-                TimeSpan.FromMilliseconds(timings().OriginRetryMs << rejections), clock.Time, cancellation);
+                TimeSpan.FromMilliseconds(Backoff.Compute(timings().OriginRetryMs, rejections)), clock.Time,
+                cancellation);
         }
         await Task.Run(() => RandomAccess.FlushToDisk(target), cancellation);
+
+        async ValueTask<bool> WriteAsync(ReadOnlyMemory<byte> bytes, long offset)
+        {
+            await RandomAccess.WriteAsync(target, bytes, offset, cancellation);
+            progress.Add(bytes.Length, isFetched: true);
+            return true;
+        }
     }
 
     /// <summary>Waits until the backoff for a busy or failing hub has elapsed.</summary>
@@ -144,43 +150,6 @@ internal sealed class ModelDownload(
     {
         while (server.Health.GetRemainingBackoffMs(clock.Now.MonotonicMs) is var wait and > 0)
             await Task.Delay(TimeSpan.FromMilliseconds(wait), clock.Time, cancellation);
-    }
-
-    private async Task<(long Bytes, OriginDiagnostic? Trouble)> AttemptAsync(
-        int file, ByteRange range, Microsoft.Win32.SafeHandles.SafeFileHandle target, CancellationToken cancellation)
-    {
-        await server.Slots.WaitAsync(cancellation);
-        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
-        try
-        {
-            var (response, rejection) = await source.OpenAsync(files, file, range, timings(), cancellation);
-            if (response is null) return (0, rejection);
-            using (response)
-            {
-                var (skip, at) = (response.Skip, range.First);
-                while (at <= response.Last)
-                {
-                    var maxBytes = (int)Math.Min(BufferBytes, skip > 0 ? skip : response.Last + 1 - at);
-                    var (read, diagnostic) =
-                        await response.ReadAsync(buffer.AsMemory(0, maxBytes), timings(), clock, cancellation);
-                    if (diagnostic is not null) return (at - range.First, diagnostic);
-                    if (skip > 0)
-                    {
-                        skip -= read;
-                        continue;
-                    }
-                    await RandomAccess.WriteAsync(target, buffer.AsMemory(0, read), at, cancellation);
-                    at += read;
-                    progress.Add(read, isFetched: true);
-                }
-                return (at - range.First, null);
-            }
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-            server.Slots.Release();
-        }
     }
 
     /// <summary>Verifies each complete file, and restarts the download of one that fails.</summary>

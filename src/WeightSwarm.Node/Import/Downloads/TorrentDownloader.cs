@@ -14,7 +14,7 @@ internal sealed class TorrentDownloader(
     IEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500),
-        _errorWait = TimeSpan.FromSeconds(3), _timeout = TimeSpan.FromMinutes(2);
+        _timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Resolves a magnet link or .torrent to a plan, without downloading its files.</summary>
     /// <exception cref="ControlException">The torrent is invalid, or no peer sent its metadata.</exception>
@@ -69,30 +69,20 @@ internal sealed class TorrentDownloader(
     {
         await using var engine = await Task.Run(() => engines.Create(CreateEngineOptions()), cancellation);
         using var membership = await bandwidth.JoinAsync(engine, cancellation);
-        var failed = WaitForFailureAsync(engine);
+        var poller = new TorrentPoller(engine, clock, CreateError);
         var key = await engine.AddAsync(
             new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = folder, Trackers = torrent.Trackers },
             cancellation);
-        while (true)
+        await foreach (var status in poller.PollAsync(key, _pollInterval, cancellation))
         {
             checkCanContinue();
-            if (failed.IsCompleted) throw await failed;
-            var status = await engine.GetStatusAsync(key, cancellation)
-                ?? throw new IOException($"the torrent in '{folder}' disappeared from its engine");
             progress.Set(
                 status.State == TorrentState.Checking ? "checking" : "downloading", status.TotalWantedDoneBytes,
                 status.TotalWantedBytes);
-            if (status.State is TorrentState.Finished or TorrentState.Seeding) break;
-            if (status.State == TorrentState.Error)
-            {
-                // The error state can precede the event that names the file and says whether the disk was full.
-                await Task.WhenAny(failed, Task.Delay(_errorWait, clock.Time, cancellation));
-                throw failed.IsCompleted ? await failed : new IOException(status.Error);
-            }
+            if (TorrentPoller.IsComplete(status)) break;
             if (status is { State: TorrentState.Downloading, Peers: 0 }) progress.SetWaiting("no peer has responded");
             foreach (var peer in torrent.Peers)
                 await engine.ConnectPeerAsync(key, IPEndPoint.Parse(peer), cancellation);
-            await Task.Delay(_pollInterval, clock.Time, cancellation);
         }
         await engine.FlushAsync(key, cancellation);
         await engine.RemoveAsync(key, cancellation);
@@ -111,15 +101,8 @@ internal sealed class TorrentDownloader(
         Settings = options.IsLoopbackOnly ? [$"outgoing_interfaces={options.BindAddress}"] : [],
     };
 
-    /// <summary>Waits for the first error that stops the torrent, and converts it to an I/O exception.</summary>
-    private static async Task<IOException> WaitForFailureAsync(ITorrentEngine engine)
-    {
-        await foreach (var engineEvent in engine.ReadEventsAsync(CancellationToken.None))
-            if (engineEvent is TorrentFileError error)
-                return new IOException(
-                    error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
-                        : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
-                    error.NoSpace ? DiskFaults.NoSpace : 0);
-        return new IOException("the torrent engine has stopped");
-    }
+    private static IOException CreateError(TorrentFileError error) => new(
+        error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
+            : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
+        error.NoSpace ? DiskFaults.NoSpace : 0);
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
@@ -74,7 +73,7 @@ internal sealed class PieceSource(Metainfo metainfo, string folder, int slicePie
         try
         {
             var stamp = LinuxFiles.Stat(path, followLinks: true, out var error);
-            if (stamp is { Kind: FileKind.File } found) (_handle, _length) = (WeightFile.Open(path), found.Bytes);
+            if (stamp is { Kind: FileKind.File } found) (_handle, _length) = (FileHasher.Open(path), found.Bytes);
             else if (stamp is null && error != LinuxFiles.NotFound) Error ??= $"{path}: {LinuxFiles.Describe(error)}";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
@@ -36,7 +37,7 @@ internal sealed class DeliveryTracker : IDiagnosticSource
     public void RecordFailure(Receiver receiver, string problem, NoticeTimes times, long nowMs)
     {
         var before = FindFailure(receiver.Address) ?? new DeliveryFailure(receiver.Name, nowMs, 0, 0, "", false);
-        var wait = Math.Min((times.GapMs / 16) << Math.Min(before.Tries, 16), times.TimeoutMs);
+        var wait = Backoff.Compute(times.GapMs / 16, before.Tries, times.TimeoutMs);
         _failing[receiver.Address] = new DeliveryFailure(
             before.Name, before.SinceMs, before.Tries + 1, nowMs + wait, problem,
             nowMs - before.SinceMs >= times.TimeoutMs);

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
@@ -64,5 +65,5 @@ internal static class NoticeRule
 
     /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
     private static long GetQuietPeriodMs(int timesSent, NoticeTimes times) =>
-        Math.Min(times.GapMs << Math.Min(2 * (timesSent - 1), 20), times.DayMs);
+        Backoff.Compute(times.GapMs, 2 * (timesSent - 1), times.DayMs);
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Values;
+
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
@@ -38,6 +40,6 @@ internal sealed class DhtSchedule
     {
         var isConnected = !_wasAlone && nodes > 0;
         _dueMs = nowMs + (isConnected ? ConnectedWaitMs : _waitMs);
-        _waitMs = isConnected ? FirstWaitMs : Math.Min(_waitMs * 2, MaxWaitMs);
+        _waitMs = isConnected ? FirstWaitMs : Backoff.Compute(_waitMs, 1, MaxWaitMs);
     }
 }

@@ -17,7 +17,7 @@ internal sealed record StreamSink(Action<Frame, Action> Frame, Action<Violation,
 /// reading is dropped; it catches up by reconciliation when it reconnects.
 /// </summary>
 internal sealed class GossipStream(
-    SessionId id, NodeId peer, bool outbound, IPEndPoint remote, IAsyncStreamReader<Frame> reader,
+    SessionId id, NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader,
         IAsyncStreamWriter<Frame> writer)
     : IDisposable
 {
@@ -38,7 +38,6 @@ internal sealed class GossipStream(
 
     public SessionId Id => id;
     public NodeId Peer => peer;
-    public bool Outbound => outbound;
     public IPEndPoint Remote => remote;
 
     /// <summary>Whether both sides have sent their hello. Until then the peer may be a stranger.</summary>

@@ -33,7 +33,7 @@ internal sealed partial class SessionTable(
         CoreInput.SessionOpened opened, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer)
     {
         var (id, peer, outbound, remote) = opened;
-        using var stream = new GossipStream(id, peer, outbound, remote, reader, writer);
+        using var stream = new GossipStream(id, peer, remote, reader, writer);
         _streams[id] = stream;
         try
         {

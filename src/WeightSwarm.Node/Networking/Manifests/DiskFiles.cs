@@ -41,14 +41,14 @@ internal sealed class DiskFiles
     public int SlicePieces { get; }
 
     /// <summary>Creates the cut or the uncut layout.</summary>
-    public static DiskFiles Of(ModelContent content, bool areCut) =>
+    public static DiskFiles Create(ModelContent content, bool areCut) =>
         areCut ? CreateCut(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
 
     /// <summary>Reads the layout of a save folder. Cut files keep their size when the slice size changes.</summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
     public static DiskFiles Open(ModelContent content, bool areCut, string saveFolder) =>
         areCut && ReadCut(saveFolder) is { } pieces
-            ? CreateCut(content.Metainfo, content.Entry with { PiecesPerSlice = pieces }) : Of(content, areCut);
+            ? CreateCut(content.Metainfo, content.Entry with { PiecesPerSlice = pieces }) : Create(content, areCut);
 
     /// <summary>Durably records how the files in a save folder are cut, unless that is already recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
@@ -70,7 +70,7 @@ internal sealed class DiskFiles
         [.. metainfo.Files.SelectMany(file => CreateCut(file, metainfo.PieceLength, entry))], entry.PiecesPerSlice);
 
     /// <summary>Returns the file that contains a piece.</summary>
-    public DiskFile Of(int piece)
+    public DiskFile GetFile(int piece)
     {
         var (low, high) = (0, _withPieces.Length - 1);
         while (low < high)
@@ -83,7 +83,7 @@ internal sealed class DiskFiles
     }
 
     /// <summary>Returns the files that contain a range of pieces.</summary>
-    public IEnumerable<DiskFile> Of(int firstPiece, int count) => _withPieces
+    public IEnumerable<DiskFile> GetFiles(int firstPiece, int count) => _withPieces
         .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
 
     private static int? ReadCut(string saveFolder)

@@ -10,16 +10,11 @@ internal static class PieceCheck
         metainfo.GetPieceHashV2(piece) == ComputeHash(metainfo, piece, bytes);
 
     /// <summary>Computes the hash that these bytes would have as the given piece.</summary>
-    public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes)
-    {
-        var leaves = new byte[MerkleTree.CountLeaves(bytes.Length) * Hash256.Size];
-        for (var leaf = 0; leaf * PieceLength.LeafBytes < bytes.Length; leaf++)
-        {
-            var start = leaf * PieceLength.LeafBytes;
-            MerkleTree.HashLeaf(bytes[start..Math.Min(start + PieceLength.LeafBytes, bytes.Length)])
-                .CopyTo(leaves.AsSpan(leaf * Hash256.Size));
-        }
-        return metainfo.Files[metainfo.GetFileIndex(piece)].Pieces == 1
+    public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
+        ComputeRoot(metainfo, piece, MerkleTree.HashLeaves(bytes));
+
+    /// <summary>Computes the hash of a piece from its leaf hashes.</summary>
+    public static Hash256 ComputeRoot(Metainfo metainfo, int piece, ReadOnlySpan<byte> leaves) =>
+        metainfo.Files[metainfo.GetFileIndex(piece)].Pieces == 1
             ? MerkleTree.ComputeSmallFileRoot(leaves) : MerkleTree.ComputePieceHash(leaves, metainfo.PieceLength);
-    }
 }

@@ -11,7 +11,7 @@ internal sealed record PieceFolder(string Root, DiskFiles Files)
     /// <summary>Fills a buffer of the piece's size; false if the piece is absent, damaged or unreadable.</summary>
     public bool TryRead(Metainfo metainfo, int piece, Span<byte> bytes)
     {
-        var file = Files.Of(piece);
+        var file = Files.GetFile(piece);
         var path = Path.Combine(Root, file.Path);
         try
         {

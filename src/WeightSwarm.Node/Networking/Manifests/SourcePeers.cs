@@ -25,7 +25,7 @@ internal static class SourcePeers
     /// </summary>
     public static IReadOnlyList<IPEndPoint> GetHolderAddresses(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
+        var view = core?.View?.Find(model);
         if (view is null) return [];
         return [.. view.Holders.Where(h => h.Verified.Count > 0)
             .Where(h => h.Node == core!.Self || IsPresent(core, h.Node))
@@ -38,14 +38,14 @@ internal static class SourcePeers
     /// <summary>Returns the other online nodes that hold a slice of the model or have one in their trash.</summary>
     public static IReadOnlyList<NodeId> GetHolders(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
+        var view = core?.View?.Find(model);
         return view is null ? [] : [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core!, n))];
     }
 
     /// <summary>Returns the other online nodes that hold every slice of the model.</summary>
     public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
+        var view = core?.View?.Find(model);
         if (view is null) return [];
         var complete = view.Holders.Where(h => h.Verified.Count == view.Entry.Slices);
         return [.. complete.Select(h => h.Node).Where(n => IsPresent(core!, n))];
@@ -54,7 +54,7 @@ internal static class SourcePeers
     /// <summary>Returns the slices that no online node holds, including this one.</summary>
     public static SliceSet GetSlicesWithoutSource(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
+        var view = core?.View?.Find(model);
         if (view is null) return SliceSet.Empty;
         var present = view.Holders.Where(h => h.Node == core!.Self || IsPresent(core, h.Node)).ToList();
         return SliceSet
@@ -67,7 +67,7 @@ internal static class SourcePeers
     /// </summary>
     public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
+        var view = core?.View?.Find(model);
         if (view is null) return SliceSet.Empty;
         var present = view.Holders.Where(h => IsPresent(core!, h.Node)).ToList();
         return SliceSet.Create(Enumerable.Range(0, view.Entry.Slices)
@@ -76,7 +76,7 @@ internal static class SourcePeers
 
     private static IEnumerable<NodeId> GetSourceNodes(SwarmCore? core, Hash256 model)
     {
-        var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
+        var view = core?.View?.Find(model);
         if (view is null) return [];
         return view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node)).Distinct()
             .Where(n => IsPresent(core!, n));

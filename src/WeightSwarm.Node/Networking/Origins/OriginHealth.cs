@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
@@ -66,7 +67,6 @@ internal sealed class OriginHealth
             _ when diagnostic.IsServerWide => (timings.OriginRetryMs, timings.MaxOriginRetryMs),
             _ => (timings.MaxOriginRetryMs, timings.OriginDistrustMs),
         };
-        var doubled = first << Math.Min(faultsBefore, 20);
-        return Math.Max(Math.Min(doubled, max), Math.Min(diagnostic.RetryAfterMs, MaxRetryAfterMs));
+        return Math.Max(Backoff.Compute(first, faultsBefore, max), Math.Min(diagnostic.RetryAfterMs, MaxRetryAfterMs));
     }
 }

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
@@ -14,8 +13,6 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
     private readonly Dictionary<string, int> _files = BuildFileIndex(content.Metainfo);
 
     public string Name => content.Entry.Model;
-
-    public Hash256 Id => content.Entry.ModelId;
 
     public Origin Origin => origin;
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Common.Policies;
@@ -14,7 +13,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timings, Clock clock, ILogger log)
 {
     // A request that makes no progress is held for this many stall timeouts; the engine's own timeout is longer.
-    private const int HoldStalls = 3, BufferBytes = 64 << 10;
+    private const int HoldStalls = 3;
 
     private readonly RangeSource _source = new(client, clock);
 
@@ -30,13 +29,11 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timi
             while (verifier.Offset <= range.Last)
             {
                 if (!await WaitForBackoffAsync(model, until, cancellation)) return false;
-                var from = verifier.Offset;
-                var rest = range with { First = from };
-                var end = await AttemptAsync(model, file, rest, verifier, write, cancellation);
-                var diagnostic = RangeResponseValidator.CheckPartialDelivery(
-                    end, verifier.Offset - from, verifier.Offset > range.Last);
+                var (received, diagnostic) = await _source.CopyAsync(
+                    model.Server, model.Files, file, range with { First = verifier.Offset }, timings, WriteAsync,
+                    cancellation);
                 if (diagnostic is not null && verifier.BadPiece is null) RecordFailure(model, diagnostic);
-                if (verifier.Offset > from) until = ComputeDeadline();
+                if (received > 0) until = ComputeDeadline();
                 if (verifier.BadPiece is { } bad) return OnBadPiece(model, bad);
             }
             var now = clock.Now.MonotonicMs;
@@ -48,6 +45,13 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timi
         {
             if (verifier.BadPiece is null) model.ReturnVerifier(file, verifier);
             else verifier.Dispose();
+        }
+
+        async ValueTask<bool> WriteAsync(ReadOnlyMemory<byte> bytes, long _)
+        {
+            await write(bytes, cancellation);
+            verifier.Append(bytes.Span);
+            return verifier.BadPiece is null;
         }
     }
 
@@ -67,53 +71,6 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timi
         }
     }
 
-    private async Task<OriginDiagnostic?> AttemptAsync(
-        OriginModel model, int file, ByteRange range, StreamingPieceVerifier verifier,
-        Func<ReadOnlyMemory<byte>, CancellationToken, Task> write, CancellationToken cancellation)
-    {
-        await model.Server.Slots.WaitAsync(cancellation);
-        try
-        {
-            var (response, diagnostic) = await _source.OpenAsync(model.Files, file, range, timings(), cancellation);
-            if (response is null) return diagnostic;
-            using (response) return await CopyAsync(response, verifier, write, cancellation);
-        }
-        finally
-        {
-            model.Server.Slots.Release();
-        }
-    }
-
-    private async Task<OriginDiagnostic?> CopyAsync(
-        RangeResponse response, StreamingPieceVerifier verifier,
-        Func<ReadOnlyMemory<byte>, CancellationToken, Task> write, CancellationToken cancellation)
-    {
-        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
-        try
-        {
-            var skip = response.Skip;
-            while (verifier.Offset <= response.Last && verifier.BadPiece is null)
-            {
-                var maxBytes = (int)Math.Min(BufferBytes, skip > 0 ? skip : response.Last + 1 - verifier.Offset);
-                var (read, diagnostic) =
-                    await response.ReadAsync(buffer.AsMemory(0, maxBytes), timings(), clock, cancellation);
-                if (diagnostic is not null) return diagnostic;
-                if (skip > 0)
-                {
-                    skip -= read;
-                    continue;
-                }
-                await write(buffer.AsMemory(0, read), cancellation);
-                verifier.Append(buffer.AsSpan(0, read));
-            }
-            return null;
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-    }
-
     private void RecordFailure(OriginModel model, OriginDiagnostic diagnostic)
     {
         var (health, now) = (diagnostic.IsServerWide ? model.Server.Health : model.Health, clock.Now.MonotonicMs);
@@ -124,7 +81,7 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timi
     /// <summary>Suspends an origin that sent a bad piece. The engine rejects the piece itself.</summary>
     private bool OnBadPiece(OriginModel model, int piece)
     {
-        var diagnostic = new OriginDiagnostic(OriginFault.WrongBytes, $"piece {piece} has a wrong hash");
+        var diagnostic = new OriginDiagnostic(OriginFault.WrongBytes, $"piece {piece} failed its hash check");
         model.Health.RecordFailure(diagnostic, timings(), clock.Now.MonotonicMs, 0);
         LogBadPiece(model.Name, model.Origin, piece);
         return false;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net.Sockets;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Runtime;
@@ -14,7 +15,7 @@ internal sealed class RangeResponse(HttpResponseMessage response, Stream body, l
     public long Last => last;
 
     /// <summary>Reads the next bytes; returns 0 and the problem if the response ends early or stalls.</summary>
-    public async Task<(int Read, OriginDiagnostic? Trouble)> ReadAsync(
+    public async Task<(int Read, OriginDiagnostic? Error)> ReadAsync(
         Memory<byte> buffer, Timings timings, Clock clock, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
@@ -45,8 +46,44 @@ internal sealed class RangeResponse(HttpResponseMessage response, Stream body, l
 /// </summary>
 internal sealed class RangeSource(OriginClient client, Clock clock)
 {
-    /// <summary>Returns the response or the problem.</summary>
-    public async Task<(RangeResponse? Answer, OriginDiagnostic? Trouble)> OpenAsync(
+    private const int BufferBytes = 64 << 10;
+
+    /// <summary>
+    /// Makes one request in one of the server's slots, and passes the bytes to <paramref name="write"/> in order with
+    /// their file offset, until it returns false. Returns the bytes delivered, and the error if that is not all.
+    /// </summary>
+    public async Task<(long Bytes, OriginDiagnostic? Error)> CopyAsync(
+        OriginServer server, OriginFiles files, int file, ByteRange range, Func<Timings> timings,
+        Func<ReadOnlyMemory<byte>, long, ValueTask<bool>> write, CancellationToken cancellation)
+    {
+        await server.Slots.WaitAsync(cancellation);
+        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        try
+        {
+            var (response, error) = await OpenAsync(files, file, range, timings(), cancellation);
+            using var _ = response;
+            var (skip, at) = (response?.Skip ?? 0, range.First);
+            for (var isWanted = true; isWanted && at <= response?.Last;)
+            {
+                var maxBytes = (int)Math.Min(BufferBytes, skip > 0 ? skip : response.Last + 1 - at);
+                (var read, error) =
+                    await response.ReadAsync(buffer.AsMemory(0, maxBytes), timings(), clock, cancellation);
+                if (error is not null) break;
+                if (skip > 0) skip -= read;
+                else (isWanted, at) = (await write(buffer.AsMemory(0, read), at), at + read);
+            }
+            var bytes = at - range.First;
+            return (bytes, RangeResponseValidator.CheckPartialDelivery(error, bytes, isComplete: at > range.Last));
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+            server.Slots.Release();
+        }
+    }
+
+    /// <summary>Sends the request, and returns either the response or the error.</summary>
+    public async Task<(RangeResponse? Response, OriginDiagnostic? Error)> OpenAsync(
         OriginFiles files, int file, ByteRange range, Timings timings, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Values;
+
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
@@ -27,7 +29,7 @@ internal sealed class BanMonitor
     {
         if (!_mayHaveBans) return false;
         if (received != _received) (_received, _quietSinceMs) = (received, nowMs);
-        var quietMs = done > _doneAtLift ? MinQuietMs : Math.Min(2 * _quietMs, MaxQuietMs);
+        var quietMs = done > _doneAtLift ? MinQuietMs : Backoff.Compute(_quietMs, 1, MaxQuietMs);
         if (nowMs - _quietSinceMs < quietMs) return false;
         (_quietMs, _doneAtLift, _received) = (quietMs, Math.Max(done, _doneAtLift), -1);
         _mayHaveBans = false;

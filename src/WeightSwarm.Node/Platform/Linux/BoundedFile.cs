@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.Platform.Linux;
@@ -35,8 +34,8 @@ internal static class BoundedFile
         try
         {
             if (FileStamp.Read(path) is not { Kind: FileKind.File } stamp || stamp.Bytes != bytes) return false;
-            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
-            return new Hash256(SHA256.HashData(stream)) == hash;
+            using var file = FileHasher.Open(path);
+            return FileHasher.Compute(file, bytes) == hash;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -17,7 +17,7 @@ internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeD
 
     private readonly SliceCounter _counter = new(view, now);
     private readonly UnplaceableSlices _unwanted = new(view, now);
-    private readonly SortedDictionary<(int Target, int Most, bool Repairs), double[]> _solved = [];
+    private readonly SortedDictionary<(int Target, int MaxCopies, bool Repairs), double[]> _solved = [];
 
     /// <summary>Returns the loss probability, from 0 to 1. It is 1 if any slice has no replica that counts.</summary>
     public double Compute(ModelView model)

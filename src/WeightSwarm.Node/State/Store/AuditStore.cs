@@ -73,13 +73,6 @@ internal sealed class AuditStore
             "(SELECT rowid FROM audit_evidence ORDER BY at_ms DESC, rowid DESC LIMIT $most)", ("$most", MaxEvidence));
     });
 
-    /// <summary>Returns the failed responses, newest first.</summary>
-    public IReadOnlyList<AuditEvidence> GetEvidence() => _database.Read(session => session.Query(
-        "SELECT holder, model, slice, at_ms, fault, challenge, answer FROM audit_evidence " +
-        "ORDER BY at_ms DESC, rowid DESC",
-        row => new AuditEvidence(new CopyKey(row.ReadNodeId(0), row.ReadHash(1), row.GetInt32(2)),
-            row.GetInt64(3), row.GetString(4), row.ReadBytes(5), row.ReadBytes(6))));
-
     private static (string Name, object? Value)[] ToParameters(CopyKey copy, CopyAudits audits) =>
     [
         .. ToKeyParameters(copy), ("$passed", audits.PassedMs), ("$failed", audits.FailedMs), ("$fault", audits.Fault),

@@ -20,15 +20,11 @@ internal sealed class ConfiguredDonationStore
 
     /// <summary>Returns the donation created for a path, or null if there is none yet.</summary>
     /// <param name="path">The path as written in the configuration.</param>
-    public ConfiguredDonation? Get(string path) => _database.Read(session => session.Query(
-            "SELECT value FROM meta WHERE key = $key", row => row.GetString(0), ("$key", Prefix + path)))
-        .Select(text => text.Split(' '))
-        .Select(parts => new ConfiguredDonation(
-            Guid.Parse(parts[0]), long.Parse(parts[1], CultureInfo.InvariantCulture)))
-        .FirstOrDefault();
+    public ConfiguredDonation? Get(string path) =>
+        _database.Read(session => session.GetMetaText(Prefix + path))?.Split(' ') is { } parts
+            ? new ConfiguredDonation(Guid.Parse(parts[0]), long.Parse(parts[1], CultureInfo.InvariantCulture)) : null;
 
     /// <summary>Durably records the donation created for a path.</summary>
-    public void Save(string path, ConfiguredDonation donation) => _database.Write(
-        "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $made)", ("$key", Prefix + path),
-        ("$made", string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}")));
+    public void Save(string path, ConfiguredDonation donation) => _database.Write(session =>
+        session.SetMeta(Prefix + path, string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}")));
 }

@@ -85,12 +85,6 @@ internal sealed class ContentStore
     public long? GetSize(Hash256 hash) =>
         FileMetadata.Read(GetPath(hash)) is { Kind: FileKind.File } facts ? facts.Bytes : null;
 
-    /// <summary>Removes the content, if present.</summary>
-    public void Remove(Hash256 hash)
-    {
-        if (GetSize(hash) is not null) File.Delete(GetPath(hash));
-    }
-
     /// <summary>Lists all stored hashes in ascending order, without verifying the content.</summary>
     public IReadOnlyList<Hash256> List()
     {

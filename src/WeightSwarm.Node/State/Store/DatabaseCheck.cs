@@ -64,7 +64,7 @@ internal static class DatabaseCheck
     /// After an unclean shutdown a full check is needed, because the quick check misses corrupt indexes.
     /// </summary>
     private static bool EndedCleanly(SqlSession session) =>
-        session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", NodeStore.CleanKey)) != 0;
+        session.GetMeta(NodeStore.CleanKey) != 0;
 
     private static StoreException CreateNewerVersionError(string path, int version) => new(string.Create(
         CultureInfo.InvariantCulture,

@@ -55,14 +55,14 @@ internal static class DatabaseRescue
     }
 
     /// <summary>Returns the details of the last rescue, or null if there was none or it has been cleared.</summary>
-    internal static StoreRescue? Read(Database database) => database.Read(session => session.QueryOne(
-        "SELECT value FROM meta WHERE key = $key",
-        row => JsonSerializer.Deserialize(row.GetString(0), RescueJson.Default.StoreRescue)!, ("$key", RescueKey)));
+    internal static StoreRescue? Read(Database database) =>
+        database.Read(session => session.GetMetaText(RescueKey)) is { } json
+            ? JsonSerializer.Deserialize(json, RescueJson.Default.StoreRescue) : null;
 
     /// <summary>Clears the record of the rescue and deletes the corrupt files.</summary>
     internal static void Clear(Database database)
     {
-        database.Write("DELETE FROM meta WHERE key = $key", ("$key", RescueKey));
+        database.Write(session => session.SetMeta(RescueKey, null));
         foreach (var aside in ListAsideFiles(database.FilePath)) Delete(aside);
     }
 
@@ -104,9 +104,7 @@ internal static class DatabaseRescue
                 $"FROM local_slice WHERE local_model IN {inPlace} ON CONFLICT DO NOTHING", ("$now", rescue.AtMs));
             session.Execute($"DELETE FROM local_slice WHERE local_model IN {inPlace}");
             session.Execute($"DELETE FROM scrub_read WHERE local_model IN {inPlace}");
-            return session.Execute(
-                "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)",
-                ("$key", RescueKey), ("$value", JsonSerializer.Serialize(rescue, RescueJson.Default.StoreRescue)));
+            return session.SetMeta(RescueKey, JsonSerializer.Serialize(rescue, RescueJson.Default.StoreRescue));
         });
     }
 

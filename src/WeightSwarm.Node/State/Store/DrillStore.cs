@@ -35,19 +35,11 @@ internal sealed class DrillStore
             ("$model", drill.Model.ToArray()), ("$kept", MaxPerModel));
     });
 
-    /// <summary>Returns a model's test restores, newest first.</summary>
-    public IReadOnlyList<RestoreDrillRecord> GetHistory(Hash256 model) => Query(
-        "WHERE model = $model ORDER BY id DESC", ("$model", model.ToArray()));
-
     /// <summary>Returns the latest test restore of each model.</summary>
-    public IReadOnlyList<RestoreDrillRecord> GetLatest() => Query(
-        "WHERE id IN (SELECT max(id) FROM restore_drill GROUP BY model) ORDER BY model");
-
-    private List<RestoreDrillRecord> Query(string clause, params (string Name, object? Value)[] values) =>
-        _database.Read(session => session.Query(
-            $"SELECT model, at_ms, took_ms, bytes, ok, outcome FROM restore_drill {clause}",
-            row => new RestoreDrillRecord(
-                row.ReadHash(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4) != 0,
-                row.GetString(5)),
-            values));
+    public IReadOnlyList<RestoreDrillRecord> GetLatest() => _database.Read(session => session.Query(
+        "SELECT model, at_ms, took_ms, bytes, ok, outcome FROM restore_drill " +
+        "WHERE id IN (SELECT max(id) FROM restore_drill GROUP BY model) ORDER BY model",
+        row => new RestoreDrillRecord(
+            row.ReadHash(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4) != 0,
+            row.GetString(5))));
 }

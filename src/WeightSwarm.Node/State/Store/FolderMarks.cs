@@ -21,8 +21,6 @@ internal enum FolderMark
 /// <summary>Stores <see cref="FolderMark"/>s, which are removed with their folder's row. Thread-safe.</summary>
 internal sealed class FolderMarks(Database database)
 {
-    private const string Select = "SELECT value FROM meta WHERE key = $key";
-
     public bool Has(LocalModelKey key, FolderMark mark) => GetNumber(key, mark) is not null;
 
     public void Set(LocalModelKey key, FolderMark mark) => database.Write(session => Set(session, key, mark, 1));
@@ -42,19 +40,18 @@ internal sealed class FolderMarks(Database database)
         $"SELECT key FROM meta WHERE key GLOB 'folder:{mark}:*'", row => row.GetString(0).Split(':', 4)))
         .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));
 
-    internal static int Set(SqlSession session, LocalModelKey key, FolderMark mark, object value) => session.Execute(
-        "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)", Bind(key, mark), ("$value", value));
+    internal static int Set(SqlSession session, LocalModelKey key, FolderMark mark, object value) =>
+        session.SetMeta(GetKey(key, mark), value);
 
     internal static int Clear(SqlSession session, LocalModelKey key, FolderMark mark) =>
-        session.Execute("DELETE FROM meta WHERE key = $key", Bind(key, mark));
+        session.SetMeta(GetKey(key, mark), null);
 
     internal static long? GetNumber(SqlSession session, LocalModelKey key, FolderMark mark) =>
-        session.Scalar(Select, Bind(key, mark));
+        session.GetMeta(GetKey(key, mark));
 
     internal static SliceSet GetPartial(SqlSession session, LocalModelKey key) =>
-        session.QueryOne(Select, row => row.ReadBytes(0), Bind(key, FolderMark.Partial)) is { } bitmap
+        session.GetMetaBytes(GetKey(key, FolderMark.Partial)) is { } bitmap
             ? SliceSet.FromBitmap(bitmap, 8 * bitmap.Length) : SliceSet.Empty;
 
-    private static (string, object?) Bind(LocalModelKey key, FolderMark mark) =>
-        ("$key", $"folder:{mark}:{key.Model}:{key.Folder}");
+    private static string GetKey(LocalModelKey key, FolderMark mark) => $"folder:{mark}:{key.Model}:{key.Folder}";
 }

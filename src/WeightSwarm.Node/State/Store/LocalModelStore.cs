@@ -124,10 +124,6 @@ internal sealed class LocalModelStore
         $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice",
         [.. ToKeyParameters(key), ("$slice", slice)]);
 
-    /// <summary>Withdraws all slices in a folder whose files have changed or disappeared.</summary>
-    public void WithdrawAll(LocalModelKey key) =>
-        _database.Write($"DELETE FROM local_slice WHERE local_model = {IdSubquery}", ToKeyParameters(key));
-
     /// <summary>Replaces the stamps of the in-place files.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void SaveFiles(LocalModelKey key, IEnumerable<FileInPlace> files) => _database.Write(session =>
@@ -135,21 +131,6 @@ internal sealed class LocalModelStore
         ReplaceFiles(session, key, files);
         return true;
     });
-
-    /// <summary>Saves the engine's resume data.</summary>
-    /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
-    public void SaveResume(LocalModelKey key, ReadOnlyMemory<byte> resume)
-    {
-        var changed = _database.Write(
-            "UPDATE local_model SET resume = $resume WHERE model = $model AND folder = $folder",
-            [.. ToKeyParameters(key), ("$resume", resume.ToArray())]);
-        if (changed == 0) throw CreateUnknownModelError(key);
-    }
-
-    /// <summary>Loads the engine's resume data; empty if there is none.</summary>
-    public byte[] LoadResume(LocalModelKey key) => _database.Read(session => session.QueryOne(
-        "SELECT resume FROM local_model WHERE model = $model AND folder = $folder",
-        row => row.ReadBytes(0), ToKeyParameters(key))) ?? [];
 
     private static ModelRow ReadModelRow(SqliteDataReader row) => new(
         row.GetInt64(0), new LocalModelKey(row.ReadHash(1), row.GetString(2)), row.IsDBNull(3)

@@ -55,7 +55,7 @@ internal sealed class NodeStore : IDisposable
         Notices = new NoticeStore(database);
         Content = new ContentStore(folder);
         ClosedCleanly = database.Read(
-            session => session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", CleanKey))) != 0;
+            session => session.GetMeta(CleanKey)) != 0;
         Rescue = DatabaseRescue.Read(database);
         WasRebuilt = rescued && Rescue is { CopyMs: null };
         database.SetChangeCallback(OnRowChanged);
@@ -226,6 +226,5 @@ internal sealed class NodeStore : IDisposable
         if (_irreplaceableChanged.CurrentCount == 0) _irreplaceableChanged.Release();
     }
 
-    private void MarkClean(int clean) => _database.Write(
-        "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $clean)", ("$key", CleanKey), ("$clean", clean));
+    private void MarkClean(int clean) => _database.Write(session => session.SetMeta(CleanKey, clean));
 }

@@ -45,12 +45,9 @@ internal static class PowerCutRecovery
     internal static int Run(Database database, bool closedCleanly, string bootId, long nowMs) =>
         database.Write(session =>
         {
-            var last = session.Query(
-                "SELECT value FROM meta WHERE key = $key", row => row.GetString(0), ("$key", BootKey));
-            var sameBoot = bootId.Length > 0 && last is [var known] && known == bootId;
+            var sameBoot = bootId.Length > 0 && session.GetMetaText(BootKey) == bootId;
             var suspectCount = closedCleanly || sameBoot ? 0 : MarkSuspect(session, nowMs);
-            session.Execute(
-                "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $boot)", ("$key", BootKey), ("$boot", bootId));
+            session.SetMeta(BootKey, bootId);
             return suspectCount;
         });
 

@@ -13,15 +13,9 @@ internal sealed class ShortageStore
 
     /// <summary>Returns the shortage's duration in milliseconds of daemon uptime; 0 if there is no shortage.</summary>
     public long Get(Guid donation) => _database.Read(
-        session => session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", Prefix + donation))) ?? 0;
+        session => session.GetMeta(Prefix + donation)) ?? 0;
 
     /// <summary>Replaces the duration; 0 ends the shortage.</summary>
-    public void Save(Guid donation, long ms)
-    {
-        if (ms == 0) _database.Write("DELETE FROM meta WHERE key = $key", ("$key", Prefix + donation));
-        else
-            _database.Write(
-                "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $ms)",
-                ("$key", Prefix + donation), ("$ms", ms));
-    }
+    public void Save(Guid donation, long ms) =>
+        _database.Write(session => session.SetMeta(Prefix + donation, ms == 0 ? null : ms));
 }

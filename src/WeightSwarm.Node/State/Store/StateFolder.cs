@@ -37,8 +37,6 @@ public sealed class StateFolder : IDisposable
     public string NodeKeyPath => Path.Combine(FolderPath, "node.key");
     /// <summary>Path of the socket that the CLI connects to.</summary>
     public string ControlSocketPath => Path.Combine(FolderPath, "control.sock");
-    /// <summary>The donation folder used when <c>donate</c> is given no path.</summary>
-    public string DefaultDonationPath => Path.Combine(FolderPath, "donation");
 
     /// <summary>Returns the path of the founder's private key for a network that this node created.</summary>
     public string GetFounderKeyPath(NetworkId network) => Path.Combine(FolderPath, $"founder-{network}.key");
@@ -48,10 +46,6 @@ public sealed class StateFolder : IDisposable
     /// ~/.local/state/weightswarm.
     /// </summary>
     /// <exception cref="SetupException">There is no home folder.</exception>
-    public static string GetDefaultPath() =>
-        GetDefaultPath(Environment.IsPrivilegedProcess, Environment.GetEnvironmentVariable);
-
-    /// <summary>Returns the default state folder for a given user and environment.</summary>
     public static string GetDefaultPath(bool isRoot, Func<string, string?> environment)
     {
         if (isRoot) return SystemPath;

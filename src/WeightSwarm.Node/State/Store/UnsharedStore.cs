@@ -26,8 +26,7 @@ internal sealed class UnsharedStore
         .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
 
     /// <summary>Durably marks a model as unshared for as long as the rule that declines it exists.</summary>
-    public void Add(Hash256 model, int rule) => _database.Write(
-        "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $rule)", ("$key", Prefix + model), ("$rule", rule));
+    public void Add(Hash256 model, int rule) => _database.Write(session => session.SetMeta(Prefix + model, rule));
 
     /// <summary>Adds a model under a local rule unless it has a rule already; returns the rule's number.</summary>
     internal int AddWithLocalRule(Hash256 model) => _database.Write(session =>
@@ -35,7 +34,7 @@ internal sealed class UnsharedStore
         session.Execute(
             $"INSERT OR IGNORE INTO meta (key, value) SELECT $key, max({FirstLocalRule}, coalesce(max(value), 0) + 1) "
                 + $"FROM meta WHERE key GLOB '{Prefix}*'", ("$key", Prefix + model));
-        return (int)session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", Prefix + model))!.Value;
+        return (int)session.GetMeta(Prefix + model)!.Value;
     });
 
     /// <summary>Lists the local rules, with the model id in hex.</summary>
@@ -44,5 +43,5 @@ internal sealed class UnsharedStore
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
 
     /// <summary>Shares the model again. Does nothing if it is already shared.</summary>
-    public void Remove(Hash256 model) => _database.Write("DELETE FROM meta WHERE key = $key", ("$key", Prefix + model));
+    public void Remove(Hash256 model) => _database.Write(session => session.SetMeta(Prefix + model, null));
 }

@@ -15,18 +15,14 @@ internal sealed class UploadTotalStore
     internal UploadTotalStore(Database database) => _database = database;
 
     /// <summary>Returns the last saved total, or null if there is none.</summary>
-    public UploadTotal? Get() => _database.Read(session => GetMetaValue(session, BytesKey) is { } bytes
-        && GetMetaValue(session, SinceKey) is { } since ? new UploadTotal(bytes, since) : null);
+    public UploadTotal? Get() => _database.Read(session => session.GetMeta(BytesKey) is { } bytes
+        && session.GetMeta(SinceKey) is { } since ? new UploadTotal(bytes, since) : null);
 
     /// <summary>Durably replaces the total.</summary>
     public void Save(UploadTotal total) => _database.Write(session =>
     {
         foreach (var (key, value) in new[] { (BytesKey, total.Bytes), (SinceKey, total.SinceMs) })
-            session.Execute(
-                "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)", ("$key", key), ("$value", value));
+            session.SetMeta(key, value);
         return 0;
     });
-
-    private static long? GetMetaValue(SqlSession session, string key) =>
-        session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", key));
 }

@@ -49,7 +49,7 @@ internal sealed class AuditLayouts(ReplicaTable replica, ContentFetcher fetcher,
     }
 
     private static (Entry? Entry, IReadOnlyList<NodeId> Holders) FindEntry(SwarmCore? core, Hash256 model) =>
-        core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model) is { } seen
+        core?.View?.Find(model) is { } seen
             ? (seen.Entry, [.. seen.Holders.Select(h => h.Node).Where(n => n != core.Self)])
             : (null, []);
 }

@@ -37,7 +37,7 @@ internal sealed partial class TimedChallengeServer(
         var snapshot = await inbox.QueryAsync(
             core => core is null || !core.Nodes.ContainsKey(peer) ? null : new CoreSnapshot(
             core.Network, core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice),
-            core.View?.Models.FirstOrDefault(m => m.Entry.ModelId == challenge.Model)?.Holders
+            core.View?.Find(challenge.Model)?.Holders
                 .Any(h => h.Node == peer && h.Verified.Contains(challenge.Slice)) ?? false), stopping);
         if (snapshot is null) return null;
         if (!snapshot.Held || !replica.GetSliceState(challenge.Model, challenge.Slice).Held)

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Values;
+
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
@@ -45,7 +47,7 @@ internal sealed class DonationAccount(Guid donation)
         lock (_lock)
         {
             if (now < _backoffUntil) return;
-            _backoff = _backoff == TimeSpan.Zero ? initial : _backoff * 2 < max ? _backoff * 2 : max;
+            _backoff = _backoff == TimeSpan.Zero ? initial : Backoff.Next(_backoff, max);
             _backoffUntil = now + _backoff;
         }
     }

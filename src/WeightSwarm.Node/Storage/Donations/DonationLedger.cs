@@ -165,9 +165,6 @@ internal sealed class DonationLedger
     /// <summary>Sum of the quotas, excluding donations that are being returned or drained.</summary>
     public long DonatedBytes => _donations.Where(d => !d.Returning && d.Drain is null).Sum(d => d.QuotaBytes);
 
-    /// <summary>Returns the most space available in any one donation, which limits the size of a new slice.</summary>
-    public long GetMaxAvailableBytes() => GetStatus().Select(s => s.AvailableBytes).DefaultIfEmpty(0).Max();
-
     /// <summary>
     /// Chooses a donation with space for a slice: one of <paramref name="preferred"/> (those that already hold the
     /// model) if possible, otherwise the one with the most space. Returns null if the slice fits nowhere.

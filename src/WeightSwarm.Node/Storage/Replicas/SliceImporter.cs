@@ -107,7 +107,7 @@ internal sealed class SliceImporter(
     // The bytes are verified, so writing them harms neither a concurrent fetch nor a model that shares the file.
     private void Write(LocalReplica replica, int piece, ReadOnlySpan<byte> bytes)
     {
-        var file = replica.DiskFiles.Of(piece);
+        var file = replica.DiskFiles.GetFile(piece);
         var path = Path.Combine(replica.ToHeldModel().Root, file.Path);
         lock (_writing)
         {

@@ -27,7 +27,7 @@ internal sealed class UnlistedReleases(ReplicaTable table, HoldingTracker holdin
         {
             // A low-space deadline is automatic, not set by the owner.
             var isOverdue = demand.Reason != ReleaseReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
-            foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Custody, chosen => chosen.Slice))
+            foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Replica, chosen => chosen.Slice))
                 if (isOverdue) Release(slices.Key, slices, demand.Reason);
                 else blocked.TryAdd(slices.Key, new BlockedRelease(demand.Reason, SliceSet.Create(slices)));
         }
@@ -39,7 +39,7 @@ internal sealed class UnlistedReleases(ReplicaTable table, HoldingTracker holdin
     /// <summary>
     /// Selects the unlisted slices to release. Catalogued models count first, since other nodes can take them over.
     /// </summary>
-    private IEnumerable<(LocalReplica Custody, int Slice)> Choose(ReleaseDemand demand)
+    private IEnumerable<(LocalReplica Replica, int Slice)> Choose(ReleaseDemand demand)
     {
         var wanted = demand.Bytes;
         foreach (var (model, slices) in demand.From.OrderBy(held => IsUnlisted(held.Key)))

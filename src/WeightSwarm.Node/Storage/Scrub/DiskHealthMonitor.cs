@@ -59,7 +59,7 @@ internal sealed partial class DiskHealthMonitor(
         foreach (var pieces in finding.Bad.Where(bad => bad.Fault == PieceFault.HashMismatch).GroupBy(bad => bad.Path))
         {
             var first = pieces.First();
-            var all = CountPiecesInSlice(model, model.Files.Of(first.Piece), first.Piece);
+            var all = CountPiecesInSlice(model, model.Files.GetFile(first.Piece), first.Piece);
             var isReplaced = all > 1 && pieces.Count() == all;
             var path = Path.Combine(model.Root, first.Path) + " ";
             // A large file spans many slices, but its replacement counts once.
@@ -75,6 +75,6 @@ internal sealed partial class DiskHealthMonitor(
         return Math.Min(first + count, file.FirstPiece + file.Pieces) - Math.Max(first, file.FirstPiece);
     }
 
-    [LoggerMessage(2061, LogLevel.Error, "Draining the donation {Folder}: {Reason}")]
+    [LoggerMessage(2066, LogLevel.Error, "Draining the donation {Folder}: {Reason}")]
     private partial void LogDrained(string folder, string reason);
 }

@@ -49,7 +49,7 @@ internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider tim
         if (bad.Fault is not (PieceFault.HashMismatch or PieceFault.Truncated)) return;
         using var source = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         var metainfo = model.Content.Metainfo;
-        var offset = (bad.Piece - model.Files.Of(bad.Piece).FirstPiece) * metainfo.PieceLength;
+        var offset = (bad.Piece - model.Files.GetFile(bad.Piece).FirstPiece) * metainfo.PieceLength;
         var bytes = Math.Min(metainfo.GetPieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
         // The engine pads a truncated file with zeros when it opens it.
         if (bytes <= 0 || IsAllZeros(source, offset, bytes)) return;
@@ -103,6 +103,6 @@ internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider tim
     // Returns whether to continue.
     private delegate bool BlockVisitor(ReadOnlySpan<byte> block, long offset);
 
-    [LoggerMessage(2060, LogLevel.Warning, "Cannot quarantine a bad piece ({What}): {Problem}")]
+    [LoggerMessage(2065, LogLevel.Warning, "Cannot quarantine a bad piece ({What}): {Problem}")]
     private partial void LogNotQuarantined(string what, string problem);
 }

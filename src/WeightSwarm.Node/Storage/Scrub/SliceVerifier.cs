@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -97,29 +98,20 @@ internal sealed class SliceVerifier
     private BadPiece? CheckHash(int piece)
     {
         using var file = _reader.Open(GetPath(piece), _model.InPlace);
-        var (offset, left, leaves, zeros) = (GetOffset(piece), Metainfo.GetPieceBytes(piece), 0, true);
+        var (offset, left, leafBytes, zeros) = (GetOffset(piece), Metainfo.GetPieceBytes(piece), 0, true);
         while (left > 0)
         {
             var block = file.Read(offset, (int)Math.Min(left, DiskReader.BlockBytes));
             if (block.IsEmpty) return CreateBadPiece(piece, PieceFault.Truncated, $"ends after {offset} bytes");
             zeros &= !block.ContainsAnyExcept((byte)0);
             (offset, left) = (offset + block.Length, left - block.Length);
-            for (; !block.IsEmpty; leaves++)
-            {
-                var leaf = block[..Math.Min(PieceLength.LeafBytes, block.Length)];
-                MerkleTree.HashLeaf(leaf).CopyTo(_leaves.AsSpan(leaves * Hash256.Size));
-                block = block[leaf.Length..];
-            }
+            leafBytes += MerkleTree.HashLeaves(block, _leaves.AsSpan(leafBytes));
         }
-        if (ComputeRoot(piece, _leaves.AsSpan(0, leaves * Hash256.Size)) == Metainfo.GetPieceHashV2(piece)) return null;
+        if (PieceCheck.ComputeRoot(Metainfo, piece, _leaves.AsSpan(0, leafBytes)) == Metainfo.GetPieceHashV2(piece))
+            return null;
         return zeros ? CreateBadPiece(piece, PieceFault.Hole, "has a hole")
             : CreateBadPiece(piece, PieceFault.HashMismatch, "does not match its hash");
     }
-
-    private Hash256 ComputeRoot(int piece, ReadOnlySpan<byte> leaves) =>
-        Metainfo.Files[Metainfo.GetFileIndex(piece)].Pieces == 1
-            ? MerkleTree.ComputeSmallFileRoot(leaves)
-            : MerkleTree.ComputePieceHash(leaves, Metainfo.PieceLength);
 
     private BadPiece CreateReadFailure(int piece, Exception e) => e is IOException io && DiskFaults.IsDiskError(io)
         ? CreateBadPiece(piece, PieceFault.Unreadable, $"cannot be read: {e.Message}")
@@ -127,13 +119,13 @@ internal sealed class SliceVerifier
 
     private BadPiece CreateBadPiece(int piece, PieceFault fault, string description)
     {
-        var file = _model.Files.Of(piece);
+        var file = _model.Files.GetFile(piece);
         var detail = FormattableString.Invariant(
             $"{Path.Combine(_model.Root, file.Path)} {description} (piece {piece}, at byte {GetOffset(piece)})");
         return new BadPiece(piece, fault, file.Path, detail);
     }
 
-    private string GetPath(int piece) => Path.Combine(_model.Root, _model.Files.Of(piece).Path);
+    private string GetPath(int piece) => Path.Combine(_model.Root, _model.Files.GetFile(piece).Path);
 
-    private long GetOffset(int piece) => (piece - _model.Files.Of(piece).FirstPiece) * Metainfo.PieceLength;
+    private long GetOffset(int piece) => (piece - _model.Files.GetFile(piece).FirstPiece) * Metainfo.PieceLength;
 }

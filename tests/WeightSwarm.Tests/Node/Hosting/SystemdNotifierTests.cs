@@ -28,8 +28,6 @@ public sealed class SystemdNotifierTests : IDisposable
         Assert.Equal("STATUS=größer", Receive(manager));
         Assert.Equal(NotifyOutcome.Sent, notifier.PingWatchdog());
         Assert.Equal("WATCHDOG=1", Receive(manager));
-        Assert.Equal(NotifyOutcome.Sent, notifier.ExtendTimeout(TimeSpan.FromSeconds(90)));
-        Assert.Equal("EXTEND_TIMEOUT_USEC=90000000", Receive(manager));
         Assert.Equal(NotifyOutcome.Sent, notifier.NotifyStopping());
         Assert.Equal("STOPPING=1", Receive(manager));
     }

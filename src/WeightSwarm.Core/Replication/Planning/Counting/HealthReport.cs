@@ -50,9 +50,6 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     /// <summary>Counts the models at a risk level.</summary>
     public int Count(Risk risk) => Models.Count(model => model.Risk == risk);
 
-    /// <summary>Whether any model is worse than thin.</summary>
-    public bool IsAnyWorseThanThin => Models.Any(model => model.Risk > Risk.Thin);
-
     /// <summary>Counts every slice of every model, without formatting explanations.</summary>
     public static HealthReport FromView(SwarmView view, Instant now)
     {

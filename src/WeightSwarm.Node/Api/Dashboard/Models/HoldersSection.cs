@@ -91,7 +91,8 @@ internal static class HoldersSection
     {
         var each = 100.0 / row.Kinds.Length;
         return Html.Of($"""
-            <svg class="strip" role="img" aria-label="{label}" width="100%" height="16">{Html.Each(row.GetRuns(MaxSeparateParts),
+            <svg class="strip" role="img" aria-label="{label}" width="100%" height="16">{Html.Each(
+                row.GetRuns(MaxSeparateParts),
                 run => Html.Of($"""
                     <rect class="{run.Kind}" x="{run.First * each}%" width="{run.Count * each}%" height="16"/>
                     """))}</svg>

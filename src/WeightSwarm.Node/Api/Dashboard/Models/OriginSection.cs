@@ -19,8 +19,10 @@ internal static class OriginSection
         <h2 id="origin">Origin</h2>
         <dl class="facts">
         {RenderFact("Source", RenderAddress(show.Model.Source))}
-        {(show.Model.Origin == show.Model.Source ? Html.None : RenderFact("Files at", RenderAddress(show.Model.Origin)))}
-        {RenderFact("Last check", origin is null ? "" : $"{DisplayTime.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}
+        {(show.Model.Origin == show.Model.Source
+            ? Html.None : RenderFact("Files at", RenderAddress(show.Model.Origin)))}
+        {RenderFact(
+            "Last check", origin is null ? "" : $"{DisplayTime.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}
         {RenderFact("Licence", show.Model.Licence)}
         {RenderFact("Version", show.Model.Revision)}
         {RenderFact("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}

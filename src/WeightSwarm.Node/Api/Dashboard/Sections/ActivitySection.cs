@@ -30,7 +30,8 @@ internal static class ActivitySection
                 : $"And {node.Fetches.Count - MaxFetches} more.")}</p>
             <p class="small">{DescribeLimits(node.Limits, now)}</p>
             {(paused is null
-                ? change.Form("pause", "Pause for an hour", "weightswarm pause 1h", ActionControls.Hidden("seconds", $"{Hour}"))
+                ? change.Form(
+                    "pause", "Pause for an hour", "weightswarm pause 1h", ActionControls.Hidden("seconds", $"{Hour}"))
                 : change.Button("resume", "Resume now", "weightswarm resume"))}
             </section>
             """);

@@ -21,7 +21,8 @@ internal static class ChecksSection
         <div><dt>Files on your disk</dt><dd>{DescribeVerification(reads, now)}</dd></div>
         <div><dt>Test restore</dt><dd>{DescribeTestRestore(models, isTestRunning, now)}</dd></div>
         </dl>
-        {(isTestRunning ? Html.None : change.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
+        {(isTestRunning ? Html.None
+            : change.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
         </section>
         """);
 

@@ -38,7 +38,7 @@ internal static class HeadlineSection
                 <ol class="troubles">{Html.Each(needs, need => Render(need, change, now))}</ol>
                 """))}
             {(notes.Count == 0 ? Html.None : Html.Of($"""
-                <details id="notes"><summary>Good to know ({notes.Count})</summary>
+                <details id="notes"><summary>Notes ({notes.Count})</summary>
                 <ul class="troubles">{Html.Each(notes, note => Render([note], change, now))}</ul></details>
                 """))}
             </div>

@@ -33,7 +33,8 @@ internal static class ModelsSection
             <h2 id="models">Models you keep alive</h2>
             <ul>{Html.Each(mine.Take(MaxShown), model => Render(model, held[model.InfoHashV2], now))}</ul>
             {(mine.Count <= MaxShown ? Html.None : Html.Of($"""
-                <p>And {mine.Count - MaxShown} more at equal or lower risk: {CommandMarkup.Inline("`weightswarm health`")}</p>
+                <p>And {mine.Count - MaxShown} more at equal or lower risk:
+                {CommandMarkup.Inline("`weightswarm health`")}</p>
                 """))}
             {CopyDrawing.RenderLegend()}
             </section>
@@ -49,7 +50,8 @@ internal static class ModelsSection
             <div class="name"><a href="/models/{model.InfoHashV2}"><bdi><span>{owner}</span>{name}</bdi></a>
             <p class="small">{ByteSize.Format(model.Bytes)}, {DescribeLocalShare(model, read)}; verified
             {DisplayTime.FormatAge(read.ReadMs, now)}</p>
-            {Html.Each(GetConcerns(model), concern => Html.Of($"""<p class="why">{CommandMarkup.Inline(concern)}.</p>"""))}
+            {Html.Each(GetConcerns(model),
+                concern => Html.Of($"""<p class="why">{CommandMarkup.Inline(concern)}.</p>"""))}
             </div>
             {CopyDrawing.Render(CopyCount.FromHealth(model, read))}
             <p class="copies">{RenderCopies(model)}</p>

@@ -22,7 +22,8 @@ internal static class UnlistedSection
 
     private static Html RenderModel(ModelInfo model) => Html.Of($"""
         <li class="model" data-key="{model.InfoHashV2}"><div class="name"><bdi>{model.Name}</bdi>
-        <p class="small">{ByteSize.Format(model.BytesHeld)} here; {CommandMarkup.Inline(UnlistedModelText.Explain(model))}</p>
+        <p class="small">{ByteSize.Format(model.BytesHeld)} here;
+        {CommandMarkup.Inline(UnlistedModelText.Explain(model))}</p>
         <p class="small">{CommandMarkup.Inline(UnlistedModelText.FormatWarning(model))}</p>
         </div></li>
         """);

@@ -205,7 +205,7 @@ internal sealed class HashPipeline
 
     private bool Open(FileHashState file)
     {
-        var handle = WeightFile.Open(file.File.FullPath);
+        var handle = FileHasher.Open(file.File.FullPath);
         file.Start(handle);
         if (FileStamp.Read(handle) != file.File.Stamp) return FailAsChanged(file, "since it was listed");
         if (_diskReadsAhead) LinuxFiles.AdviseSequential(handle);

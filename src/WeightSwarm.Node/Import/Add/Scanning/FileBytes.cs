@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
@@ -24,7 +25,7 @@ internal sealed class FileBytes : IDisposable
         var segments = new List<Segment>();
         try
         {
-            foreach (var (path, bytes) in files) segments.Add(new Segment(WeightFile.Open(path), 0, bytes));
+            foreach (var (path, bytes) in files) segments.Add(new Segment(FileHasher.Open(path), 0, bytes));
             return new FileBytes(segments);
         }
         catch

@@ -185,7 +185,7 @@ internal sealed class FolderScan
     /// <summary>Opens the file and, if it is small, searches it for a secret.</summary>
     private static string? FindSecret(ScannedFile file)
     {
-        using var handle = WeightFile.Open(file.FullPath);
+        using var handle = FileHasher.Open(file.FullPath);
         if (file.Bytes is 0 or > SecretScanner.MaxSearchedBytes) return null;
         var content = new byte[file.Bytes];
         var filled = 0;
@@ -202,7 +202,7 @@ internal sealed class FolderScan
         _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         if (_fault is null && _files.Count == 0) _fault = (ScanOutcome.Empty, DescribeEmpty());
         if (_fault is null && _files.All(file => file.Bytes == 0))
-            _fault = (ScanOutcome.Empty, $"all {_files.Count} files in '{_root}' are empty");
+            _fault = (ScanOutcome.Empty, $"every file in '{_root}' is empty");
         var paths = new PathSet();
         foreach (var file in _files)
             if (_fault is null && paths.Add(file.Path) is { } collision)

@@ -41,7 +41,7 @@ internal sealed class ModelIngester(
         foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
         store.Models.Remove(key);
         locals.SaveEntry(entry);
-        var layout = DiskFiles.Of(content, ledger.UsesSliceFiles(request.Donation));
+        var layout = DiskFiles.Create(content, ledger.UsesSliceFiles(request.Donation));
         await Task.Run(() => ArrivedFiles.Place(request.Folder, folder, content.Metainfo, layout), stopping);
         await locals.OnCreatedAsync(content, request.Donation, folder, stopping);
         store.Models.Add(key, request.Donation, []);

@@ -113,7 +113,7 @@ internal sealed partial class ModelOpener(
         try
         {
             var (entry, holders) = await inbox.QueryAsync(core => (
-                core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model)?.Entry,
+                core?.View?.Find(model)?.Entry,
                 SourcePeers.GetHolders(core, model)), stopping);
             var (content, problem) = entry is null
                 ? (null, "the entry is no longer in the catalogue")

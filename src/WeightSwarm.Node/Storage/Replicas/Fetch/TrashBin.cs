@@ -213,11 +213,11 @@ internal sealed partial class TrashBin(
     private static string FormatOwnerHint(LocalReplica replica) =>
         $"Check who owns the files: `ls -lR {ShellText.Quote(replica.SaveFolder)}`";
 
-    [LoggerMessage(2060, LogLevel.Information,
+    [LoggerMessage(2067, LogLevel.Information,
         "{Model}: released slice {Slice} ({Reason}): {Copies} audited replicas exist elsewhere")]
     private partial void LogReleased(string model, int slice, ReleaseReason reason, int copies);
 
-    [LoggerMessage(2061, LogLevel.Warning,
+    [LoggerMessage(2068, LogLevel.Warning,
         "{Model}: released slice {Slice} at the owner's deadline: {Copies} replicas are known elsewhere, none audited")]
     private partial void LogUnproven(string model, int slice, int copies);
 

@@ -100,7 +100,7 @@ internal sealed class ReplicaTable
         var metainfo = replica.Content.Metainfo;
         for (var left = buffer; !left.IsEmpty;)
         {
-            var file = replica.DiskFiles.Of(piece + (int)(offset / metainfo.PieceLength));
+            var file = replica.DiskFiles.GetFile(piece + (int)(offset / metainfo.PieceLength));
             var start = (piece - file.FirstPiece) * metainfo.PieceLength + offset;
             var part = left[..(int)Math.Clamp(file.Bytes - start, 0, left.Length)];
             if (part.IsEmpty) throw new EndOfStreamException($"{file.Path} ends at {file.Bytes}");

@@ -17,7 +17,7 @@ internal static class SliceFiles
         var root = model.Root;
         var folders = new SortedSet<string>(StringComparer.Ordinal) { Path.GetDirectoryName(root)!, root };
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
-        foreach (var file in model.Files.Of(first, count))
+        foreach (var file in model.Files.GetFiles(first, count))
         {
             var path = Path.Combine(root, file.Path);
             Durable.FlushFile(path);

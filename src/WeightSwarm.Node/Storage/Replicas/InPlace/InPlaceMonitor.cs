@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -47,7 +48,7 @@ internal sealed partial class InPlaceMonitor : BackgroundLoop
             // Watchers can silently stop working after a folder is renamed.
             if (isChanged && !wasSignalled) Interlocked.Exchange(ref _moved, 1);
             wait = wasSignalled
-                ? _minPollInterval : TimeSpan.FromTicks(Math.Min(2 * wait.Ticks, _maxPollInterval.Ticks));
+                ? _minPollInterval : Backoff.Next(wait, _maxPollInterval);
             await Task.Delay(_minGap, _clock.Time, stopping);
             wasSignalled = await WaitForSignalAsync(wait, stopping);
         }

@@ -54,6 +54,6 @@ internal sealed partial class V1Torrents(EngineHost host, ILogger<V1Torrents> lo
         return await host.RemoveAsync(key, timeout, stopping);
     }
 
-    [LoggerMessage(2040, LogLevel.Warning, "{Model} is not served to v1-only clients: {Problem}")]
+    [LoggerMessage(2041, LogLevel.Warning, "{Model} is not served to v1-only clients: {Problem}")]
     private partial void LogNoV1Torrent(string model, string problem);
 }

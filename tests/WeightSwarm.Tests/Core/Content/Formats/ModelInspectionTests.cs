@@ -51,7 +51,7 @@ public class ModelInspectionTests
         var facts = ModelInspection.FromFindings([index, Tensors("a.safetensors", 10), Tensors("b.safetensors", 20)]);
         Assert.Equal((30, 2, 3), (facts.Facts.Parameters, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
         Assert.Equal(["gone.safetensors"], facts.MissingShards.AsEnumerable());
-        Assert.Equal(["'b.safetensors' has 1 tensors, but the index lists 2"], facts.Notes.AsEnumerable());
+        Assert.Equal(["'b.safetensors' has 1 tensor, but the index lists 2"], facts.Notes.AsEnumerable());
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public class RootHelpTests
         Assert.Contains(
             ">2 problems need attention <small>It is donation-away, it is disk-fails</small>", page,
             StringComparison.Ordinal);
-        Assert.Contains("Good to know (1)", page, StringComparison.Ordinal);
+        Assert.Contains("Notes (1)", page, StringComparison.Ordinal);
         Assert.Contains("<code>weightswarm mend disk-fails</code>", page, StringComparison.Ordinal);
     }
 

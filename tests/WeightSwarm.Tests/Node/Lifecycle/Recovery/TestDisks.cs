@@ -29,11 +29,11 @@ internal static class TestDisks
     public static string Write(string donation, Range pieces, int cut = 0, bool metadata = true)
     {
         var content = cut == 0 ? Content : CreateContent(cut);
-        var (metainfo, layout) = (content.Metainfo, DiskFiles.Of(content, cut > 0));
+        var (metainfo, layout) = (content.Metainfo, DiskFiles.Create(content, cut > 0));
         var folder = DonationFolder.GetModelFolder(donation, content.Entry.ModelId);
         foreach (var piece in Enumerable.Range(0, metainfo.Pieces).Take(pieces))
         {
-            var (stored, index) = (layout.Of(piece), metainfo.GetFileIndex(piece));
+            var (stored, index) = (layout.GetFile(piece), metainfo.GetFileIndex(piece));
             var path = Path.Combine(folder, TorrentName, stored.Path);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);

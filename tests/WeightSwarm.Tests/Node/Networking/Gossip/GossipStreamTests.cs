@@ -89,7 +89,7 @@ public sealed class GossipStreamTests
 
     private static GossipStream Stream(
         IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer, TimeSpan? timeout = null) =>
-        new(new SessionId(1), NodeId.FromPublicKey("peer"u8), true, new IPEndPoint(IPAddress.Loopback, 1), reader,
+        new(new SessionId(1), NodeId.FromPublicKey("peer"u8), new IPEndPoint(IPAddress.Loopback, 1), reader,
             writer)
         {
             Patience = timeout ?? TimeSpan.FromSeconds(10),

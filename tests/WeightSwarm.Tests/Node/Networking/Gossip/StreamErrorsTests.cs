@@ -123,7 +123,7 @@ public sealed class StreamErrorsTests
         List<Violation> violations = [];
         var remote = new IPEndPoint(IPAddress.Loopback, 1);
         using var stream =
-            new GossipStream(new SessionId(1), NodeId.FromPublicKey("peer"u8), true, remote, reader, writer);
+            new GossipStream(new SessionId(1), NodeId.FromPublicKey("peer"u8), remote, reader, writer);
         var sink = new StreamSink(
             (_, handled) => { handled(); heard?.Invoke(); }, (violation, _) => violations.Add(violation));
         await stream.RunAsync(sink, CancellationToken.None).WaitAsync(_timeout);

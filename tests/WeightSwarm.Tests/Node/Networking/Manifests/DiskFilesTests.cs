@@ -57,7 +57,7 @@ public sealed class DiskFilesTests : IDisposable
             Assert.Equal(
                 _model.Entry.GetSliceIndex(file.FirstPiece),
                 _model.Entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1));
-            Assert.All(Enumerable.Range(file.FirstPiece, file.Pieces), piece => Assert.Equal(file, Cut.Of(piece)));
+            Assert.All(Enumerable.Range(file.FirstPiece, file.Pieces), piece => Assert.Equal(file, Cut.GetFile(piece)));
         }
         Assert.Contains(Cut.All, file => file.Path == "g/slice-00003");
         Assert.Contains(Cut.All, file => file.Path == "a");

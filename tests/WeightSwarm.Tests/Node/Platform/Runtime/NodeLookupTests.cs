@@ -23,7 +23,7 @@ public sealed class NodeLookupTests
     {
         var error = Assert.Throws<ControlException>(() => Find(_one.ToString()[..10]));
         Assert.Equal((ControlExit.Usage, "ambiguous"), (error.Exit, error.Code));
-        var named = error.Message.Split(" may mean ")[1].Split(';')[0].Split(", ");
+        var named = error.Message.Split(" ambiguous and matches ")[1].Split(';')[0].Split(", ");
         Assert.Equal(new[] { _one, _twin }.Order(), named.Select(Find).Order());
     }
 

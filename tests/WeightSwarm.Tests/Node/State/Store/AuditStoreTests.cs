@@ -52,11 +52,12 @@ public sealed class AuditStoreTests : IDisposable
         for (var i = 0; i < AuditStore.MaxEvidence + 10; i++)
             store.Audits.SaveEvidence(new AuditEvidence(Copy(i), i, "other bytes", [1, (byte)i], [2]));
         store.Audits.SaveEvidence(new AuditEvidence(Copy(30), 1_000, "again", [1], [9]));
-        var kept = store.Audits.GetEvidence();
+        var kept = StoreFiles.Sql(
+            StoreFiles.DatabaseIn(_folder),
+            "SELECT slice || ' ' || fault || ' ' || hex(answer) FROM audit_evidence ORDER BY at_ms DESC");
         Assert.Equal(AuditStore.MaxEvidence, kept.Count);
-        Assert.Equal((Copy(30), "again"), (kept[0].Copy, kept[0].Fault));
-        Assert.Equal([9], kept[0].Answer);
-        Assert.Single(kept, k => k.Copy == Copy(30));
-        Assert.DoesNotContain(kept, k => k.Copy == Copy(9));
+        Assert.Equal("30 again 09", kept[0]);
+        Assert.Single(kept, row => row.StartsWith("30 ", StringComparison.Ordinal));
+        Assert.DoesNotContain(kept, row => row.StartsWith("9 ", StringComparison.Ordinal));
     }
 }

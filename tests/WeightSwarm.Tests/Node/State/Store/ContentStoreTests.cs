@@ -90,16 +90,6 @@ public sealed class ContentStoreTests : IDisposable
     }
 
     [Fact]
-    public void Remove_Content_IsGone()
-    {
-        var hash = _store.Content.Put("x"u8);
-        _store.Content.Remove(hash);
-        _store.Content.Remove(hash);
-        Assert.Equal(ContentOutcome.Absent, _store.Content.Read(hash).Outcome);
-        Assert.Empty(_store.Content.List());
-    }
-
-    [Fact]
     public void Open_LeftoverOfACrashedWrite_IsRemovedAndNeverListed()
     {
         var hash = _store.Content.Put("x"u8);

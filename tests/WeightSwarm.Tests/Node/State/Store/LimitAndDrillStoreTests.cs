@@ -49,7 +49,8 @@ public sealed class LimitAndDrillStoreTests : IDisposable
         store.Drills.Add(new RestoreDrillRecord(two, 5, 6, 0, false, "incomplete"));
         for (var n = 0; n < 25; n++) store.Drills.Add(new RestoreDrillRecord(one, n, n, n, true, "ok"));
         Assert.Equal(
-            Enumerable.Range(5, 20).Reverse().Select(n => (long)n), store.Drills.GetHistory(one).Select(d => d.AtMs));
+            Enumerable.Range(5, 20).Select(n => $"{n}"),
+            StoreFiles.Sql(StoreFiles.DatabaseIn(_folder), "SELECT at_ms FROM restore_drill WHERE ok ORDER BY id"));
         Assert.Equal(
             new[] { (one, 24L, true), (two, 5L, false) }.OrderBy(d => d.Item1.ToString(), StringComparer.Ordinal),
             store.Drills.GetLatest().Select(d => (d.Model, d.AtMs, d.Ok)));

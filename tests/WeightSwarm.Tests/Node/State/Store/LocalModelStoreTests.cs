@@ -27,7 +27,6 @@ public sealed class LocalModelStoreTests : IDisposable
             store.Models.MarkSliceVerified(_here, 0);
             store.Models.MarkSliceVerified(_here, 9);
             store.Models.MarkSliceVerified(_there, 3);
-            store.Models.SaveResume(_here, new byte[] { 1, 2 });
         }
 
         using var again = StoreFiles.Open(_folder);
@@ -42,8 +41,6 @@ public sealed class LocalModelStoreTests : IDisposable
         Assert.Equal(SliceSet.Create([0, 9]), again.Models.Find(_here)!.Verified);
         Assert.Equal(stamp, Assert.Single(again.Models.Find(_there)!.Files));
         Assert.Null(again.Models.Find(_here with { Folder = "/data/models" }));
-        Assert.Equal([1, 2], again.Models.LoadResume(_here));
-        Assert.Empty(again.Models.LoadResume(_there));
     }
 
     [Fact]
@@ -72,8 +69,7 @@ public sealed class LocalModelStoreTests : IDisposable
                 store.Models.MarkSliceVerified(key, slice);
         store.Models.WithdrawSlice(_here, 1);
         store.Models.WithdrawSlice(_here, 77);
-        store.Models.WithdrawAll(_there);
-        Assert.Equal([SliceSet.Create([0, 2]), SliceSet.Empty], store.Models.List().Select(m => m.Verified));
+        Assert.Equal([SliceSet.Create([0, 2]), SliceSet.Create([0, 1, 2])], store.Models.List().Select(m => m.Verified));
     }
 
     [Fact]
@@ -110,7 +106,6 @@ public sealed class LocalModelStoreTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         Assert.Throws<InvalidOperationException>(() => store.Models.MarkSliceVerified(_here, 0));
-        Assert.Throws<InvalidOperationException>(() => store.Models.SaveResume(_here, new byte[1]));
         Assert.Throws<InvalidOperationException>(() => store.Models.SaveFiles(_here, []));
     }
 

@@ -41,7 +41,7 @@ public sealed class DonationAwayTests : IDisposable
         foreach (var word in words) Assert.Contains(word, status.Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.TryReserve(_donation.Id, 0));
         Assert.Null(_ledger.Choose(0));
-        Assert.Equal(0, _ledger.GetMaxAvailableBytes());
+        Assert.Equal(0, _ledger.GetStatus().Max(status => status.AvailableBytes));
     }
 
     private void AssertPresent() => Assert.Equal(

@@ -154,7 +154,7 @@ public sealed class DonationLedgerTests : IDisposable
         _ledger.AddUsed(donation.Id, 5 * Giga);
         var result = _ledger.Donate(Giga, _disk.At("a"));
         Assert.Contains("more than the new quota", result.Warning, StringComparison.Ordinal);
-        Assert.Equal(0, _ledger.GetMaxAvailableBytes());
+        Assert.Equal(0, _ledger.GetStatus().Max(status => status.AvailableBytes));
     }
 
     [Fact]
@@ -253,7 +253,7 @@ public sealed class DonationLedgerTests : IDisposable
         Assert.Equal(DonateOutcome.ReturnStarted, result.Outcome);
         _ledger = NewLedger();
         Assert.Equal(DonationState.Returning, _ledger.GetStatus(donation.Id)!.State);
-        Assert.Equal(0, _ledger.GetMaxAvailableBytes());
+        Assert.Equal(0, _ledger.GetStatus().Max(status => status.AvailableBytes));
         Assert.Equal(0, _ledger.DonatedBytes);
         Assert.Null(_ledger.TryReserve(donation.Id, 1));
 

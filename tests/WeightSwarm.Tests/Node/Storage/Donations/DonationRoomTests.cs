@@ -187,7 +187,7 @@ public sealed class DonationRoomTests : IDisposable
         Assert.Equal(large, _ledger.Choose(6 * Giga, [small.Id]));
         Assert.Null(_ledger.Choose(20 * Giga));
         Assert.Equal(25 * Giga, _ledger.DonatedBytes);
-        Assert.Equal(Room(large), _ledger.GetMaxAvailableBytes());
+        Assert.Equal(Room(large), _ledger.GetStatus().Max(status => status.AvailableBytes));
     }
 
     [Fact]

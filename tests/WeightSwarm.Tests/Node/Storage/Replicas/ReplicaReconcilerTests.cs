@@ -107,7 +107,7 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         DiskFiles.PinCut(_rig.Key.Folder, 4);
         DiskFiles.PinCut(_rig.Key.Folder, 2);
         var files = DiskFiles.Open(_rig.Content with { Entry = Reslice(1) }, areCut: true, _rig.Key.Folder);
-        Assert.Equal<DiskFile>(DiskFiles.Of(_rig.Content, areCut: true).All, files.All);
+        Assert.Equal<DiskFile>(DiskFiles.Create(_rig.Content, areCut: true).All, files.All);
     }
 
     [Fact]

@@ -48,9 +48,8 @@ internal sealed class ReplicaRig : IAsyncDisposable
         (_engine, _seeder) = (new SimulatedTorrentEngine(_swarm), new SimulatedTorrentEngine(_swarm));
         var options = new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback };
         _services = new ServiceCollection().AddLogging().AddSingleton<IHostApplicationLifetime>(new Lifetime(_steps))
-            .AddMachine(options, NodeSettings.Read(SettingInput.Empty))
-            .AddStore().AddDonations().AddTorrents().AddOrigins().AddWeights().AddGossip()
-            .AddReplication().AddCuration().AddScrub().AddPausing(options)
+            .AddPlatform(options).AddState(NodeSettings.Read(SettingInput.Empty)).AddNetworking(options).AddStorage()
+            .AddCatalogue().AddImport().AddExport().AddHosting().AddBackgroundServices(options)
             .AddSingleton<TimeProvider>(new JumpingTime(1_800_000_000_000))
             .AddSingleton<IVolumes>(new FakeVolumes())
             .AddSingleton<IEngineFactory>(new Engines(this))

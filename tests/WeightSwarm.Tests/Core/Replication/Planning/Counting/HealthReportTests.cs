@@ -32,7 +32,6 @@ public sealed class HealthReportTests
             (first.Counted, first.Fetching, first.Online, first.WorstSlice, first.Risk));
         Assert.Equal(Risk.Lost, report.Models[1].Risk);
         Assert.Equal((1, 1, 0), (report.Count(Risk.Critical), report.Count(Risk.Lost), report.Count(Risk.Safe)));
-        Assert.True(report.IsAnyWorseThanThin);
     }
 
     [Fact]

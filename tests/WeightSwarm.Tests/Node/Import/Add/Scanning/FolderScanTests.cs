@@ -117,7 +117,7 @@ public sealed class FolderScanTests : IDisposable
     public void Run_NoBytes_IsEmpty()
     {
         _folder.Write("a", []);
-        Fails(ScanOutcome.Empty, "", "all 1 files in");
+        Fails(ScanOutcome.Empty, "", "every file in");
     }
 
     [Fact]

@@ -1,0 +1,84 @@
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Models;
+using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Hosting.Driver;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Lifecycle.Upgrades;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.Monitoring.OriginChecks;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Audits;
+using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Hosting;
+
+/// <summary>The daemon's background services. They start in this order and stop in reverse.</summary>
+internal static class StartupOrder
+{
+    public static IServiceCollection AddBackgroundServices(this IServiceCollection services, DaemonOptions options)
+    {
+        services
+            .AddHosted<PauseLoop>()
+            .AddHosted<BandwidthLoop>()
+            .AddHosted<TrafficLoop>()
+            .AddHosted<WebSeedShim>()
+            .AddHosted<RestoreDrill>()
+            .AddHosted<PossessionProofServer>()
+            .AddHosted<GossipServer>()
+            .AddHosted<SessionTable>()
+            .AddHosted<ReleaseProofRequester>()
+            .AddHosted<AuditSender>()
+            .AddHosted<TimedChallengeServer>()
+            .AddHosted<TimedChallengeSender>()
+            .AddHosted<ProgressServer>()
+            .AddHosted<ProgressChallengeSender>()
+            .AddHosted<ProposalImport>()
+            .AddHosted<SwarmLoop>()
+            .AddHosted<NetworkService>()
+            .AddHosted<DhtRendezvous>()
+            .AddHosted<PortMapper>()
+            .AddHosted<AddressMonitor>()
+            .AddHosted<ReplicaLoop>()
+            .AddHosted<ReplicaResumer>()
+            .AddHosted<AnnounceLoop>()
+            .AddHosted<InPlaceMonitor>()
+            .AddHosted<ReplicaRebuilder>()
+            .AddHosted<EntryRebuilder>()
+            .AddHosted<CommitProofFetcher>()
+            .AddHosted<ImportLoop>()
+            .AddHosted<MetadataLoop>()
+            .AddHosted<CatalogueMaintenance>();
+        // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
+        if (!options.IsLoopbackOnly || options.LocalOrigins) services.AddHosted<OriginMonitor>();
+        services
+            .AddHosted<ScrubLoop>()
+            .AddHosted<DiagnosticMonitor>()
+            .AddHosted<NoticeLoop>()
+            .AddHosted<CopyRecorder>()
+            .AddHosted<LocalHttpServer>();
+        if (options.LanPort is not null) services.AddHosted<LanHttpServer>();
+        return services
+            .AddHosted<OfferQueue>()
+            .AddHosted<DownloadJobs>()
+            .AddHosted<ControlServer>()
+            .AddHosted<ReloadLoop>()
+            .AddHosted<ConfiguredDonations>()
+            .AddHosted<DatabaseBackupLoop>()
+            .AddHosted<DeadlineLoop>()
+            .AddHosted<ReadinessNotifier>();
+    }
+}

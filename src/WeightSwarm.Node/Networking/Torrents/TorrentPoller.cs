@@ -1,0 +1,72 @@
+using System.Runtime.CompilerServices;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>
+/// Follows a download in a temporary engine that has no other torrent, and reads that engine's events.
+/// </summary>
+internal sealed class TorrentPoller
+{
+    private static readonly TimeSpan _eventTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly TaskCompletionSource<TorrentFileError> _fileError = new();
+    private readonly ITorrentEngine _engine;
+    private readonly Clock _clock;
+    private readonly Func<TorrentFileError, Exception> _createError;
+    private readonly Task _reading;
+
+    /// <param name="engine">The temporary engine.</param>
+    /// <param name="clock">Drives the polling.</param>
+    /// <param name="createError">Converts the error that stops the torrent. Its file is empty if not known.</param>
+    /// <param name="onPieceFailed">Called when a piece fails its hash check.</param>
+    public TorrentPoller(
+        ITorrentEngine engine, Clock clock, Func<TorrentFileError, Exception> createError, Action? onPieceFailed = null)
+    {
+        (_engine, _clock, _createError) = (engine, clock, createError);
+        _reading = ReadEventsAsync(onPieceFailed);
+    }
+
+    /// <summary>Yields the torrent's status at each interval, ending after the one that reports it complete.</summary>
+    /// <exception cref="TorrentEngineException">The torrent is no longer in the engine.</exception>
+    public async IAsyncEnumerable<TorrentStatus> PollAsync(
+        string key, TimeSpan interval, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        using var timer = new PeriodicTimer(interval, _clock.Time);
+        do
+        {
+            if (_reading.IsFaulted) await _reading;
+            var status = await _engine.GetStatusAsync(key, cancellation)
+                ?? throw new TorrentEngineException("the torrent is no longer in its engine");
+            if (_fileError.Task.IsCompleted || status.State == TorrentState.Error)
+                throw _createError(await WaitForErrorAsync(key, status.Error));
+            yield return status;
+            if (IsComplete(status)) yield break;
+        }
+        while (await timer.WaitForNextTickAsync(cancellation));
+    }
+
+    public static bool IsComplete(TorrentStatus status) =>
+        status.State is TorrentState.Finished or TorrentState.Seeding;
+
+    private async Task<TorrentFileError> WaitForErrorAsync(string key, string message)
+    {
+        try
+        {
+            // The error state may be visible before the event that names the file and says whether the disk is full.
+            return await _fileError.Task.WaitAsync(_eventTimeout, _clock.Time);
+        }
+        catch (TimeoutException)
+        {
+            return new TorrentFileError(key, File: "", message, NoSpace: false);
+        }
+    }
+
+    private async Task ReadEventsAsync(Action? onPieceFailed)
+    {
+        await foreach (var engineEvent in _engine.ReadEventsAsync(CancellationToken.None))
+            if (engineEvent is TorrentFileError error) _fileError.TrySetResult(error);
+            else if (engineEvent is PieceFailed) onPieceFailed?.Invoke();
+    }
+}

@@ -1,0 +1,27 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Tests.Core.Content.Models;
+using WeightSwarm.Tests.Core.Gossip;
+
+namespace WeightSwarm.Tests.Core.Swarm;
+
+public sealed class FetchRequestTests
+{
+    [Theory]
+    [InlineData("org/wanted", true)]
+    [InlineData("org/declined", false)]
+    public void ReaderRequest_StartsAFetch_UnlessTheModelIsDeclined(string model, bool starts)
+    {
+        var bench = new CoreBench();
+        bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription([], "", "", false, "1", 1)
+        {
+            Declines = [new DeclineRule { Name = "org/declined" }],
+        }));
+        var entry = NamedEntry.Of(model, "main", 1);
+
+        var outputs = bench.Handle(new CoreInput.FetchRequested(entry, 0));
+
+        Assert.Equal(
+            starts ? [new CoreOutput.StartFetch(entry.ModelId, 0)] : [], outputs.OfType<CoreOutput.StartFetch>());
+    }
+}
