@@ -50,7 +50,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         if (options.UsesInternet && IPAddress.IsLoopback(options.Listen.Address))
             throw new TorrentEngineException(
                 $"An engine on {options.Listen} must not use the internet; listen on another address, or disable " +
-                $"internet access.");
+                "internet access.");
         options = options with { Listen = ListenAddress.ResolveWildcardPort(options.Listen) };
         var engine = await Task.Run(() => new LibtorrentEngine(options)).ConfigureAwait(false);
         try
@@ -64,7 +64,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
             await engine.DisposeAsync().ConfigureAwait(false);
             throw new TorrentEngineException(
                 $"Cannot listen on {options.Listen} for torrents: {error.Message}. Choose another address or port (0 " +
-                $"picks a free port), or stop the program that uses it.", error);
+                "picks a free port), or stop the program that uses it.", error);
         }
     }
 

@@ -38,12 +38,12 @@ internal static class UsageProblem
 
     private static IEnumerable<(string Word, string FullName)> FindExactMatches(
         string typed, IEnumerable<(string Word, string FullName)> commands) =>
-        commands.Where(verb => verb.Word.Equals(typed, StringComparison.OrdinalIgnoreCase));
+        commands.Where(group => group.Word.Equals(typed, StringComparison.OrdinalIgnoreCase));
 
     private static IReadOnlyList<string> Suggest(string typed, IEnumerable<(string Word, string FullName)> commands)
     {
-        var byWord = commands.ToLookup(verb => verb.Word, verb => verb.FullName);
-        return [.. NameSuggestions.Find(typed, byWord.Select(verb => verb.Key)).SelectMany(word => byWord[word])
+        var byWord = commands.ToLookup(group => group.Word, group => group.FullName);
+        return [.. NameSuggestions.Find(typed, byWord.Select(group => group.Key)).SelectMany(word => byWord[word])
             .Distinct()];
     }
 
@@ -51,12 +51,12 @@ internal static class UsageProblem
     private static IEnumerable<(string Word, string FullName)> ListSubcommands(
         Command command, string[] path, bool recursive)
     {
-        foreach (var verb in command.Subcommands)
+        foreach (var group in command.Subcommands)
         {
-            string[] fullPath = [.. path, verb.Name];
-            foreach (var word in verb.Aliases.Prepend(verb.Name)) yield return (word, string.Join(' ', fullPath));
+            string[] fullPath = [.. path, group.Name];
+            foreach (var word in group.Aliases.Prepend(group.Name)) yield return (word, string.Join(' ', fullPath));
             if (!recursive) continue;
-            foreach (var below in ListSubcommands(verb, fullPath, recursive)) yield return below;
+            foreach (var below in ListSubcommands(group, fullPath, recursive)) yield return below;
         }
     }
 

@@ -65,7 +65,7 @@ internal static class BenchList
             """, ModelsBench.Run),
         ["planner"] = new("the cost of planning", """
               takes the options of BenchmarkDotNet, such as --list flat and --filter '*Candidate*' (all)
-            """, Planner),
+            """, RunPlanner),
         ["seeding"] = new("seeding from a cold hard disk, compared with plainly reading the same file", $"""
               --bytes SIZE      size of the transferred model (128M)
               --rounds N        rounds per read method (3)
@@ -87,7 +87,7 @@ internal static class BenchList
             """, SpeedBench.Run),
     };
 
-    private static int Planner(string[] arguments)
+    private static int RunPlanner(string[] arguments)
     {
         BenchmarkSwitcher.FromAssembly(typeof(Bench).Assembly)
             .Run(arguments.Length == 0 ? ["--filter", "*"] : arguments);

@@ -10,7 +10,7 @@ if (args is [] or ["list" or "--help" or "-h"])
     return 0;
 }
 // The transfer benchmarks relaunch this program to act as a peer.
-if (args is [OwnPeer.Verb, ..]) return OwnPeer.Run(args[1..]);
+if (args is [EnginePeer.CommandName, ..]) return EnginePeer.Run(args[1..]);
 if (!BenchList.All.TryGetValue(args[0], out var chosen))
 {
     Console.Error.WriteLine($"unknown benchmark '{args[0]}'; choose from {string.Join(", ", BenchList.All.Keys)}");

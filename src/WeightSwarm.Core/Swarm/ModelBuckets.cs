@@ -55,7 +55,7 @@ internal sealed class ModelBuckets(
         if (subscriptions.Has(bucket))
             return "this node has only just started to track this model and does not know yet who holds it";
         var others = views.Members.Nodes.Values.Count(n => n.Buckets.Count == 0 || n.Buckets.Contains((uint)bucket));
-        return $"tracked by other nodes: the network is too large for every node to track every model, and this " +
+        return "tracked by other nodes: the network is too large for every node to track every model, and this " +
             $"model is in bucket {bucket}, which {Plural.Format(others, "node tracks", "nodes track")}";
     }
 

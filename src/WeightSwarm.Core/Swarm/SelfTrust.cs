@@ -45,7 +45,7 @@ internal sealed class SelfTrust(RecordSet records, ClockMonitor clocks, FailureD
     /// <summary>Explains why this node is degraded, or returns null if it is not.</summary>
     public string? ExplainDegraded(Instant now) => !IsDegraded(now) ? null
         : $"this node is degraded (local health score {GetHealth(now)} of 8) because {_health.Reason}: it reports no " +
-            $"peer as offline, accepts no new parts and releases none";
+            "peer as offline, accepts no new parts and releases none";
 
     /// <summary>Explains why the wall clock is suspect, or returns null if it is not.</summary>
     public string? ExplainClockSuspect(Instant now) => clocks.GetSuspectReason(now, Timings);

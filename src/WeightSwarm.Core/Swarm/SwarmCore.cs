@@ -67,9 +67,9 @@ public sealed class SwarmCore
                 foreach (var received in gossip.OnFrame(arrived.Session, arrived.Frame, now))
                     OnNewRecord(received, now);
                 break;
-            case CoreInput.ViolationDetected offended: gossip.OnViolation(offended, now); break;
+            case CoreInput.ViolationDetected violation: gossip.OnViolation(violation, now); break;
             case CoreInput.DialFailed failed: gossip.Addresses.OnDialFailed(failed.Address, now); break;
-            case CoreInput.DialBackEnded knocked: gossip.Reachability.OnDialBackEnded(knocked); break;
+            case CoreInput.DialBackEnded dialBack: gossip.Reachability.OnDialBackEnded(dialBack); break;
             case CoreInput.AddressesDiscovered found: gossip.Addresses.AddDiscovered(found.Addresses, now); break;
             case CoreInput.Bootstrap bootstrap:
                 foreach (var address in bootstrap.Addresses) gossip.Addresses.AddInvited(address, now);
@@ -90,9 +90,9 @@ public sealed class SwarmCore
                     RecordKind.OriginReport, seen.Model.ToArray(), OriginReports.Write(seen.Finding),
                     timings.LeaseTtlMs);
                 break;
-            case CoreInput.CapacityChanged room:
-                _parts.Node.OnFreeSpaceChanged(room);
-                replication.OnFreeSpaceChanged(room);
+            case CoreInput.CapacityChanged capacity:
+                _parts.Node.OnFreeSpaceChanged(capacity);
+                replication.OnFreeSpaceChanged(capacity);
                 break;
 
             case CoreInput.SlicesHeld held: replication.AddHeldSlices(held.Model, held.Slices, held.InPlace); break;
@@ -108,8 +108,8 @@ public sealed class SwarmCore
             case CoreInput.TrashHeld trash: replication.SetTrash(trash.Model, trash.Slices); break;
 
             case CoreInput.ReleaseDemanded demanded: _parts.Releases.SetDemands(demanded.Demands); break;
-            case CoreInput.ProofEnded receipt:
-                _parts.Releases.OnProofReceived(receipt, View, _plan.GetReleaseConditions(now), now);
+            case CoreInput.ProofEnded proof:
+                _parts.Releases.OnProofReceived(proof, View, _plan.GetReleaseConditions(now), now);
                 break;
             case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
             case CoreInput.TimedEnded ended: _audits.OnEnded(ended, now); break;

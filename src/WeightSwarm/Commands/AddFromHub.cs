@@ -47,7 +47,7 @@ internal static class AddFromHub
         throw new CliException(
             ExitCode.Usage, "usage",
             $"'{arguments.Except(models).First()}' is a path: add paths one at a time; only Hugging Face models can " +
-            $"be added together");
+            "be added together");
     }
 
     /// <summary>Downloads and adds models, or previews them.</summary>
@@ -202,8 +202,8 @@ internal static class AddFromHub
                 ExitCode.Usage, "usage",
                 isTorrent ? $"{unsupported} cannot be used with a torrent, which is always added in full"
                     : $"{unsupported} applies only to folders, and '{model}' is not a path: use --files to select " +
-                        $"files " +
-                        $"from Hugging Face");
+                        "files " +
+                        "from Hugging Face");
         if (isTorrent)
             return new AddRequest
             {

@@ -19,7 +19,7 @@ internal static class ConfigCommand
     public static Option<string?> CreateFileOption() => new("--config")
     {
         Description = $"Configuration file (default: {SettingInput.FileVariable}, else {SettingInput.SystemFile} " +
-        $"for the system service or ~/.config/weightswarm/weightswarm.toml for a user's daemon)",
+        "for the system service or ~/.config/weightswarm/weightswarm.toml for a user's daemon)",
         HelpName = "FILE",
     };
 

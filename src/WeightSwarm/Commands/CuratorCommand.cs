@@ -121,7 +121,7 @@ internal static class CuratorCommand
             new RemoveCuratorRequest { Node = options.Node, SinceMs = options.SinceMs }, daemon.Unary());
         session.PrintMessage(
             $"{Plural.Format(reply.TakenOver, "model")} taken over by the founder, {reply.Dropped} dropped from the " +
-            $"catalogue; no copies were deleted");
+            "catalogue; no copies were deleted");
         return Print(session, reply);
     }
 

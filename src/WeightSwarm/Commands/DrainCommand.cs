@@ -64,8 +64,8 @@ internal static class DrainCommand
         text.Line(now.SlicesLeft == 0
             ? "This node stores no data for the network. While draining, it will not accept any."
             : $"This hands over the {ByteSize.FormatCompact(now.BytesLeft)} stored for the network to other nodes, " +
-                $"then deletes it here. It takes as long as they need to copy it; no new data is accepted in the " +
-                $"meantime.");
+                "then deletes it here. It takes as long as they need to copy it; no new data is accepted in the " +
+                "meantime.");
         if (now.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
         text.Line("You can stop at any time with: weightswarm drain cancel");
         if (!AddCommand.AskYesNo(session, "Start draining?"))

@@ -48,7 +48,7 @@ internal static class FindCommand
             throw new CliException(
                 ExitCode.Usage, "usage",
                 $"'{query}' is a folder: run `weightswarm adopt {ShellText.Quote(query)}` to see whether the network " +
-                $"has it");
+                "has it");
         if (!File.Exists(query)) return new FindRequest { Text = query };
         var sha256 = await ProgressDisplay.ShowAsync(
             session.Terminal, report => FileHash.ComputeAsync(query, report, session.Cancellation));

@@ -58,7 +58,7 @@ internal static class MissingDependencies
         {
             session.PrintMessage(
                 $"{(model.Name.Length > 0 ? model.Name : model.Path)} needs {DependencyText.FormatName(needed)}, " +
-                $"which cannot " +
+                "which cannot " +
                 $"be added: {DaemonErrors.From(e).Message}");
             return null;
         }

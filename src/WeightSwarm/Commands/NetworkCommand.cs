@@ -85,8 +85,8 @@ internal static class NetworkCommand
             + "copies when they join it with a new invite.";
         if (current.Curators.Count > 0)
             yield return $"The curators were {string.Join(", ", current.Curators.Select(DisplayText.Abbreviate))}. " +
-                $"To add one " +
-                $"again after it has joined: weightswarm network curator add NODE";
+                "To add one " +
+                "again after it has joined: weightswarm network curator add NODE";
         if (!current.CaughtUp)
             yield return "This node has not caught up with another member, so its catalogue may be out of date.";
     }

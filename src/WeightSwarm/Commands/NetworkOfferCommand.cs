@@ -99,7 +99,7 @@ internal static class NetworkOfferCommand
         var chosen = AdoptPrompt.ParseSelection(answer, choices) ?? throw new CliException(
             ExitCode.Usage, "usage",
             $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
-            $"again");
+            "again");
         var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);
         if (restricted > 0
             && !AddCommand.AskYesNo(

@@ -71,7 +71,7 @@ internal static class ProposalsCommand
             new AcceptProposalRequest { Model = options.Model, Copies = options.Copies }, daemon.Unary());
         session.PrintMessage(
             $"{options.Model} is now in the catalogue; 'weightswarm health {ShellText.Quote(options.Model)}' " +
-            $"shows its copies");
+            "shows its copies");
         return Print(session, reply);
     }
 

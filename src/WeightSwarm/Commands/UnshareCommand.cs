@@ -54,7 +54,7 @@ internal static class UnshareCommand
         if (!preview.Deletes)
             throw new CliException(ExitCode.Failure, "old-daemon",
                 $"the running daemon is too old for --now: it has unshared {preview.Name} and is waiting for other " +
-                $"copies. Restart it with this version, then repeat the command");
+                "copies. Restart it with this version, then repeat the command");
         if (!preview.InDonation || session.Json) return preview.InfoHashV2;
         UnshareReport.WriteLoss(session.Terminal.CreateErrorOutput(), preview);
         return options.Yes || !session.CanAsk || AddCommand.AskYesNo(session, "Delete it?") ? preview.InfoHashV2

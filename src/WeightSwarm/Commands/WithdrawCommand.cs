@@ -32,9 +32,9 @@ internal static class WithdrawCommand
             json.WriteNumber("other_curators", reply.Others);
         }, text => text.Line(reply.Others > 0
             ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} " +
-                $"also added it"
+                "also added it"
             : $"{reply.Name}@{reply.Revision} is withdrawn: existing copies are kept, but no new ones are made. " +
-                $"Holders can free the space with `weightswarm unshare " +
+                "Holders can free the space with `weightswarm unshare " +
                 $"{ShellText.Quote($"{reply.Name}@{reply.Revision}")} --now`"));
         return ExitCode.Ok;
     }

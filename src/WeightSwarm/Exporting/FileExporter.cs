@@ -124,7 +124,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
                 ExitCode.NoSpace, "no-space",
                 $"'{file.Path}' needs {ByteSize.FormatCompact(file.Bytes)}, but '{folder.Path}' has only " +
                 $"{ByteSize.FormatCompact(free)} available"
-                    + (reserve == 0 ? "" : $"; to link your own file instead of copying it, make it read-only: " +
+                    + (reserve == 0 ? "" : "; to link your own file instead of copying it, make it read-only: " +
                         $"`chmod a-w {ShellText.Quote(file.Place)}`"));
         digest.Verify(file, source, target);
     }
@@ -153,7 +153,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
             LinkOutcome.NotPermitted when !Session.IsRoot => new CliException(
                 ExitCode.Refused, "not-permitted",
                 $"cannot link '{file.Place}', which belongs to another user ({reason}): run the same command with " +
-                $"sudo; the exported files will still be yours"),
+                "sudo; the exported files will still be yours"),
             _ => new CliException(
                 ExitCode.Refused, "no-link",
                 $"'{file.Place}' cannot be linked into '{folder.Path}' ({reason}); {Alternatives}"),

@@ -23,7 +23,7 @@ internal static class FileSelection
             throw new CliException(
                 ExitCode.Refused, "no-gguf",
                 $"{model.Model.Name} has no {(globs.Length > 0 ? "matching " : "")}GGUF file, and Ollama loads only " +
-                $"GGUF; use --to hf-cache for programs that load other formats");
+                "GGUF; use --to hf-cache for programs that load other formats");
         if (weights.Count > 1)
             throw new CliException(
                 ExitCode.Usage, "several-files",

@@ -50,14 +50,14 @@ internal static class DrainReport
         text.Line(!reply.Draining ? "Not draining."
             : reply.SlicesLeft == 0 ? "Drained: this node no longer stores any data for the network."
             : $"Draining: {Plural.Format(reply.SlicesLeft, "part")} ({ByteSize.FormatCompact(reply.BytesLeft)}) left " +
-                $"to hand over.");
+                "to hand over.");
         if (reply.SlicesBack > 0)
             text.Line($"Recovered {Plural.Format(reply.SlicesBack, "part")} from the trash; recovered data counts " +
-                $"towards copies again.");
+                "towards copies again.");
         if (reply.DeadlineMs > 0)
             text.Line($"Deadline {FormatTimeUntil(reply.DeadlineMs, now)}: remaining data is then deleted without " +
-                $"waiting for " +
-                $"copies elsewhere.");
+                "waiting for " +
+                "copies elsewhere.");
         if (reply is { Draining: true, SlicesInPlace: > 0 })
             text.Line($"Still sharing {Plural.Format(reply.SlicesInPlace, "part")} of your own files in place.");
         text.Line();

@@ -31,7 +31,7 @@ internal static class NodeDetailsText
             $"{Plural.Format(reply.SlicesFetching, "part")}");
         if (reply.Audits is { } audits)
             text.Fact("Audits", $"{audits.CopiesPassed} passed, {audits.CopiesFailed} failed, {audits.CopiesSlow} " +
-                $"slow (recent audits of other nodes' copies)");
+                "slow (recent audits of other nodes' copies)");
         if (reply.Limits is { } limits) text.Fact("Limits", LimitsReport.Format(limits, clock));
         ReadReport.WriteText(text, reply.Reads, now);
         text.Line();

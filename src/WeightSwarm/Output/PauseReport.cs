@@ -35,7 +35,7 @@ internal static class PauseReport
         foreach (var reason in reply.Reasons) text.Line($"Paused {reason.Text}: {reason.Remedy}.");
         text.Line("Uploads, downloads and checks are suspended. Stored copies are kept and still count.");
         if (reply.ModelsOnlyHere > 0)
-            text.Line($"This node has the only complete online copy of " +
+            text.Line("This node has the only complete online copy of " +
                 $"{Plural.Format(reply.ModelsOnlyHere, "model")}; others cannot download " +
                 $"{(reply.ModelsOnlyHere == 1 ? "it" : "them")} until it resumes.");
     }

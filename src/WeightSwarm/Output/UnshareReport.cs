@@ -33,7 +33,7 @@ internal static class UnshareReport
                 "This node cannot tell whether other nodes have it. If this is the last copy, the model will be lost.",
             { OtherCopies: 0 } =>
                 $"This node has the last online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
-                $"another copy appears, the network loses the model.",
+                "another copy appears, the network loses the model.",
             _ => $"Every part was last reported on at least {Plural.Format(preview.OtherCopies, "other node")}.",
         });
     }

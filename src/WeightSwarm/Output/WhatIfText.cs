@@ -65,7 +65,7 @@ internal static class WhatIfText
         if (reply.Draws == 1) return;
         text.Line("worst:  " + FormatTotals(reply.Worst));
         text.Line($"{reply.Draws} random draws with seed {reply.Seed}; median and worst are computed separately for " +
-            $"each model");
+            "each model");
     }
 
     private static void WriteSingleOutcome(TextOutput text, WhatIfReply reply)

@@ -56,8 +56,8 @@ internal sealed class OwnerFolders(Machine machine, Action<string> log, Cancella
             {
                 throw new CliException(ExitCode.Failure, "folder-not-made",
                     $"cannot create '{folder.Path}' for the service ({result.Output}): the volume must be writable " +
-                    $"and " +
-                    $"use a file system that supports ownership, such as ext4");
+                    "and " +
+                    "use a file system that supports ownership, such as ext4");
             }
         }
         if (!OwnerPaths.IsHome(folder.Path) && !await TestAccessAsync("-w", folder.Path))
@@ -65,7 +65,7 @@ internal sealed class OwnerFolders(Machine machine, Action<string> log, Cancella
             if (!folder.Exists) await machine.Run("rmdir", [machine.ResolvePath(folder.Path)], cancellation);
             throw new CliException(ExitCode.Refused, "folder-out-of-reach",
                 $"the service's user '{ServiceInstaller.User}' cannot reach '{folder.Path}' because a parent folder " +
-                $"denies access: mount the volume elsewhere, such as at /mnt/disk2, or 'chmod o+x' that folder");
+                "denies access: mount the volume elsewhere, such as at /mnt/disk2, or 'chmod o+x' that folder");
         }
         log($"the service may write to {folder.Path}");
     }
@@ -80,14 +80,14 @@ internal sealed class OwnerFolders(Machine machine, Action<string> log, Cancella
             throw new CliException(ExitCode.NotFound, "no-such-path", $"'{path}' does not exist: check the path");
         if (await FindUnreadableAsync(path) is { } unreadable)
             log($"'{unreadable}' is not world-readable, so the service may be unable to read it: fix that with " +
-                $"`chmod -R " +
+                "`chmod -R " +
                 $"o+rX {ShellText.Quote(path)}`");
         if (!OwnerPaths.IsHome(path))
         {
             if (await TestAccessAsync("-r", path)) return [];
             throw new CliException(ExitCode.Refused, "not-readable",
                 $"the service's user '{ServiceInstaller.User}' cannot read '{path}': grant access with 'chmod -R " +
-                $"o+rX', and 'chmod o+x' any parent folder that denies access");
+                "o+rX', and 'chmod o+x' any parent folder that denies access");
         }
         var granted = (await FindLinkedFoldersAsync(path)).Prepend(path).ToArray();
         foreach (var folder in granted) log($"the service may read {folder}");

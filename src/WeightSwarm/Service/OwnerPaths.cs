@@ -30,7 +30,7 @@ internal static class OwnerPaths
             return $"'{path}' is a system folder: specify one of your own, such as /mnt/disk2";
         if (_temporary.Any(folder => IsWithin(path, folder)))
             return $"'{path}' is temporary storage that the system cleans up: specify another folder, such as " +
-                $"/mnt/disk2";
+                "/mnt/disk2";
         if (IsWithin(path, ServiceUnit.StateFolder))
             return $"'{path}' already belongs to the service: leave out --folder";
         return null;

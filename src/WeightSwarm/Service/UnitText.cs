@@ -13,7 +13,7 @@ internal static class UnitText
         {
             throw new CliException(ExitCode.Usage, "path-not-representable",
                 $"the path '{value}' contains a control character, which a systemd unit cannot represent: rename the " +
-                $"folder");
+                "folder");
         }
         var escaped = value.Replace("%", "%%").Replace("\\", "\\\\").Replace("\"", "\\\"");
         // An unquoted colon would start the destination of a bind mount.

@@ -25,10 +25,10 @@ internal static class BandwidthBench
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "seconds", "folder", "json");
-        var window = TimeSpan.FromSeconds(options.Number("seconds", 15));
+        var window = TimeSpan.FromSeconds(options.GetNumber("seconds", 15));
         // Use 1.5 times the data that all windows need, so that the transfer does not end early.
         var bytes = (long)(_limits.Sum(limit => (double)limit) * (window + _settling).TotalSeconds * 1.5);
-        using var files = new BenchFiles(options.Text("folder", Path.GetTempPath()), "model", shards: 1, bytes);
+        using var files = new BenchFiles(options.GetText("folder", Path.GetTempPath()), "model", shards: 1, bytes);
         files.Warm();
         var windows = new List<Rate>();
         foreach (var side in new[] { "up", "down" })
@@ -38,7 +38,7 @@ internal static class BandwidthBench
                 $"{w.Side,-5}{w.Limit / 1e6,6:0.0} MB/s limit {w.BytesPerSecond / 1e6,8:0.00} MB/s measured");
         foreach (var w in windows)
             Console.WriteLine($"{w.Side,-5}{w.Limit / 1e6,6:0.0} MB/s: {w.Ratio:0.000} of the limit");
-        if (options.Text("json", "") is { Length: > 0 } path)
+        if (options.GetText("json", "") is { Length: > 0 } path)
             File.WriteAllText(
                 path, JsonSerializer.Serialize(new { Benchmark = "bandwidth", windows }, JsonSerializerOptions.Web));
         return 0;
@@ -51,8 +51,8 @@ internal static class BandwidthBench
         var target = Directory.CreateTempSubdirectory("weightswarm-bandwidth-").FullName;
         try
         {
-            await using var seeder = await EngineAsync();
-            await using var leecher = await EngineAsync();
+            await using var seeder = await CreateEngineAsync();
+            await using var leecher = await CreateEngineAsync();
             var parent = Path.GetDirectoryName(files.Folder)!;
             await seeder.AddAsync(new() { Metainfo = metainfo, SaveFolder = parent, ReadOnly = true }, default);
             var key = await leecher.AddAsync(new() { Metainfo = metainfo, SaveFolder = target }, default);
@@ -64,7 +64,7 @@ internal static class BandwidthBench
                 else await leecher.SetLimitsAsync(0, limit, default);
                 // The limiter averages over time, so wait until the previous limit has no effect.
                 await Pause.WhileMeasuringAsync(_settling);
-                windows.Add(new Rate(side, limit, await RateAsync(leecher, key, window)));
+                windows.Add(new Rate(side, limit, await MeasureRateAsync(leecher, key, window)));
             }
             return windows;
         }
@@ -74,17 +74,17 @@ internal static class BandwidthBench
         }
     }
 
-    private static async Task<double> RateAsync(ITorrentEngine leecher, string key, TimeSpan window)
+    private static async Task<double> MeasureRateAsync(ITorrentEngine leecher, string key, TimeSpan window)
     {
-        var (from, start) = (await DownloadedAsync(leecher, key), Stopwatch.GetTimestamp());
+        var (from, start) = (await GetDownloadedAsync(leecher, key), Stopwatch.GetTimestamp());
         await Pause.WhileMeasuringAsync(window);
-        var bytes = await DownloadedAsync(leecher, key) - from;
+        var bytes = await GetDownloadedAsync(leecher, key) - from;
         return bytes / Stopwatch.GetElapsedTime(start).TotalSeconds;
     }
 
-    private static async Task<long> DownloadedAsync(ITorrentEngine leecher, string key) =>
+    private static async Task<long> GetDownloadedAsync(ITorrentEngine leecher, string key) =>
         (await leecher.GetStatusAsync(key, default))!.TotalDownloadedBytes;
 
-    private static async Task<ITorrentEngine> EngineAsync() => await LibtorrentEngine.CreateAsync(
+    private static async Task<ITorrentEngine> CreateEngineAsync() => await LibtorrentEngine.CreateAsync(
         new TorrentEngineOptions { Listen = new IPEndPoint(IPAddress.Loopback, 0), UsesInternet = false });
 }

@@ -14,7 +14,7 @@ namespace WeightSwarm.Benchmarks.Flood;
 /// </summary>
 internal static class FloodBench
 {
-    private const int RecordEveryMs = 50;
+    private const int RecordIntervalMs = 50;
 
     private sealed record Phase(double CpuShare, double P50Ms, double P99Ms, int Records, int Lost, double OwnCpuShare);
 
@@ -27,12 +27,12 @@ internal static class FloodBench
         var options = new BenchOptions(arguments, "peers", "rate", "seconds", "kind", "beside", "folder", "json");
         // Keep the name short: the control socket's path length is limited.
         var name = $"weightswarm-flood-{Guid.NewGuid():N}"[..30];
-        var root = Path.Combine(options.Text("folder", Path.GetTempPath()), name);
+        var root = Path.Combine(options.GetText("folder", Path.GetTempPath()), name);
         try
         {
             var result = MeasureAsync(root, options).GetAwaiter().GetResult();
             Print(result);
-            if (options.Text("json", "") is { Length: > 0 } path) Report.Save(path, "flood", result);
+            if (options.GetText("json", "") is { Length: > 0 } path) Report.Save(path, "flood", result);
             return 0;
         }
         finally
@@ -43,7 +43,7 @@ internal static class FloodBench
 
     private static async Task<Result> MeasureAsync(string root, BenchOptions options)
     {
-        var window = TimeSpan.FromSeconds(options.Number("seconds", 20));
+        var window = TimeSpan.FromSeconds(options.GetNumber("seconds", 20));
         var (daemon, _) = await DaemonProcess.StartAsync(Path.Combine(root, "a"));
         var (beside, _) = await DaemonProcess.StartAsync(Path.Combine(root, "b"));
         await using (daemon)
@@ -54,8 +54,8 @@ internal static class FloodBench
             await pair.MeasureAsync(daemon, TimeSpan.FromSeconds(3));
             var quiet = await pair.MeasureAsync(daemon, window);
             // Attacking a second daemon isolates the effect of the attackers' own CPU load.
-            if (options.Number("beside", 0) == 1) invite = await InviteAsync(beside);
-            var attacked = options.Number("beside", 0) == 1 ? beside : daemon;
+            if (options.GetNumber("beside", 0) == 1) invite = await InviteAsync(beside);
+            var attacked = options.GetNumber("beside", 0) == 1 ? beside : daemon;
             return await AttackAsync(daemon, attacked, pair, invite, options, quiet, window);
         }
     }
@@ -72,39 +72,40 @@ internal static class FloodBench
         DaemonProcess daemon, DaemonProcess attacked, Pair pair, Invite invite, BenchOptions options, Phase quiet,
         TimeSpan window)
     {
-        var (rate, kinds) = ((int)options.Bytes("rate", 10_000_000), KindsOf(options));
-        var peers = Enumerable.Range(0, options.Number("peers", 50)).Select(i => new HostilePeer(
+        var (rate, kinds) = ((int)options.GetBytes("rate", 10_000_000), GetKinds(options));
+        var peers = Enumerable.Range(0, options.GetNumber("peers", 50)).Select(i => new HostilePeer(
             invite.Addresses[0], invite.Network, kinds[i % kinds.Length], i, rate, Pause.Every)).ToList();
-        var memory = attacked.Memory("VmRSS");
+        var memory = attacked.GetMemoryBytes("VmRSS");
         using var stop = new CancellationTokenSource();
         var attack = Task.WhenAll(peers.Select(p => Task.Run(() => p.RunAsync(stop.Token))));
-        var banned = BannedAsync(attacked, peers, stop.Token);
+        var banned = MeasureBanTimeAsync(attacked, peers, stop.Token);
         var flooded = await pair.MeasureAsync(daemon, window);
-        var growth = attacked.Memory("VmRSS") - memory;
+        var growth = attacked.GetMemoryBytes("VmRSS") - memory;
         await stop.CancelAsync();
         await attack;
         var result = new Result(
-            peers.Count, rate, options.Text("kind", "all"), quiet, flooded, flooded.P99Ms / quiet.P99Ms, await banned,
-            peers.Sum(p => p.BytesSent), peers.Sum(p => p.Connections), growth);
+            peers.Count, rate, options.GetText("kind", "all"), quiet, flooded, flooded.P99Ms / quiet.P99Ms,
+            await banned, peers.Sum(p => p.BytesSent), peers.Sum(p => p.Connections), growth);
         peers.ForEach(p => p.Dispose());
         return result;
     }
 
-    private static Garbage[] KindsOf(BenchOptions options) =>
-        options.Text("kind", "") is { Length: > 0 } kind ? [Enum.Parse<Garbage>(kind)] : Enum.GetValues<Garbage>();
+    private static Garbage[] GetKinds(BenchOptions options) =>
+        options.GetText("kind", "") is { Length: > 0 } kind ? [Enum.Parse<Garbage>(kind)] : Enum.GetValues<Garbage>();
 
     /// <summary>
     /// Returns the seconds until every peer that identifies itself is banned, or NaN if some never are.
     /// </summary>
-    private static async Task<double> BannedAsync(DaemonProcess daemon, List<HostilePeer> peers, CancellationToken stop)
+    private static async Task<double> MeasureBanTimeAsync(
+        DaemonProcess daemon, List<HostilePeer> peers, CancellationToken stop)
     {
         var from = Stopwatch.GetTimestamp();
-        var left = peers.Where(p => p.ShowsItself).Select(p => p.Id.ToString()).ToHashSet();
+        var remaining = peers.Where(p => p.IsIdentifiable).Select(p => p.Id.ToString()).ToHashSet();
         while (!stop.IsCancellationRequested)
         {
             var reply = await daemon.Control.PeersAsync(new PeersRequest(), cancellationToken: CancellationToken.None);
-            left.ExceptWith(reply.Bans.Select(b => b.NodeId));
-            if (left.Count == 0) return Stopwatch.GetElapsedTime(from).TotalSeconds;
+            remaining.ExceptWith(reply.Bans.Select(b => b.NodeId));
+            if (remaining.Count == 0) return Stopwatch.GetElapsedTime(from).TotalSeconds;
             await Pause.WhileMeasuringAsync(TimeSpan.FromMilliseconds(100));
         }
         return double.NaN;
@@ -117,36 +118,36 @@ internal static class FloodBench
             $"over {r.Connections} connections");
         Print("quiet", r.Quiet);
         Print("flooded", r.Flooded);
-        Row("processor", $"{r.Flooded.CpuShare:P1} of a core", r.Flooded.CpuShare / 0.2);
-        Row("honest p99", $"{r.P99Ratio:0.00} times", r.P99Ratio / 2);
-        Row("memory", $"{r.MemoryGrowth / 1048576.0:0.0} MiB more", r.MemoryGrowth / (64.0 * 1048576));
-        Row("all banned after", $"{r.BannedSeconds:0.0} s", r.BannedSeconds / 5);
+        PrintRow("processor", $"{r.Flooded.CpuShare:P1} of a core", r.Flooded.CpuShare / 0.2);
+        PrintRow("honest p99", $"{r.P99Ratio:0.00} times", r.P99Ratio / 2);
+        PrintRow("memory", $"{r.MemoryGrowth / 1048576.0:0.0} MiB more", r.MemoryGrowth / (64.0 * 1048576));
+        PrintRow("all banned after", $"{r.BannedSeconds:0.0} s", r.BannedSeconds / 5);
     }
 
     private static void Print(string name, Phase p) => Console.WriteLine(
         $"{name,-8} honest records {p.Records}, lost {p.Lost}, delay p50 {p.P50Ms:0.0} ms, p99 {p.P99Ms:0.0} ms; " +
         $"victim {p.CpuShare:P1} of a core, its peers {p.OwnCpuShare:P1}");
 
-    private static void Row(string what, string got, double ofAsked) =>
-        Console.WriteLine($"{what,-16} {got,20} {ofAsked,6:0.00} of the limit");
+    private static void PrintRow(string label, string measured, double shareOfLimit) =>
+        Console.WriteLine($"{label,-16} {measured,20} {shareOfLimit,6:0.00} of the limit");
 
     /// <summary>Two honest neighbours of the victim: a sender and a receiver.</summary>
     private sealed class Pair : IDisposable
     {
-        private readonly HonestPeer _speaker, _listener;
-        private readonly ConcurrentDictionary<ByteString, (long Sent, TaskCompletionSource<double> Heard)> _under =
+        private readonly HonestPeer _sender, _receiver;
+        private readonly ConcurrentDictionary<ByteString, (long Sent, TaskCompletionSource<double> Heard)> _inFlight =
             new();
-        private int _said;
+        private int _sentCount;
 
         private Pair(Invite invite) =>
-            (_speaker, _listener) = (new HonestPeer(invite.Addresses[0], invite.Network),
+            (_sender, _receiver) = (new HonestPeer(invite.Addresses[0], invite.Network),
                 new HonestPeer(invite.Addresses[0], invite.Network));
 
         public static async Task<Pair> StartAsync(Invite invite)
         {
             var pair = new Pair(invite);
-            _ = pair._speaker.RunAsync(_ => { });
-            _ = pair._listener.RunAsync(pair.Heard);
+            _ = pair._sender.RunAsync(_ => { });
+            _ = pair._receiver.RunAsync(pair.OnReceived);
             await Pause.WhileMeasuringAsync(TimeSpan.FromSeconds(1));
             return pair;
         }
@@ -155,15 +156,15 @@ internal static class FloodBench
         {
             using var process = Process.GetCurrentProcess();
             var own = process.TotalProcessorTime;
-            var cpu = daemon.CpuShareAsync(window);
+            var cpu = daemon.MeasureCpuShareAsync(window);
             List<Task<double>> delays = [];
             using var end = new CancellationTokenSource(window);
             try
             {
-                await foreach (var turn in Pause.Every(TimeSpan.FromMilliseconds(RecordEveryMs), end.Token))
+                await foreach (var turn in Pause.Every(TimeSpan.FromMilliseconds(RecordIntervalMs), end.Token))
                 {
-                    delays.Add(await SayAsync());
-                    if (turn % 20 == 0) await _listener.PingAsync();
+                    delays.Add(await SendAsync());
+                    if (turn % 20 == 0) await _receiver.PingAsync();
                 }
             }
             catch (OperationCanceledException)
@@ -174,33 +175,33 @@ internal static class FloodBench
             process.Refresh();
             var ownShare = (process.TotalProcessorTime - own) / window;
             await Pause.WhileMeasuringAsync(TimeSpan.FromSeconds(2));
-            var heard = delays.Where(d => d.IsCompleted).Select(d => d.Result).Order().ToList();
-            foreach (var peer in new[] { _speaker, _listener }.Where(p => p.Closed.Length > 0))
-                throw new InvalidOperationException($"an honest stream was closed: {peer.Closed}");
+            var received = delays.Where(d => d.IsCompleted).Select(d => d.Result).Order().ToList();
+            foreach (var peer in new[] { _sender, _receiver }.Where(p => p.CloseReason.Length > 0))
+                throw new InvalidOperationException($"an honest stream was closed: {peer.CloseReason}");
             return new Phase(
-                share, heard[heard.Count / 2], heard[heard.Count * 99 / 100], delays.Count,
-                delays.Count - heard.Count, ownShare);
+                share, received[received.Count / 2], received[received.Count * 99 / 100], delays.Count,
+                delays.Count - received.Count, ownShare);
         }
 
         public void Dispose()
         {
-            _speaker.Dispose();
-            _listener.Dispose();
+            _sender.Dispose();
+            _receiver.Dispose();
         }
 
-        private async Task<Task<double>> SayAsync()
+        private async Task<Task<double>> SendAsync()
         {
-            var heard = new TaskCompletionSource<double>(TaskCreationOptions.RunContinuationsAsynchronously);
-            var record = _speaker.Make(_said++);
-            _under[record] = (Stopwatch.GetTimestamp(), heard);
-            await _speaker.SayAsync(record);
-            return heard.Task;
+            var received = new TaskCompletionSource<double>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var record = _sender.CreateHolding(_sentCount++);
+            _inFlight[record] = (Stopwatch.GetTimestamp(), received);
+            await _sender.PushAsync(record);
+            return received.Task;
         }
 
-        private void Heard(ByteString record)
+        private void OnReceived(ByteString record)
         {
-            if (_under.TryRemove(record, out var said))
-                said.Heard.TrySetResult(Stopwatch.GetElapsedTime(said.Sent).TotalMilliseconds);
+            if (_inFlight.TryRemove(record, out var sent))
+                sent.Heard.TrySetResult(Stopwatch.GetElapsedTime(sent.Sent).TotalMilliseconds);
         }
     }
 }

@@ -33,18 +33,18 @@ internal sealed class HonestPeer : IDisposable
         _certificate = SelfSignedCertificate.Create(_key, TimeProvider.System);
         _channel = GrpcChannel.ForAddress($"https://{address}", new GrpcChannelOptions
         {
-            HttpHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = Tls() },
+            HttpHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = CreateTlsOptions() },
             DisposeHttpClient = true,
         });
         _call = new V1.Gossip.GossipClient(_channel).Session();
     }
 
     /// <summary>The reason the daemon closed the stream; empty while it is open.</summary>
-    public string Closed { get; private set; } = "";
+    public string CloseReason { get; private set; } = "";
 
     /// <summary>Performs the handshake, asks to be a neighbour and reads until the stream ends.</summary>
-    /// <param name="heard">Called with the bytes of each received record.</param>
-    public async Task RunAsync(Action<ByteString> heard)
+    /// <param name="onRecord">Called with the bytes of each received record.</param>
+    public async Task RunAsync(Action<ByteString> onRecord)
     {
         await SendAsync(new Frame
         {
@@ -54,18 +54,18 @@ internal sealed class HonestPeer : IDisposable
         try
         {
             while (await _call.ResponseStream.MoveNext(CancellationToken.None))
-                await AnswerAsync(_call.ResponseStream.Current, heard);
+                await HandleFrameAsync(_call.ResponseStream.Current, onRecord);
         }
         catch (RpcException e)
         {
-            if (Closed.Length == 0) Closed = e.Status.Detail;
+            if (CloseReason.Length == 0) CloseReason = e.Status.Detail;
         }
     }
 
-    public Task SayAsync(ByteString record) => SendAsync(new Frame { Push = new Push { Envelopes = { record } } });
+    public Task PushAsync(ByteString record) => SendAsync(new Frame { Push = new Push { Envelopes = { record } } });
 
     /// <summary>Creates a serialised holding record for a new model.</summary>
-    public ByteString Make(int number)
+    public ByteString CreateHolding(int number)
     {
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         _seq = Math.Max(_seq + 1, (ulong)now);
@@ -87,18 +87,18 @@ internal sealed class HonestPeer : IDisposable
         _writing.Dispose();
     }
 
-    private async Task AnswerAsync(Frame frame, Action<ByteString> heard)
+    private async Task HandleFrameAsync(Frame frame, Action<ByteString> onRecord)
     {
         switch (frame.KindCase)
         {
             case Frame.KindOneofCase.Push:
-                foreach (var envelope in frame.Push.Envelopes) heard(envelope);
+                foreach (var envelope in frame.Push.Envelopes) onRecord(envelope);
                 break;
             case Frame.KindOneofCase.Ping:
                 await SendAsync(new Frame { Pong = new Pong { Nonce = frame.Ping.Nonce } });
                 break;
             case Frame.KindOneofCase.Close:
-                Closed = frame.Close.Reason;
+                CloseReason = frame.Close.Reason;
                 break;
         }
     }
@@ -116,7 +116,7 @@ internal sealed class HonestPeer : IDisposable
         }
     }
 
-    private SslClientAuthenticationOptions Tls() => new()
+    private SslClientAuthenticationOptions CreateTlsOptions() => new()
     {
         EnabledSslProtocols = SslProtocols.Tls13,
         ClientCertificates = [_certificate],

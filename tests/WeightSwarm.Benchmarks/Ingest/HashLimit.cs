@@ -15,14 +15,14 @@ internal sealed record HashLimit(int Cores, double Sha1, double Sha256)
     public double CpuSecondsPerGb => 1e9 * Cores / BytesPerSecond;
 
     public static HashLimit Measure() =>
-        new(Environment.ProcessorCount, Speed("sha1"), Speed("sha256"));
+        new(Environment.ProcessorCount, MeasureSpeed("sha1"), MeasureSpeed("sha256"));
 
     // With one process openssl measures CPU time, so other load matters little. With several it would measure wall
     // time.
-    private static double Speed(string algorithm)
+    private static double MeasureSpeed(string algorithm)
     {
         var output =
-            Command.Output("/usr/bin/openssl", "speed", "-seconds", "3", "-bytes", "16384", "-evp", algorithm);
+            Command.GetOutput("/usr/bin/openssl", "speed", "-seconds", "3", "-bytes", "16384", "-evp", algorithm);
         var last = output.Trim().Split('\n')[^1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[^1];
         return Environment.ProcessorCount * 1000 * double.Parse(last.TrimEnd('k'), CultureInfo.InvariantCulture);
     }

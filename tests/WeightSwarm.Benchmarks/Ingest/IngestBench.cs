@@ -17,7 +17,7 @@ internal static class IngestBench
 {
     private static readonly (string Name, int Shards)[] _shapes = [("4 shards", 4), ("1 file", 1)];
 
-    private const string BothAtOnce = "/usr/bin/python3 \"$1\" \"$2\" \"$3\" & sha256sum \"$2\"/*; wait";
+    private const string ConcurrentCommand = "/usr/bin/python3 \"$1\" \"$2\" \"$3\" & sha256sum \"$2\"/*; wait";
 
     private sealed record Round(Cost Ours, Cost Libtorrent, Cost Sha256Sum, Cost Together);
 
@@ -32,13 +32,13 @@ internal static class IngestBench
         foreach (var (name, shards) in _shapes)
         {
             using var files = new BenchFiles(
-                options.Text("folder", Path.GetTempPath()), "model", shards, options.Bytes("size", 2L << 30));
-            var piece = options.Bytes("piece", PieceLength.Choose(files.Bytes));
+                options.GetText("folder", Path.GetTempPath()), "model", shards, options.GetBytes("size", 2L << 30));
+            var piece = options.GetBytes("piece", PieceLength.Choose(files.Bytes));
             foreach (var cold in new[] { false, true })
-                results.Add(Measure(files, name, cold, piece, options.Number("rounds", 5)));
+                results.Add(Measure(files, name, cold, piece, options.GetNumber("rounds", 5)));
         }
         Print(limit, results);
-        if (options.Text("json", "") is { Length: > 0 } path) Save(path, limit, results);
+        if (options.GetText("json", "") is { Length: > 0 } path) Save(path, limit, results);
         return 0;
     }
 
@@ -46,28 +46,29 @@ internal static class IngestBench
     {
         var state = cold ? "cold" : "cached";
         Console.Error.WriteLine($"{name}, {state}: {rounds} rounds");
-        Agree(files, piece);
+        AssertSameHashes(files, piece);
         var measured = Enumerable.Range(0, rounds).Select(_ => new Round(
-            Ready(files, cold, () => MeasureOurs(files, piece)),
-            Ready(files, cold, () => MeasureLibtorrent(files, piece)),
-            Ready(files, cold, () => Command.Time("/usr/bin/sha256sum", files.Files)),
-            Ready(files, cold, () => Command.Time(
-                "/bin/bash", "-c", BothAtOnce, "both", Script(), files.Folder, Text(piece))))).ToArray();
+            RunWithCacheState(files, cold, () => MeasureOurs(files, piece)),
+            RunWithCacheState(files, cold, () => MeasureLibtorrent(files, piece)),
+            RunWithCacheState(files, cold, () => Command.Measure("/usr/bin/sha256sum", files.Files)),
+            RunWithCacheState(files, cold, () => Command.Measure(
+                "/bin/bash", "-c", ConcurrentCommand, "both", GetScriptPath(), files.Folder,
+                FormatNumber(piece))))).ToArray();
         return new Result(name, state, files.Bytes, piece, measured);
     }
 
-    private static Cost Ready(BenchFiles files, bool cold, Func<Cost> run)
+    private static Cost RunWithCacheState(BenchFiles files, bool cold, Func<Cost> run)
     {
-        if (cold) files.Chill();
+        if (cold) files.Evict();
         else files.Warm();
         return run();
     }
 
     /// <summary>Checks that our info hashes match libtorrent's before measuring speed.</summary>
-    private static void Agree(BenchFiles files, long piece)
+    private static void AssertSameHashes(BenchFiles files, long piece)
     {
         var ours = Hash(files, piece).Metainfo;
-        var theirs = Command.Output("/usr/bin/python3", Script(), files.Folder, Text(piece)).Trim();
+        var theirs = Command.GetOutput("/usr/bin/python3", GetScriptPath(), files.Folder, FormatNumber(piece)).Trim();
         if ($"{Convert.ToHexStringLower(ours.InfoHashV1.AsSpan())} {ours.InfoHashV2}" != theirs)
             throw new InvalidOperationException($"ours is {ours.InfoHashV2}, libtorrent's {theirs}");
     }
@@ -89,7 +90,7 @@ internal static class IngestBench
     }
 
     private static Cost MeasureLibtorrent(BenchFiles files, long piece) =>
-        Command.Time("/usr/bin/python3", Script(), files.Folder, Text(piece));
+        Command.Measure("/usr/bin/python3", GetScriptPath(), files.Folder, FormatNumber(piece));
 
     private static void Print(HashLimit limit, List<Result> results)
     {
@@ -99,11 +100,11 @@ internal static class IngestBench
         {
             Write($"{result.Files}, {result.State}, {result.Bytes / 1e9:0.00} GB, " +
                 $"pieces of {result.PieceLength >> 20} MiB");
-            Row("ours", result, round => round.Ours);
-            Row("libtorrent, then sha256sum", result, round => round.Libtorrent + round.Sha256Sum);
-            Row("both at the same time", result, round => round.Together);
-            Row("libtorrent", result, round => round.Libtorrent);
-            Row("sha256sum", result, round => round.Sha256Sum);
+            PrintRow("ours", result, round => round.Ours);
+            PrintRow("libtorrent, then sha256sum", result, round => round.Libtorrent + round.Sha256Sum);
+            PrintRow("both at the same time", result, round => round.Together);
+            PrintRow("libtorrent", result, round => round.Libtorrent);
+            PrintRow("sha256sum", result, round => round.Sha256Sum);
         }
         Write($"peak memory of this process {GetPeakBytes() >> 20} MiB");
         foreach (var result in results)
@@ -111,16 +112,16 @@ internal static class IngestBench
                 Write($"{result.Files}, {result.State}: {ratio:0.00} {name}");
     }
 
-    private static void Row(string name, Result result, Func<Round, Cost> of)
+    private static void PrintRow(string name, Result result, Func<Round, Cost> selector)
     {
-        var rate = result.Bytes / 1e6 / Cost.Median(result.Rounds.Select(r => of(r).Seconds));
-        var cpu = 1e9 * Cost.Median(result.Rounds.Select(r => of(r).CpuSeconds)) / result.Bytes;
+        var rate = result.Bytes / 1e6 / Cost.Median(result.Rounds.Select(r => selector(r).Seconds));
+        var cpu = 1e9 * Cost.Median(result.Rounds.Select(r => selector(r).CpuSeconds)) / result.Bytes;
         Write($"  {name,-28}{rate,7:0} MB/s   {cpu,6:0.000} s of processor per GB");
     }
 
     private static SortedDictionary<string, double> ComputeRatios(HashLimit limit, Result result)
     {
-        double Median(Func<Round, double> of) => Cost.Median(result.Rounds.Select(of));
+        double Median(Func<Round, double> selector) => Cost.Median(result.Rounds.Select(selector));
         return new SortedDictionary<string, double>(StringComparer.Ordinal)
         {
             ["of the limit"] = Median(r => result.Bytes / r.Ours.Seconds / limit.BytesPerSecond),
@@ -147,10 +148,10 @@ internal static class IngestBench
         return self.PeakWorkingSet64;
     }
 
-    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string FormatNumber(long number) => number.ToString(CultureInfo.InvariantCulture);
 
     private static void Write(string line) => Console.WriteLine(line);
 
-    private static string Script([CallerFilePath] string here = "") =>
+    private static string GetScriptPath([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "hash_with_libtorrent.py");
 }

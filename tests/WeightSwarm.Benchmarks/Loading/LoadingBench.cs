@@ -21,10 +21,10 @@ internal static class LoadingBench
     {
         var options = new BenchOptions(arguments, "bytes", "rounds", "folder", "json");
         using var files = new BenchFiles(
-            options.Text("folder", Path.GetTempPath()), "model", 1, options.Bytes("bytes", 1L << 30));
-        var readings = RunAsync(files, options.Number("rounds", 5)).GetAwaiter().GetResult();
+            options.GetText("folder", Path.GetTempPath()), "model", 1, options.GetBytes("bytes", 1L << 30));
+        var readings = RunAsync(files, options.GetNumber("rounds", 5)).GetAwaiter().GetResult();
         Print(readings, files.Bytes);
-        if (options.Text("json", "") is { Length: > 0 } path)
+        if (options.GetText("json", "") is { Length: > 0 } path)
             Report.Save(path, "loading", new { files.Bytes, Readings = readings });
         return 0;
     }
@@ -68,16 +68,16 @@ internal static class LoadingBench
     private static Reading Hash(string file, int round)
     {
         var started = Stopwatch.GetTimestamp();
-        Command.Output("openssl", "dgst", "-sha256", file);
+        Command.GetOutput("openssl", "dgst", "-sha256", file);
         return new Reading(Rival, round, Stopwatch.GetElapsedTime(started).TotalSeconds, 0);
     }
 
     private static Reading Read(string url, int round)
     {
-        var said = Command.Output(
+        var times = Command.GetOutput(
             "curl", "--silent", "--fail", "--output", "/dev/null", "--write-out", "%{time_total} %{time_starttransfer}",
             url).Split(' ').Select(number => double.Parse(number, CultureInfo.InvariantCulture)).ToArray();
-        return new Reading(Ours, round, said[0], said[1] * 1000);
+        return new Reading(Ours, round, times[0], times[1] * 1000);
     }
 
     private static void Print(List<Reading> readings, long bytes)

@@ -33,20 +33,20 @@ internal sealed class DaemonProcess : IAsyncDisposable
         var process = new PeerProcess(
             Executable, "--state", state, "daemon", "--listen", "127.0.0.1",
             "--gossip-port", "0", "--torrent-port", "0", "--http-port", "0");
-        await process.LineAsync("listening on");
+        await process.WaitForLineAsync("listening on");
         return (new DaemonProcess(process, state), Stopwatch.GetElapsedTime(started));
     }
 
     /// <summary>Measures CPU use over the given time, as a fraction of one core.</summary>
-    public async Task<double> CpuShareAsync(TimeSpan time)
+    public async Task<double> MeasureCpuShareAsync(TimeSpan time)
     {
-        var (cpu, from) = (_process.CpuSeconds(), Stopwatch.GetTimestamp());
+        var (cpu, from) = (_process.GetCpuSeconds(), Stopwatch.GetTimestamp());
         await Pause.WhileMeasuringAsync(time);
-        return (_process.CpuSeconds() - cpu) / Stopwatch.GetElapsedTime(from).TotalSeconds;
+        return (_process.GetCpuSeconds() - cpu) / Stopwatch.GetElapsedTime(from).TotalSeconds;
     }
 
     /// <summary>Returns a field of /proc/PID/status in bytes: VmRSS, RssAnon or VmHWM.</summary>
-    public long Memory(string name)
+    public long GetMemoryBytes(string name)
     {
         var line = File.ReadLines($"/proc/{_process.Id}/status")
             .First(line => line.StartsWith($"{name}:", StringComparison.Ordinal));
@@ -58,8 +58,8 @@ internal sealed class DaemonProcess : IAsyncDisposable
     public async Task<TimeSpan> StopAsync()
     {
         var from = Stopwatch.GetTimestamp();
-        Command.Output("/bin/kill", "-TERM", _process.Id.ToString(CultureInfo.InvariantCulture));
-        await _process.Reading;
+        Command.GetOutput("/bin/kill", "-TERM", _process.Id.ToString(CultureInfo.InvariantCulture));
+        await _process.OutputCompleted;
         return Stopwatch.GetElapsedTime(from);
     }
 

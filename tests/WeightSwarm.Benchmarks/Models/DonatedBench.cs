@@ -16,13 +16,13 @@ internal static class DonatedBench
     public static int Run(BenchOptions options)
     {
         var name = $"weightswarm-donated-{Guid.NewGuid():N}"[..30];
-        var root = Path.Combine(options.Text("folder", Path.GetTempPath()), name);
+        var root = Path.Combine(options.GetText("folder", Path.GetTempPath()), name);
         try
         {
-            var idle = TimeSpan.FromSeconds(options.Number("seconds", 60));
-            var result = MeasureAsync(root, options.Number("models", 2000), idle).GetAwaiter().GetResult();
+            var idle = TimeSpan.FromSeconds(options.GetNumber("seconds", 60));
+            var result = MeasureAsync(root, options.GetNumber("models", 2000), idle).GetAwaiter().GetResult();
             Print(result);
-            if (options.Text("json", "") is { Length: > 0 } path) Report.Save(path, "models-donated", result);
+            if (options.GetText("json", "") is { Length: > 0 } path) Report.Save(path, "models-donated", result);
             return 0;
         }
         finally
@@ -33,7 +33,7 @@ internal static class DonatedBench
 
     private static async Task<Result> MeasureAsync(string root, int models, TimeSpan idle)
     {
-        ModelsBench.Make(root, models);
+        ModelsBench.CreateModels(root, models);
         var (source, _) = await DaemonProcess.StartAsync(Path.Combine(root, "a"));
         await using (source)
         {
@@ -68,16 +68,16 @@ internal static class DonatedBench
         {
             await daemon.Control.JoinNetworkAsync(new JoinNetworkRequest { Invite = invite });
             while ((await daemon.Control.ListAsync(new ListRequest())).Models.Count < models.Count)
-                await Pause.BeforeLookingAgainAsync();
+                await Pause.BetweenPollsAsync();
             // The planner fetches nothing until there is a donation.
-            Copy(root, donation, models);
+            StageModels(root, donation, models);
             var from = TimeProvider.System.GetTimestamp();
             await daemon.Control.DonateAsync(new DonateRequest { Bytes = 10_000_000_000, Path = donation });
             Directory.Delete(Path.Combine(donation, "models"));
             Directory.Move($"{donation}-models", Path.Combine(donation, "models"));
-            await ModelsBench.HoldsAsync(daemon, models.Count);
+            await ModelsBench.WaitUntilHeldAsync(daemon, models.Count);
             var verify = TimeProvider.System.GetElapsedTime(from).TotalSeconds;
-            await ModelsBench.SettlesAsync(daemon);
+            await ModelsBench.WaitUntilIdleAsync(daemon);
             return (verify, (await daemon.StopAsync()).TotalSeconds);
         }
     }
@@ -89,24 +89,24 @@ internal static class DonatedBench
         var (daemon, _) = await DaemonProcess.StartAsync(Path.Combine(root, "b"));
         await using (daemon)
         {
-            await ModelsBench.HoldsAsync(daemon, models);
+            await ModelsBench.WaitUntilHeldAsync(daemon, models);
             var start = TimeProvider.System.GetElapsedTime(from).TotalSeconds;
-            await ModelsBench.SettlesAsync(daemon);
-            var share = await daemon.CpuShareAsync(idle);
+            await ModelsBench.WaitUntilIdleAsync(daemon);
+            var share = await daemon.MeasureCpuShareAsync(idle);
             return new Result(
-                models, verify, stop, start, share, daemon.Memory("VmRSS"), daemon.Memory("RssAnon"));
+                models, verify, stop, start, share, daemon.GetMemoryBytes("VmRSS"), daemon.GetMemoryBytes("RssAnon"));
         }
     }
 
     /// <summary>Stages the files next to the future donation, to be moved to DONATION/models/MODEL-ID/NAME.</summary>
-    private static void Copy(string root, string donation, List<ModelInfo> models)
+    private static void StageModels(string root, string donation, List<ModelInfo> models)
     {
         for (var i = 0; i < models.Count; i++)
         {
             var name = models[i].Name.Replace("/", "--", StringComparison.Ordinal);
             var folder = Path.Combine($"{donation}-models", models[i].InfoHashV2, name);
             Directory.CreateDirectory(folder);
-            foreach (var file in Directory.EnumerateFiles(ModelsBench.FolderOf(root, i)))
+            foreach (var file in Directory.EnumerateFiles(ModelsBench.GetFolder(root, i)))
                 File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
         }
     }
@@ -115,9 +115,9 @@ internal static class DonatedBench
     {
         Console.WriteLine($"{r.Models} models verified in a donation in {r.VerifySeconds:0} s, " +
             $"stopped in {r.StopSeconds:0.0} s");
-        ModelsBench.Row("start", $"{r.StartSeconds:0.0} s", r.StartSeconds / 30);
-        ModelsBench.Row("idle", $"{r.IdleShare:P2} of a core", r.IdleShare / 0.02);
-        ModelsBench.Row("resident memory", $"{r.ResidentBytes / 1e6:0} MB", r.ResidentBytes / 400e6);
+        ModelsBench.PrintRow("start", $"{r.StartSeconds:0.0} s", r.StartSeconds / 30);
+        ModelsBench.PrintRow("idle", $"{r.IdleShare:P2} of a core", r.IdleShare / 0.02);
+        ModelsBench.PrintRow("resident memory", $"{r.ResidentBytes / 1e6:0} MB", r.ResidentBytes / 400e6);
         Console.WriteLine($"of which anonymous memory {r.AnonymousBytes / 1e6:0} MB");
     }
 }

@@ -19,16 +19,16 @@ internal static class ModelsBench
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "models", "seconds", "place", "folder", "json");
-        if (options.Text("place", "folder") == "donation") return DonatedBench.Run(options);
+        if (options.GetText("place", "folder") == "donation") return DonatedBench.Run(options);
         // Keep the name short: the control socket's path length is limited.
         var name = $"weightswarm-models-{Guid.NewGuid():N}"[..30];
-        var root = Path.Combine(options.Text("folder", Path.GetTempPath()), name);
+        var root = Path.Combine(options.GetText("folder", Path.GetTempPath()), name);
         try
         {
-            var idle = TimeSpan.FromSeconds(options.Number("seconds", 60));
-            var result = MeasureAsync(root, options.Number("models", 2000), idle).GetAwaiter().GetResult();
+            var idle = TimeSpan.FromSeconds(options.GetNumber("seconds", 60));
+            var result = MeasureAsync(root, options.GetNumber("models", 2000), idle).GetAwaiter().GetResult();
             Print(result);
-            if (options.Text("json", "") is { Length: > 0 } path) Report.Save(path, "models", result);
+            if (options.GetText("json", "") is { Length: > 0 } path) Report.Save(path, "models", result);
             return 0;
         }
         finally
@@ -40,7 +40,7 @@ internal static class ModelsBench
     private static async Task<Result> MeasureAsync(string root, int models, TimeSpan idle)
     {
         var state = Path.Combine(root, "state");
-        Make(root, models);
+        CreateModels(root, models);
         var (first, _) = await DaemonProcess.StartAsync(state);
         TimeSpan stop;
         double share, seconds;
@@ -55,18 +55,18 @@ internal static class ModelsBench
                 if (i % 100 == 99) Console.Error.WriteLine($"{i + 1} of {models} added");
             }
             seconds = TimeProvider.System.GetElapsedTime(from).TotalSeconds;
-            share = await first.CpuShareAsync(idle);
+            share = await first.MeasureCpuShareAsync(idle);
             stop = await first.StopAsync();
         }
         var (second, start) = await DaemonProcess.StartAsync(state);
         await using (second)
         {
-            await HoldsAsync(second, models);
-            await SettlesAsync(second);
-            var later = await second.CpuShareAsync(idle);
+            await WaitUntilHeldAsync(second, models);
+            await WaitUntilIdleAsync(second);
+            var later = await second.MeasureCpuShareAsync(idle);
             return new Result(
-                models, seconds, share, stop.TotalSeconds, start.TotalSeconds, later, second.Memory("VmRSS"),
-                second.Memory("RssAnon"));
+                models, seconds, share, stop.TotalSeconds, start.TotalSeconds, later, second.GetMemoryBytes("VmRSS"),
+                second.GetMemoryBytes("RssAnon"));
         }
     }
 
@@ -74,59 +74,59 @@ internal static class ModelsBench
     public static async Task<ModelInfo> AddAsync(DaemonProcess daemon, string root, int model)
     {
         using var call = daemon.Control.Add(
-            new AddRequest { Path = FolderOf(root, model), Name = $"bench/m{model}", Licence = "MIT" });
+            new AddRequest { Path = GetFolder(root, model), Name = $"bench/m{model}", Licence = "MIT" });
         ModelInfo? added = null;
         while (await call.ResponseStream.MoveNext(default)) added = call.ResponseStream.Current.Result?.Model ?? added;
         return added ?? throw new InvalidOperationException($"model {model} was not added");
     }
 
     /// <summary>Waits until the daemon holds the given number of single-slice models.</summary>
-    public static async Task HoldsAsync(DaemonProcess daemon, int models)
+    public static async Task WaitUntilHeldAsync(DaemonProcess daemon, int models)
     {
         while (true)
         {
             var status = await daemon.Control.StatusAsync(new StatusRequest());
             if (status.SlicesHeld == models) return;
-            await Pause.BeforeLookingAgainAsync();
+            await Pause.BetweenPollsAsync();
         }
     }
 
     /// <summary>Waits until startup work is done, meaning one second of low CPU use.</summary>
-    public static async Task SettlesAsync(DaemonProcess daemon)
+    public static async Task WaitUntilIdleAsync(DaemonProcess daemon)
     {
         for (var second = 0; second < MaxSettlingSeconds; second++)
-            if (await daemon.CpuShareAsync(TimeSpan.FromSeconds(1)) < SettledShare) return;
+            if (await daemon.MeasureCpuShareAsync(TimeSpan.FromSeconds(1)) < SettledShare) return;
         throw new InvalidOperationException(
             $"the daemon still uses over {SettledShare:P0} of a core {MaxSettlingSeconds} s after startup");
     }
 
     /// <summary>Creates model folders with one small weight file each.</summary>
-    public static void Make(string root, int models)
+    public static void CreateModels(string root, int models)
     {
         var random = new Random(20_260_101);
         var weights = new byte[WeightBytes];
         for (var i = 0; i < models; i++)
         {
-            Directory.CreateDirectory(FolderOf(root, i));
+            Directory.CreateDirectory(GetFolder(root, i));
             random.NextBytes(weights);
-            File.WriteAllBytes(Path.Combine(FolderOf(root, i), "weights.bin"), weights);
-            File.WriteAllText(Path.Combine(FolderOf(root, i), "config.json"), "{}");
+            File.WriteAllBytes(Path.Combine(GetFolder(root, i), "weights.bin"), weights);
+            File.WriteAllText(Path.Combine(GetFolder(root, i), "config.json"), "{}");
         }
     }
 
-    public static string FolderOf(string root, int model) =>
+    public static string GetFolder(string root, int model) =>
         Path.Combine(root, "models", model.ToString(CultureInfo.InvariantCulture));
 
     private static void Print(Result r)
     {
         Console.WriteLine($"{r.Models} models added in {r.AddSeconds:0} s, stopped in {r.StopSeconds:0.0} s");
         Console.WriteLine($"idle after adding {r.IdleShare:P2} of a core");
-        Row("start", $"{r.StartSeconds:0.0} s", r.StartSeconds / 30);
-        Row("idle", $"{r.IdleShareAfterRestart:P2} of a core", r.IdleShareAfterRestart / 0.02);
-        Row("resident memory", $"{r.ResidentBytes / 1e6:0} MB", r.ResidentBytes / 400e6);
+        PrintRow("start", $"{r.StartSeconds:0.0} s", r.StartSeconds / 30);
+        PrintRow("idle", $"{r.IdleShareAfterRestart:P2} of a core", r.IdleShareAfterRestart / 0.02);
+        PrintRow("resident memory", $"{r.ResidentBytes / 1e6:0} MB", r.ResidentBytes / 400e6);
         Console.WriteLine($"of which anonymous memory {r.AnonymousBytes / 1e6:0} MB");
     }
 
-    public static void Row(string what, string got, double ofAsked) =>
-        Console.WriteLine($"{what,-16} {got,20} {ofAsked,6:0.00} of the limit");
+    public static void PrintRow(string label, string measured, double shareOfLimit) =>
+        Console.WriteLine($"{label,-16} {measured,20} {shareOfLimit,6:0.00} of the limit");
 }

@@ -24,7 +24,7 @@ public class CandidateBenchmarks
     {
         for (var i = 0; i < Candidates; i++)
         {
-            var id = PlannerBenchmarks.Id(i);
+            var id = PlannerBenchmarks.CreateId(i);
             (_digests[i], _places[i], _eligible[i]) = (Rendezvous.ComputeNodeDigest(id), i, true);
             _weights[i] = Rendezvous.GetWeight((long)(i + 1) << 30);
             _ids[i] = id.Hash.ToArray();
@@ -35,10 +35,10 @@ public class CandidateBenchmarks
     [Benchmark(Baseline = true, OperationsPerInvoke = Candidates)]
     public ulong Score()
     {
-        var least = ulong.MaxValue;
+        var min = ulong.MaxValue;
         for (var i = 0; i < _digests.Length; i++)
-            least = Math.Min(least, Rendezvous.ComputeScore(Group, _digests[i], _weights[i]));
-        return least;
+            min = Math.Min(min, Rendezvous.ComputeScore(Group, _digests[i], _weights[i]));
+        return min;
     }
 
     /// <summary>Scores all candidates and computes one node's rank.</summary>
@@ -53,29 +53,29 @@ public class CandidateBenchmarks
     [Benchmark(OperationsPerInvoke = Candidates)]
     public double ScoreInFloatingPoint()
     {
-        var least = double.MaxValue;
+        var min = double.MaxValue;
         for (var i = 0; i < _digests.Length; i++)
         {
             var uniform = (Rendezvous.Draw(Group, _digests[i]) + 1.0) / 18446744073709551616.0;
-            least = Math.Min(least, -Math.Log2(uniform) / _weights[i]);
+            min = Math.Min(min, -Math.Log2(uniform) / _weights[i]);
         }
-        return least;
+        return min;
     }
 
     /// <summary>Computes a cryptographic hash for every candidate.</summary>
     [Benchmark(OperationsPerInvoke = Candidates)]
     public double ScoreBySha256()
     {
-        Span<byte> names = stackalloc byte[40], hash = stackalloc byte[32];
-        BinaryPrimitives.WriteUInt64BigEndian(names, Group);
-        var least = double.MaxValue;
+        Span<byte> input = stackalloc byte[40], hash = stackalloc byte[32];
+        BinaryPrimitives.WriteUInt64BigEndian(input, Group);
+        var min = double.MaxValue;
         for (var i = 0; i < _ids.Length; i++)
         {
-            _ids[i].CopyTo(names[8..]);
-            SHA256.HashData(names, hash);
+            _ids[i].CopyTo(input[8..]);
+            SHA256.HashData(input, hash);
             var uniform = (BinaryPrimitives.ReadUInt64BigEndian(hash) + 1.0) / 18446744073709551616.0;
-            least = Math.Min(least, -Math.Log2(uniform) / _weights[i]);
+            min = Math.Min(min, -Math.Log2(uniform) / _weights[i]);
         }
-        return least;
+        return min;
     }
 }

@@ -31,7 +31,8 @@ public class PlannerBenchmarks
     };
 
     private readonly Planner _planner = new();
-    private SwarmView _healthy = null!, _oneLost = null!, _thin = null!, _thinInPlaces = null!, _oneDeficit = null!;
+    private SwarmView _healthy = null!, _oneLost = null!, _underReplicated = null!,
+        _underReplicatedWithLocations = null!, _oneDeficit = null!;
     private bool _lost;
 
     [Params(1_000, 10_000)]
@@ -40,12 +41,12 @@ public class PlannerBenchmarks
     [GlobalSetup]
     public void Setup()
     {
-        _healthy = View(Nodes, models: 1_000, holdersPerModel: 20, target: 5);
-        _oneLost = _healthy with { Version = 2, Nodes = WithoutOne(_healthy) };
-        _thin = View(Nodes, models: 1_000, holdersPerModel: 20, target: 8);
-        _thinInPlaces = InPlaces(_thin);
-        _oneDeficit = View(Nodes, models: 1, holdersPerModel: 2, target: 3, slices: 1);
-        if (DeficitsAfterTheLoss(_oneLost) == 0) throw new InvalidOperationException("the lost node held nothing");
+        _healthy = CreateView(Nodes, models: 1_000, holdersPerModel: 20, target: 5);
+        _oneLost = _healthy with { Version = 2, Nodes = MarkOneAbsent(_healthy) };
+        _underReplicated = CreateView(Nodes, models: 1_000, holdersPerModel: 20, target: 8);
+        _underReplicatedWithLocations = WithLocations(_underReplicated);
+        _oneDeficit = CreateView(Nodes, models: 1, holdersPerModel: 2, target: 3, slices: 1);
+        if (CountPlanSteps(_oneLost) == 0) throw new InvalidOperationException("the lost node held nothing");
     }
 
     [Benchmark]
@@ -60,12 +61,12 @@ public class PlannerBenchmarks
     }
 
     [Benchmark]
-    public int PassOver50000SlicesAllWithDeficit() => new Planner().Plan(_thin, _own, _now).Steps.Length;
+    public int PassOver50000SlicesAllWithDeficit() => new Planner().Plan(_underReplicated, _own, _now).Steps.Length;
 
     /// <summary>All slices have a deficit, and nodes declare one of 300 autonomous systems and 40 countries.</summary>
     [Benchmark]
     public int PassOver50000SlicesAllWithDeficitInPlaces() =>
-        new Planner().Plan(_thinInPlaces, _own, _now).Steps.Length;
+        new Planner().Plan(_underReplicatedWithLocations, _own, _now).Steps.Length;
 
     [Benchmark]
     public int PassOverOneDeficit() => new Planner().Plan(_oneDeficit, _own, _now).Steps.Length;
@@ -73,17 +74,17 @@ public class PlannerBenchmarks
     [Benchmark]
     public int HealthOf50000Slices() => HealthReport.FromView(_healthy, _now).Models.Length;
 
-    private int DeficitsAfterTheLoss(SwarmView view) => new Planner().Plan(view, _own, _now).Steps.Length;
+    private int CountPlanSteps(SwarmView view) => new Planner().Plan(view, _own, _now).Steps.Length;
 
     /// <summary>Marks the node holding the most models as absent beyond its grace period.</summary>
-    private ImmutableSortedDictionary<NodeId, NodeView> WithoutOne(SwarmView view)
+    private ImmutableSortedDictionary<NodeId, NodeView> MarkOneAbsent(SwarmView view)
     {
-        var most = view.Models.SelectMany(m => m.Holders).GroupBy(h => h.Node).MaxBy(g => g.Count())!.Key;
+        var busiest = view.Models.SelectMany(m => m.Holders).GroupBy(h => h.Node).MaxBy(g => g.Count())!.Key;
         return view.Nodes.SetItem(
-            most, view.Nodes[most] with { AbsentSinceMs = _now.MonotonicMs - Timings.Real.GraceMs - 1 });
+            busiest, view.Nodes[busiest] with { AbsentSinceMs = _now.MonotonicMs - Timings.Real.GraceMs - 1 });
     }
 
-    private static SwarmView InPlaces(SwarmView view) => view with
+    private static SwarmView WithLocations(SwarmView view) => view with
     {
         Nodes = view.Nodes.Values.Select((node, n) => node with
         {
@@ -92,7 +93,7 @@ public class PlannerBenchmarks
         }).ToImmutableSortedDictionary(node => node.Id, node => node),
     };
 
-    internal static NodeId Id(int number)
+    internal static NodeId CreateId(int number)
     {
         var name = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(name, number);
@@ -100,34 +101,35 @@ public class PlannerBenchmarks
     }
 
     /// <summary>Each slice is held by a quarter of its model's holders, or by all when there are few.</summary>
-    private static SwarmView View(int nodes, int models, int holdersPerModel, int target, int slices = Slices) => new()
+    private static SwarmView CreateView(int nodes, int models, int holdersPerModel, int target, int slices = Slices) =>
+        new()
     {
         Version = 1,
-        Self = Id(0),
+        Self = CreateId(0),
         Policy = new Policy(target, Timings.Real, DomainRule.Subnet, 1L << 30),
         EpochSalt = Hash256.Compute("salt"u8),
-        Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(Id, n => new NodeView
+        Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NodeView
         {
-            Id = Id(n),
+            Id = CreateId(n),
             DonatedBytes = 1L << 41,
             FreeBytes = 1L << 40,
             Subnets = [$"v4:10.{n / 250}.{n % 250}.0/24"],
         }),
-        Models = [.. Enumerable.Range(0, models).Select(m => Model(m, nodes, holdersPerModel, slices))],
+        Models = [.. Enumerable.Range(0, models).Select(m => CreateModel(m, nodes, holdersPerModel, slices))],
     };
 
-    private static ModelView Model(int number, int nodes, int holders, int slices)
+    private static ModelView CreateModel(int number, int nodes, int holders, int slices)
     {
-        var every = holders < 4 ? 1 : 4;
+        var stride = holders < 4 ? 1 : 4;
         var statements = Enumerable.Range(0, holders).Select(h => new Holder(
-            Id(1 + (number * 7 + h) % (nodes - 1)),
-            SliceSet.Create(Enumerable.Range(0, slices).Where(s => (s + h) % every == 0)), SliceSet.Empty, false));
-        return new ModelView(EntryOf(number, slices), [.. statements.OrderBy(h => h.Node)], []);
+            CreateId(1 + (number * 7 + h) % (nodes - 1)),
+            SliceSet.Create(Enumerable.Range(0, slices).Where(s => (s + h) % stride == 0)), SliceSet.Empty, false));
+        return new ModelView(CreateEntry(number, slices), [.. statements.OrderBy(h => h.Node)], []);
     }
 
-    private static Entry EntryOf(int number, int slices) => new()
+    private static Entry CreateEntry(int number, int slices) => new()
     {
-        ModelId = Id(1_000_000 + number).Hash,
+        ModelId = CreateId(1_000_000 + number).Hash,
         Model = $"org/model-{number}",
         Revision = "main",
         InfoHashV1 = [],

@@ -23,23 +23,23 @@ internal static class SeedingBench
     public static int Run(string[] arguments)
     {
         if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("mounting the slow disk requires root");
-        if (OwnNetwork.Enter("seeding", arguments) is { } code) return code;
-        OwnNetwork.SetUp();
+        if (NetworkNamespace.Enter("seeding", arguments) is { } code) return code;
+        NetworkNamespace.SetUp();
         var options = new BenchOptions(arguments, "bytes", "rounds", "times", "source", "target", "also", "json");
-        var bytes = options.Bytes("bytes", 128L << 20);
+        var bytes = options.GetBytes("bytes", 128L << 20);
         var readings = RunAsync(options, bytes).GetAwaiter().GetResult();
         Print(readings, bytes);
-        if (options.Text("json", "") is { Length: > 0 } path)
+        if (options.GetText("json", "") is { Length: > 0 } path)
             Report.Save(path, "seeding", new { Bytes = bytes, Readings = readings });
         return 0;
     }
 
     private static async Task<List<Reading>> RunAsync(BenchOptions options, long bytes)
     {
-        using var scratch = new Scratch(options.Text("target", Path.GetTempPath()));
-        using var files = new BenchFiles(options.Text("source", Path.GetTempPath()), "model", 1, bytes);
+        using var scratch = new Scratch(options.GetText("target", Path.GetTempPath()));
+        using var files = new BenchFiles(options.GetText("source", Path.GetTempPath()), "model", 1, bytes);
         var payload = await SpeedBench.PrepareAsync(files, scratch.Work);
-        var ways = new List<(string Name, Func<string, Task<double>> Read)>
+        var methods = new List<(string Name, Func<string, Task<double>> Read)>
         {
             (Plain, folder => Task.FromResult(ReadInOrder(folder))),
             ("1 peer", folder => SeedAsync(payload, folder, 1, [])),
@@ -48,19 +48,19 @@ internal static class SeedingBench
             ("1, from memory", _ => SeedAsync(payload, files.Root, 1, [])),
             ("3, from memory", _ => SeedAsync(payload, files.Root, 3, [])),
         };
-        foreach (var also in options.Text("also", "").Split(',', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var also in options.GetText("also", "").Split(',', StringSplitOptions.RemoveEmptyEntries))
             foreach (var peers in new[] { 1, 3 })
-                ways.Add(($"{peers}, {also}", folder => SeedAsync(payload, folder, peers, also.Split('+'))));
+                methods.Add(($"{peers}, {also}", folder => SeedAsync(payload, folder, peers, also.Split('+'))));
         var readings = new List<Reading>();
-        for (var round = 1; round <= options.Number("rounds", 3); round++)
-            foreach (var (name, read) in ways)
+        for (var round = 1; round <= options.GetNumber("rounds", 3); round++)
+            foreach (var (name, read) in methods)
             {
                 // Warm the backing files, so that the only delay is the simulated one.
                 files.Warm();
                 await using var disk = await SlowDisk.MountAsync(
-                    files.Root, Path.Combine(scratch.Work, "disk"), options.Number("times", 5));
+                    files.Root, Path.Combine(scratch.Work, "disk"), options.GetNumber("times", 5));
                 var seconds = await read(disk.Folder);
-                readings.Add(new Reading(name, round, seconds, await disk.EndAsync()));
+                readings.Add(new Reading(name, round, seconds, await disk.UnmountAsync()));
                 Console.Error.WriteLine($"round {round}: {name} {bytes / 1e6 / seconds:0} MB/s");
             }
         return readings;
@@ -82,19 +82,19 @@ internal static class SeedingBench
 
     private static async Task<double> SeedAsync(Payload payload, string folder, int peers, string[] settings)
     {
-        await using var seeder = Peer(payload, folder, 11, ["seed", .. settings]);
-        var port = (await seeder.LineAsync("port "))[5..];
-        await seeder.LineAsync("ready");
+        await using var seeder = StartPeer(payload, folder, 11, ["seed", .. settings]);
+        var port = (await seeder.WaitForLineAsync("port "))[5..];
+        await seeder.WaitForLineAsync("ready");
         var target = Directory.CreateDirectory(Path.Combine(payload.Work, "fetched")).FullName;
         var fetching = new List<PeerProcess>();
         try
         {
             for (var i = 0; i < peers; i++)
-                fetching.Add(Peer(payload, Path.Combine(target, $"{i}"), 21 + i, ["leech", .. settings]));
-            foreach (var peer in fetching) await peer.LineAsync("ready");
+                fetching.Add(StartPeer(payload, Path.Combine(target, $"{i}"), 21 + i, ["leech", .. settings]));
+            foreach (var peer in fetching) await peer.WaitForLineAsync("ready");
             var start = Stopwatch.GetTimestamp();
-            foreach (var peer in fetching) peer.Tell($"connect 127.0.0.11 {port}");
-            foreach (var peer in fetching) await peer.LineAsync("finished");
+            foreach (var peer in fetching) peer.WriteLine($"connect 127.0.0.11 {port}");
+            foreach (var peer in fetching) await peer.WaitForLineAsync("finished");
             return Stopwatch.GetElapsedTime(start).TotalSeconds;
         }
         finally
@@ -104,9 +104,9 @@ internal static class SeedingBench
         }
     }
 
-    private static PeerProcess Peer(Payload payload, string folder, int address, string[] role) =>
+    private static PeerProcess StartPeer(Payload payload, string folder, int address, string[] role) =>
         new(Environment.ProcessPath!, [
-            OwnPeer.Verb, payload.Hybrid, folder,
+            EnginePeer.CommandName, payload.Hybrid, folder,
             string.Create(CultureInfo.InvariantCulture, $"127.0.0.{address}"), .. role,
         ]);
 

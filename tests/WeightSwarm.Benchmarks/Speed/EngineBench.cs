@@ -17,7 +17,7 @@ internal static class EngineBench
         "tick_interval=500", "unchoke_slots_limit=8",
     ];
 
-    private static readonly TimeSpan _cut = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>Transfers with one changed setting, paired with transfers using the defaults.</summary>
     internal sealed record Row(string Setting, Transfer[] Changed, Transfer[] Beside)
@@ -40,68 +40,69 @@ internal static class EngineBench
         var options = new BenchOptions(
             arguments, "bytes", "rounds", "source", "target", "settings", "json", "markdown");
         var (rows, starts) = RunAsync(options).GetAwaiter().GetResult();
-        var table = Table(rows, starts, options.Bytes("bytes", 1L << 30), options.Number("rounds", 3));
+        var table = FormatTable(rows, starts, options.GetBytes("bytes", 1L << 30), options.GetNumber("rounds", 3));
         Console.Write(table);
-        if (options.Text("json", "") is { Length: > 0 } json)
+        if (options.GetText("json", "") is { Length: > 0 } json)
             Report.Save(json, "engine", new
             {
-                Bytes = options.Bytes("bytes", 1L << 30),
+                Bytes = options.GetBytes("bytes", 1L << 30),
                 Starts = starts,
                 Rows = rows,
             });
-        if (options.Text("markdown", "") is { Length: > 0 } markdown) File.WriteAllText(markdown, table);
+        if (options.GetText("markdown", "") is { Length: > 0 } markdown) File.WriteAllText(markdown, table);
         return 0;
     }
 
     private static async Task<(List<Row> Rows, Starts Starts)> RunAsync(BenchOptions options)
     {
-        using var scratch = new Scratch(options.Text("target", Path.GetTempPath()));
+        using var scratch = new Scratch(options.GetText("target", Path.GetTempPath()));
         using var files = new BenchFiles(
-            options.Text("source", Path.GetTempPath()), "model", 4, options.Bytes("bytes", 1L << 30), alone: true);
+            options.GetText("source", Path.GetTempPath()), "model", 4, options.GetBytes("bytes", 1L << 30),
+            weightsOnly: true);
         var payload = await SpeedBench.PrepareAsync(files, scratch.Work);
         var rows = new List<Row>();
-        var named = options.Text("settings", "");
+        var named = options.GetText("settings", "");
         foreach (var setting in named.Length > 0 ? named.Split(',') : _settings)
         {
-            rows.Add(await MeasureAsync(payload, scratch, setting, options.Number("rounds", 3)));
+            rows.Add(await MeasureAsync(payload, scratch, setting, options.GetNumber("rounds", 3)));
             Console.Error.WriteLine($"{setting}: {Cost.Median(rows[^1].Ratios):0.00}");
         }
-        return (rows, await StartsAsync(payload));
+        return (rows, await MeasureStartsAsync(payload));
     }
 
     private static async Task<Row> MeasureAsync(Payload payload, Scratch scratch, string setting, int rounds)
     {
-        await using var own = EngineRival.Ours(payload);
-        await using var other = EngineRival.Ours(payload, "other", setting.Split('+'));
+        await using var own = EngineBenchClient.Ours(payload);
+        await using var other = EngineBenchClient.Ours(payload, "other", setting.Split('+'));
         await own.StartSeedersAsync(1);
         await other.StartSeedersAsync(1);
-        var (changed, beside) = (new List<Transfer>(), new List<Transfer>());
+        var (changed, baseline) = (new List<Transfer>(), new List<Transfer>());
         for (var round = 1; round <= rounds; round++)
         {
             // Alternate the order, because the second transfer finds the disk in a different state.
-            Rival[] order = round % 2 == 0 ? [own, other] : [other, own];
-            foreach (var rival in order)
-                (rival == own ? beside : changed).Add(
-                    await scratch.FetchAsync(rival, payload, round, _cut, cold: false));
+            BenchClient[] order = round % 2 == 0 ? [own, other] : [other, own];
+            foreach (var client in order)
+                (client == own ? baseline : changed).Add(
+                    await scratch.FetchAsync(client, payload, round, _timeLimit, cold: false));
         }
-        return new Row(setting, [.. changed], [.. beside]);
+        return new Row(setting, [.. changed], [.. baseline]);
     }
 
-    private static async Task<Starts> StartsAsync(Payload payload)
+    private static async Task<Starts> MeasureStartsAsync(Payload payload)
     {
         var seconds = new List<double>();
-        foreach (var make in new[] { () => EngineRival.Ours(payload), () => EngineRival.Checking(payload) })
+        foreach (var make in new[] { () => EngineBenchClient.Ours(payload), () => EngineBenchClient.Checking(payload) })
         {
             payload.Files.Warm();
-            await using var rival = make();
+            await using var client = make();
             var start = Stopwatch.GetTimestamp();
-            await rival.StartSeedersAsync(1);
+            await client.StartSeedersAsync(1);
             seconds.Add(Stopwatch.GetElapsedTime(start).TotalSeconds);
         }
         return new Starts(seconds[0], seconds[1]);
     }
 
-    private static string Table(List<Row> rows, Starts starts, long bytes, int rounds)
+    private static string FormatTable(List<Row> rows, Starts starts, long bytes, int rounds)
     {
         var text = new StringBuilder();
         text.Append("# Engine settings\n\n")
@@ -113,7 +114,7 @@ internal static class EngineBench
             .Append("|---|---|---|---|---|---|\n");
         foreach (var row in rows)
         {
-            text.Append($"| `{row.Setting}` | {Rate(row.Changed):0} | {Rate(row.Beside):0} ")
+            text.Append($"| `{row.Setting}` | {GetMedianRate(row.Changed):0} | {GetMedianRate(row.Beside):0} ")
                 .Append($"| {Cost.Median(row.Ratios):0.00} | {row.Ratios.Min():0.00} to {row.Ratios.Max():0.00} ")
                 .Append($"| {row.CpuRatio:0.00} |\n");
         }
@@ -123,6 +124,6 @@ internal static class EngineBench
         return text.ToString();
     }
 
-    private static double Rate(Transfer[] transfers) =>
+    private static double GetMedianRate(Transfer[] transfers) =>
         Cost.Median(transfers.Select(transfer => transfer.MegabytesPerSecond));
 }

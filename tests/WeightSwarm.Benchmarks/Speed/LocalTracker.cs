@@ -48,7 +48,7 @@ internal sealed class LocalTracker : IAsyncDisposable
             while (true)
             {
                 using var client = await _listener.AcceptTcpClientAsync(_stop.Token);
-                await AnswerAsync(client.GetStream());
+                await RespondAsync(client.GetStream());
             }
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -57,12 +57,12 @@ internal sealed class LocalTracker : IAsyncDisposable
         }
     }
 
-    private async Task AnswerAsync(NetworkStream stream)
+    private async Task RespondAsync(NetworkStream stream)
     {
         try
         {
             _ = await stream.ReadAsync(new byte[8192], _stop.Token);
-            byte[] peers = [.. _seeders.SelectMany(Compact)];
+            byte[] peers = [.. _seeders.SelectMany(ToCompact)];
             byte[] body =
             [
                 .. Encoding.ASCII.GetBytes(string.Create(
@@ -79,6 +79,6 @@ internal sealed class LocalTracker : IAsyncDisposable
         }
     }
 
-    private static byte[] Compact(IPEndPoint peer) =>
+    private static byte[] ToCompact(IPEndPoint peer) =>
         [.. peer.Address.GetAddressBytes(), (byte)(peer.Port >> 8), (byte)peer.Port];
 }

@@ -26,47 +26,47 @@ internal sealed class PeerProcess : IAsyncDisposable
             },
         };
         _process.Start();
-        Reading = Task.WhenAll(ReadAsync(_process.StandardOutput), ReadAsync(_process.StandardError));
+        OutputCompleted = Task.WhenAll(ReadAsync(_process.StandardOutput), ReadAsync(_process.StandardError));
     }
 
     public int Id => _process.Id;
 
     /// <summary>Completes when the process has exited and all its output has been read.</summary>
-    public Task Reading { get; }
+    public Task OutputCompleted { get; }
 
-    public bool HasEnded => _process.HasExited;
+    public bool HasExited => _process.HasExited;
 
     /// <summary>Returns the last matching output line, or null.</summary>
-    public string? Last(Func<string, bool> matches) => _lines.LastOrDefault(matches);
+    public string? FindLast(Func<string, bool> matches) => _lines.LastOrDefault(matches);
 
     /// <summary>Returns the first output line with the given prefix after skipping some lines, or null.</summary>
-    public string? Find(string start, int after = 0) =>
-        _lines.Skip(after).FirstOrDefault(line => line.StartsWith(start, StringComparison.Ordinal));
+    public string? Find(string prefix, int skip = 0) =>
+        _lines.Skip(skip).FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal));
 
-    public int Lines => _lines.Count;
+    public int LineCount => _lines.Count;
 
     /// <summary>Waits for a line with the given prefix. Throws if the process exits or reports an error.</summary>
-    public async Task<string> LineAsync(string start, int after = 0)
+    public async Task<string> WaitForLineAsync(string prefix, int skip = 0)
     {
         while (true)
         {
-            if (Find(start, after) is { } line) return line;
-            if (HasEnded || Find("error") is not null)
-                throw new InvalidOperationException($"expected '{start}': {Tail}");
-            await Pause.BeforeLookingAgainAsync();
+            if (Find(prefix, skip) is { } line) return line;
+            if (HasExited || Find("error") is not null)
+                throw new InvalidOperationException($"expected '{prefix}': {Tail}");
+            await Pause.BetweenPollsAsync();
         }
     }
 
     public string Tail => string.Join(" | ", _lines.TakeLast(8));
 
-    public void Tell(string line)
+    public void WriteLine(string line)
     {
         _process.StandardInput.WriteLine(line);
         _process.StandardInput.Flush();
     }
 
     /// <summary>Returns the CPU seconds used by all threads so far, or 0 after the process has exited.</summary>
-    public double CpuSeconds()
+    public double GetCpuSeconds()
     {
         try
         {
@@ -85,7 +85,7 @@ internal sealed class PeerProcess : IAsyncDisposable
     {
         if (!_process.HasExited) _process.Kill();
         await _process.WaitForExitAsync();
-        await Reading;
+        await OutputCompleted;
         _process.Dispose();
     }
 

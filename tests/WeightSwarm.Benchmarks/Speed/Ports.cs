@@ -7,16 +7,16 @@ namespace WeightSwarm.Benchmarks.Speed;
 internal static class Ports
 {
     /// <summary>Waits until the address accepts connections.</summary>
-    public static async Task ListensAsync(IPEndPoint address, PeerProcess peer)
+    public static async Task WaitUntilListeningAsync(IPEndPoint address, PeerProcess peer)
     {
-        while (!await AnswersAsync(address))
+        while (!await CanConnectAsync(address))
         {
-            if (peer.HasEnded) throw new InvalidOperationException($"nothing is listening on {address}: {peer.Tail}");
-            await Pause.BeforeLookingAgainAsync();
+            if (peer.HasExited) throw new InvalidOperationException($"nothing is listening on {address}: {peer.Tail}");
+            await Pause.BetweenPollsAsync();
         }
     }
 
-    private static async Task<bool> AnswersAsync(IPEndPoint address)
+    private static async Task<bool> CanConnectAsync(IPEndPoint address)
     {
         try
         {

@@ -15,15 +15,16 @@ internal sealed class Scratch : IDisposable
     public string Work => Path.Combine(_root, "work");
 
     /// <summary>Runs one fetch into a temporary folder, with a cold or warm page cache.</summary>
-    public async Task<Transfer> FetchAsync(Rival rival, Payload payload, int round, TimeSpan cut, bool cold)
+    public async Task<Transfer> FetchAsync(
+        BenchClient client, Payload payload, int round, TimeSpan timeLimit, bool cold)
     {
-        var target = Path.Combine(_root, $"{rival.Name}-{round}");
+        var target = Path.Combine(_root, $"{client.Name}-{round}");
         Directory.CreateDirectory(target);
         // Flush the previous run's writes so that they do not affect this measurement.
-        Command.Output("/bin/sync");
-        var transfer = await rival.FetchAsync(target, round, cut, () =>
+        Command.GetOutput("/bin/sync");
+        var transfer = await client.FetchAsync(target, round, timeLimit, () =>
         {
-            if (cold) payload.Files.Chill();
+            if (cold) payload.Files.Evict();
             else payload.Files.Warm();
         });
         if (!transfer.Cut) Check(payload, target);
@@ -36,7 +37,7 @@ internal sealed class Scratch : IDisposable
     /// <summary>Compares file sizes and the last 64 bytes of every MiB with the source.</summary>
     private static void Check(Payload payload, string target)
     {
-        byte[] wanted = new byte[64], found = new byte[64];
+        byte[] expected = new byte[64], actual = new byte[64];
         foreach (var source in payload.Files.Files)
         {
             var copy = Path.Combine(target, Path.GetFileName(payload.Files.Folder), Path.GetFileName(source));
@@ -46,9 +47,9 @@ internal sealed class Scratch : IDisposable
             var same = length == RandomAccess.GetLength(fetched);
             for (var at = (1L << 20) - 64; same && at < length; at += 1L << 20)
             {
-                RandomAccess.Read(original, wanted, at);
-                RandomAccess.Read(fetched, found, at);
-                same = wanted.AsSpan().SequenceEqual(found);
+                RandomAccess.Read(original, expected, at);
+                RandomAccess.Read(fetched, actual, at);
+                same = expected.AsSpan().SequenceEqual(actual);
             }
             if (!same) throw new InvalidOperationException($"{copy} differs from the seeded file");
         }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Benchmarks.Speed;
 /// </summary>
 internal static class SpeedBench
 {
-    private static readonly int[] _shapes = [1, 3];
+    private static readonly int[] _seederCounts = [1, 3];
 
     /// <summary>All transfers for one number of seeders.</summary>
     internal sealed record Result(int Seeders, string State, Transfer[] Transfers)
@@ -28,26 +28,27 @@ internal static class SpeedBench
 
     public static int Run(string[] arguments)
     {
-        if (OwnNetwork.Enter("speed", arguments) is { } code) return code;
-        OwnNetwork.SetUp();
+        if (NetworkNamespace.Enter("speed", arguments) is { } code) return code;
+        NetworkNamespace.SetUp();
         var options = new BenchOptions(
             arguments, "bytes", "rounds", "source", "target", "state", "cut", "also", "json");
         var results = RunAsync(options).GetAwaiter().GetResult();
         foreach (var result in results) Print(result);
-        if (options.Text("json", "") is { Length: > 0 } path)
-            Report.Save(path, "speed", new { Bytes = options.Bytes("bytes", 4L << 30), Results = results });
+        if (options.GetText("json", "") is { Length: > 0 } path)
+            Report.Save(path, "speed", new { Bytes = options.GetBytes("bytes", 4L << 30), Results = results });
         return 0;
     }
 
     private static async Task<List<Result>> RunAsync(BenchOptions options)
     {
-        using var scratch = new Scratch(options.Text("target", Path.GetTempPath()));
+        using var scratch = new Scratch(options.GetText("target", Path.GetTempPath()));
         using var files = new BenchFiles(
-            options.Text("source", Path.GetTempPath()), "model", 4, options.Bytes("bytes", 4L << 30), alone: true);
+            options.GetText("source", Path.GetTempPath()), "model", 4, options.GetBytes("bytes", 4L << 30),
+            weightsOnly: true);
         var payload = await PrepareAsync(files, scratch.Work);
         var results = new List<Result>();
-        foreach (var state in options.Text("state", "warm").Split(','))
-            foreach (var seeders in _shapes)
+        foreach (var state in options.GetText("state", "warm").Split(','))
+            foreach (var seeders in _seederCounts)
                 results.Add(await MeasureAsync(payload, scratch, seeders, state, options));
         return results;
     }
@@ -70,34 +71,34 @@ internal static class SpeedBench
     private static async Task<Result> MeasureAsync(
         Payload payload, Scratch scratch, int seeders, string state, BenchOptions options)
     {
-        var rivals = new List<Rival>
+        var clients = new List<BenchClient>
         {
-            EngineRival.Ours(payload), EngineRival.Libtorrent(payload), new Aria2Rival(payload),
+            EngineBenchClient.Ours(payload), EngineBenchClient.Libtorrent(payload), new Aria2BenchClient(payload),
         };
-        if (options.Text("also", "") is { Length: > 0 } settings)
-            rivals.Insert(1, EngineRival.Ours(payload, settings, settings.Split('+')));
-        if (OwnNetwork.IsHere) rivals.Add(new TransmissionRival(payload));
+        if (options.GetText("also", "") is { Length: > 0 } settings)
+            clients.Insert(1, EngineBenchClient.Ours(payload, settings, settings.Split('+')));
+        if (NetworkNamespace.IsInside) clients.Add(new TransmissionBenchClient(payload));
         try
         {
-            foreach (var rival in rivals) await rival.StartSeedersAsync(seeders);
+            foreach (var client in clients) await client.StartSeedersAsync(seeders);
             var transfers = new List<Transfer>();
-            var cut = TimeSpan.FromSeconds(options.Number("cut", 100));
-            for (var round = 1; round <= options.Number("rounds", 3); round++)
+            var cut = TimeSpan.FromSeconds(options.GetNumber("cut", 100));
+            for (var round = 1; round <= options.GetNumber("rounds", 3); round++)
             {
-                foreach (var rival in rivals.Where(rival => round == 1 || !rival.OnceOnly))
+                foreach (var client in clients.Where(client => round == 1 || !client.OnceOnly))
                 {
-                    transfers.Add(await scratch.FetchAsync(rival, payload, round, cut, state == "cold"));
+                    transfers.Add(await scratch.FetchAsync(client, payload, round, cut, state == "cold"));
                     var last = transfers[^1];
                     Console.Error.WriteLine(
                         $"{seeders} to 1, {state}, round {round}: {last.Rival} {last.MegabytesPerSecond:0} MB/s");
                 }
-                rivals.Reverse();
+                clients.Reverse();
             }
             return new Result(seeders, state, [.. transfers]);
         }
         finally
         {
-            foreach (var rival in rivals) await rival.DisposeAsync();
+            foreach (var client in clients) await client.DisposeAsync();
         }
     }
 
@@ -105,13 +106,13 @@ internal static class SpeedBench
     {
         Console.WriteLine(
             $"{result.Seeders} to 1, {result.State}        MB/s: median, least, most   s of processor per GB");
-        foreach (var rival in result.Transfers.GroupBy(t => t.Rival))
+        foreach (var client in result.Transfers.GroupBy(t => t.Rival))
         {
-            var rates = rival.Select(t => t.MegabytesPerSecond).ToArray();
-            var cpu = Cost.Median(rival.Select(t => 1e9 * t.CpuSeconds / Math.Max(t.Bytes, 1)));
-            var cut = rival.Any(t => t.Cut) ? "   cut" : "";
+            var rates = client.Select(t => t.MegabytesPerSecond).ToArray();
+            var cpu = Cost.Median(client.Select(t => 1e9 * t.CpuSeconds / Math.Max(t.Bytes, 1)));
+            var cut = client.Any(t => t.Cut) ? "   cut" : "";
             Console.WriteLine(
-                $"  {rival.Key,-14}{Cost.Median(rates),22:0}{rates.Min(),7:0}{rates.Max(),7:0}{cpu,14:0.00}{cut}");
+                $"  {client.Key,-14}{Cost.Median(rates),22:0}{rates.Min(),7:0}{rates.Max(),7:0}{cpu,14:0.00}{cut}");
         }
         var ratios = result.Ratios;
         if (ratios.Length == 0) return;

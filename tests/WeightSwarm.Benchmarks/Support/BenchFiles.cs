@@ -6,10 +6,10 @@ internal sealed class BenchFiles : IDisposable
     private const int Seed = 20260101;
 
     /// <summary>
-    /// Writes equally sized weight files. Unless there is one shard or <paramref name="alone"/> is set, adds the small
-    /// files typical of a model repository.
+    /// Writes equally sized weight files. Unless there is one shard or <paramref name="weightsOnly"/> is set, adds the
+    /// small files typical of a model repository.
     /// </summary>
-    public BenchFiles(string parent, string name, int shards, long bytes, bool alone = false)
+    public BenchFiles(string parent, string name, int shards, long bytes, bool weightsOnly = false)
     {
         Root = Path.Combine(parent, $"weightswarm-bench-{Guid.NewGuid():N}");
         Folder = Path.Combine(Root, name);
@@ -17,7 +17,7 @@ internal sealed class BenchFiles : IDisposable
         var random = new Random(Seed);
         for (var i = 1; i <= shards; i++)
             Write($"model-{i:00000}-of-{shards:00000}.safetensors", bytes / shards, random);
-        if (shards == 1 || alone) return;
+        if (shards == 1 || weightsOnly) return;
         Write("config.json", 700, random);
         Write("README.md", 3000, random);
         Write("tokenizer.json", 1_800_000, random);
@@ -44,11 +44,11 @@ internal sealed class BenchFiles : IDisposable
     }
 
     /// <summary>Evicts the files from the page cache. As root, drops the whole cache.</summary>
-    public void Chill()
+    public void Evict()
     {
-        Command.Output("/bin/sync");
+        Command.GetOutput("/bin/sync");
         if (Environment.IsPrivilegedProcess) File.WriteAllText("/proc/sys/vm/drop_caches", "1");
-        else Array.ForEach(Files, file => Command.Output("/bin/dd", $"if={file}", "iflag=nocache", "count=0"));
+        else Array.ForEach(Files, file => Command.GetOutput("/bin/dd", $"if={file}", "iflag=nocache", "count=0"));
     }
 
     public void Dispose() => Directory.Delete(Root, recursive: true);

@@ -22,20 +22,20 @@ internal sealed class BenchOptions
         }
     }
 
-    public string Text(string name, string otherwise) => _values.GetValueOrDefault(name, otherwise);
+    public string GetText(string name, string defaultValue) => _values.GetValueOrDefault(name, defaultValue);
 
-    public int Number(string name, int otherwise)
+    public int GetNumber(string name, int defaultValue)
     {
-        if (!_values.TryGetValue(name, out var text)) return otherwise;
+        if (!_values.TryGetValue(name, out var text)) return defaultValue;
         return int.TryParse(text, CultureInfo.InvariantCulture, out var number)
             ? number
             : throw new BenchUsageException($"--{name} takes a whole number, not '{text}'");
     }
 
     /// <summary>Returns a size in bytes. K, M and G are powers of 1024.</summary>
-    public long Bytes(string name, long otherwise)
+    public long GetBytes(string name, long defaultValue)
     {
-        if (!_values.TryGetValue(name, out var text)) return otherwise;
+        if (!_values.TryGetValue(name, out var text)) return defaultValue;
         var shift = "KMG".IndexOf(char.ToUpperInvariant(text.LastOrDefault('?')), StringComparison.Ordinal);
         return long.TryParse(shift < 0 ? text : text[..^1], CultureInfo.InvariantCulture, out var number)
             ? number << (10 * (shift + 1))

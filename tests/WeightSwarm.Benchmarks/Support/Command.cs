@@ -7,10 +7,10 @@ namespace WeightSwarm.Benchmarks;
 internal static class Command
 {
     /// <summary>Returns the program's output. Throws if it fails.</summary>
-    public static string Output(string program, params string[] arguments) => Run(program, arguments).Output;
+    public static string GetOutput(string program, params string[] arguments) => Run(program, arguments).Output;
 
     /// <summary>Measures a program's run time, including startup.</summary>
-    public static Cost Time(string program, params string[] arguments)
+    public static Cost Measure(string program, params string[] arguments)
     {
         var error = Run("/bin/bash", ["-c", "TIMEFORMAT='%R %U %S'; time \"$@\" > /dev/null", "time", program,
             .. arguments]).Error;

@@ -6,7 +6,7 @@ namespace WeightSwarm.Benchmarks;
 internal static class Pause
 {
     /// <summary>Waits 20 ms between polls of another process.</summary>
-    public static Task BeforeLookingAgainAsync() => Task.Delay(TimeSpan.FromMilliseconds(20));
+    public static Task BetweenPollsAsync() => Task.Delay(TimeSpan.FromMilliseconds(20));
 
     /// <summary>
     /// Waits for a measurement window: a rate is measured over a fixed time, not until a condition holds.
@@ -20,6 +20,6 @@ internal static class Pause
         TimeSpan period, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(period);
-        for (var turn = 0; await timer.WaitForNextTickAsync(cancellation); turn++) yield return turn;
+        for (var tick = 0; await timer.WaitForNextTickAsync(cancellation); tick++) yield return tick;
     }
 }

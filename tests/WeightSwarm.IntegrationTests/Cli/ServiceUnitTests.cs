@@ -14,7 +14,7 @@ public class ServiceUnitTests
     }
 
     [Fact]
-    public async Task Verification_OfABrokenUnit_Complains()
+    public async Task BrokenUnit_FailsVerification()
     {
         var (_, output) = await VerifyAsync(
             unit => unit.Replace("WatchdogSec=120", "WatchdogSec=soon", StringComparison.Ordinal));

@@ -11,7 +11,7 @@ public sealed class ClaimProofTests
     private const string Model = "org/model";
 
     [Fact]
-    public async Task Claimant_WhoFetchesSlowly_ShowsWhatItHas_AndIsLeftInPeace()
+    public async Task SlowClaimant_ProvesProgress_AndKeepsItsClaim()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "32MiB");
         ModelFolder.Write(swarm.At("model"), "a.bin", 32 * ModelFolder.MiB, seed: 6);
@@ -22,15 +22,15 @@ public sealed class ClaimProofTests
         }
         await swarm.AddAsync(0, swarm.At("model"), Model);
         await swarm.UntilAsync(
-            async () => await CountAsync(swarm, "claims_shown") >= 3, "three proofs of progress", Model);
+            async () => await SumAuditCounterAsync(swarm, "claims_shown") >= 3, "three proofs of progress", Model);
         // The challenger keeps waiting and has made no claim of its own.
-        Assert.Equal(1, await CountingAsync(swarm, "slices_fetching"));
-        Assert.InRange(await UnansweredAsync(swarm), 0, 1);
+        Assert.Equal(1, await SumStatusFieldAsync(swarm, "slices_fetching"));
+        Assert.InRange(await CountUnansweredAsync(swarm), 0, 1);
         Assert.All(
             swarm.Nodes, node => Assert.DoesNotContain("sent an invalid proof", node.Log, StringComparison.Ordinal));
     }
 
-    private static async Task<int> CountAsync(Swarm swarm, string name)
+    private static async Task<int> SumAuditCounterAsync(Swarm swarm, string name)
     {
         var sum = 0;
         foreach (var node in swarm.Nodes)
@@ -39,7 +39,7 @@ public sealed class ClaimProofTests
     }
 
     /// <summary>Reads both counters from one status reply, because they keep rising.</summary>
-    private static async Task<int> UnansweredAsync(Swarm swarm)
+    private static async Task<int> CountUnansweredAsync(Swarm swarm)
     {
         var sum = 0;
         foreach (var node in swarm.Nodes)
@@ -50,7 +50,7 @@ public sealed class ClaimProofTests
         return sum;
     }
 
-    private static async Task<int> CountingAsync(Swarm swarm, string name)
+    private static async Task<int> SumStatusFieldAsync(Swarm swarm, string name)
     {
         var sum = 0;
         foreach (var node in swarm.Nodes) sum += (await node.AskAsync("status")).GetProperty(name).GetInt32();

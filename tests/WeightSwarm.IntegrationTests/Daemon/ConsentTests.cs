@@ -11,31 +11,31 @@ public sealed class ConsentTests
     private const string Model = "org/model";
 
     [Fact]
-    public async Task Volunteer_Declines_TheModelGoesToTheOthers_UntilAllDecline()
+    public async Task DeclinedModel_GoesToOtherNodes_UntilAllDecline()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 4, copies: 2);
         for (var n = 1; n < 4; n++) await swarm.DonateAsync(n, "100MB");
         await DeclineAsync(swarm, 1);
         await DeclineAsync(swarm, 2);
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
+        var folder = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await swarm.AddAsync(0, folder, Model);
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        Assert.Equal((0, 0), (await Swarm.SlicesHeldAsync(swarm[1]), await Swarm.SlicesHeldAsync(swarm[2])));
-        Assert.True(await Swarm.SlicesHeldAsync(swarm[3]) > 0);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        Assert.Equal((0, 0), (await Swarm.CountSlicesAsync(swarm[1]), await Swarm.CountSlicesAsync(swarm[2])));
+        Assert.True(await Swarm.CountSlicesAsync(swarm[3]) > 0);
 
         // The third volunteer declines too. The slices it holds stay, and are still served and counted.
         var rule = await DeclineAsync(swarm, 3);
-        Assert.Equal(Model, Assert.Single(Items(rule, "held")).GetProperty("model").GetString());
-        var wide = ModelFolder.Make(swarm.At("wide"), seed: 2, shards: 2, ModelFolder.MiB);
+        Assert.Equal(Model, Assert.Single(GetItems(rule, "held")).GetProperty("model").GetString());
+        var wide = ModelFolder.Create(swarm.At("wide"), seed: 2, shards: 2, ModelFolder.MiB);
         await swarm.AddAsync(0, wide, "org/wide");
-        await NobodyWantsAsync(swarm, 0, "org/wide", "3 decline it (3 by licence MIT: we cannot)");
-        await NobodyWantsAsync(swarm, 1, "org/wide", "3 decline it (3 by licence MIT: we cannot)");
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        await WaitForNoTakerAsync(swarm, 0, "org/wide", "3 decline it (3 by licence MIT: we cannot)");
+        await WaitForNoTakerAsync(swarm, 1, "org/wide", "3 decline it (3 by licence MIT: we cannot)");
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
         var why = (await swarm[1].AskAsync("why", "org/wide")).GetProperty("slices")[0].GetProperty("next").GetString();
         Assert.Contains("no node will take a copy: of 3 other nodes, 3 decline it", why, StringComparison.Ordinal);
         // The plan is computed periodically and may predate the model.
         await swarm.UntilAsync(
-            async () => Items(await swarm[1].AskAsync("plan"), "lines").Any(line =>
+            async () => GetItems(await swarm[1].AskAsync("plan"), "lines").Any(line =>
                 line.GetProperty("reason").GetString()!.StartsWith(
                     "declined by this node's owner: licence MIT: we cannot; no node will take a copy: ",
                     StringComparison.Ordinal)),
@@ -43,16 +43,16 @@ public sealed class ConsentTests
 
         // One node removes its rule and takes a copy. Another node's rule survives a restart.
         await swarm[2].AskAsync("accept", "1");
-        await swarm.HasCopiesAsync(swarm[0], "org/wide", 2);
-        Assert.True(await Swarm.SlicesHeldAsync(swarm[2]) > 0);
+        await swarm.WaitForCopiesAsync(swarm[0], "org/wide", 2);
+        Assert.True(await Swarm.CountSlicesAsync(swarm[2]) > 0);
         await swarm[1].KillAsync();
-        await swarm[1].StartAgainAsync();
-        Assert.Single(Items(await swarm[1].AskAsync("declined"), "rules"));
+        await swarm[1].RestartAsync();
+        Assert.Single(GetItems(await swarm[1].AskAsync("declined"), "rules"));
         (await swarm[1].RunAsync("accept", "7")).Failed(3, "no-such-rule", "7", "declined");
     }
 
     [Fact]
-    public async Task Decline_OfWhatCannotBe_IsRefusedWithTheRemedy()
+    public async Task Decline_InvalidRule_IsRejectedWithARemedy()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         (await swarm[0].RunAsync("decline", "--licence", "cc-by-nc"))
@@ -67,24 +67,24 @@ public sealed class ConsentTests
         (await swarm[0].RunAsync("decline", "--name", "more/*")).Failed(5, "too-many-rules", "32", "accept");
         // Repeating a rule does not add another.
         var again = await swarm[0].AskAsync("decline", "--name", "org5/*");
-        Assert.Equal((6, 32), (again.GetProperty("number").GetInt32(), Items(again, "rules").Count));
+        Assert.Equal((6, 32), (again.GetProperty("number").GetInt32(), GetItems(again, "rules").Count));
     }
 
     private static async Task<JsonElement> DeclineAsync(Swarm swarm, int node)
     {
         var reply = await swarm[node].AskAsync("decline", "--licence", "MIT", "--reason", "we cannot");
-        return Assert.Single(Items(reply, "rules"));
+        return Assert.Single(GetItems(reply, "rules"));
     }
 
-    private static Task NobodyWantsAsync(Swarm swarm, int node, string model, string words) => swarm.UntilAsync(
+    private static Task WaitForNoTakerAsync(Swarm swarm, int node, string model, string reason) => swarm.UntilAsync(
         async () =>
         {
             if ((await swarm[node].RunAsync("show", model)).ExitCode == 3) return false;
-            var why = (await Swarm.HealthAsync(swarm[node], model)).GetProperty("wanted_by_nobody").GetString();
-            return why?.Contains(words, StringComparison.Ordinal) == true;
+            var why = (await Swarm.GetHealthAsync(swarm[node], model)).GetProperty("wanted_by_nobody").GetString();
+            return why?.Contains(reason, StringComparison.Ordinal) == true;
         },
-        $"node {node} to report '{words}'", model);
+        $"node {node} to report '{reason}'", model);
 
-    private static List<JsonElement> Items(JsonElement reply, string name) =>
+    private static List<JsonElement> GetItems(JsonElement reply, string name) =>
         [.. reply.GetProperty(name).EnumerateArray()];
 }

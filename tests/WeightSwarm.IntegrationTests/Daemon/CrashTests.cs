@@ -14,16 +14,17 @@ public sealed class CrashTests(ITestOutputHelper output)
     private const int KillsPerRound = 25;
 
     [Fact]
-    public Task Victim_KilledAFewTimes_VouchesForNothingElseThanItHas() =>
-        RunAsync(kills: 8, Number("WEIGHTSWARM_SEED") ?? 1);
+    public Task Victim_KilledAFewTimes_AdvertisesOnlyIntactSlices() =>
+        RunAsync(kills: 8, ReadVariable("WEIGHTSWARM_SEED") ?? 1);
 
     /// <summary>Takes about 5 s per kill.</summary>
     [Fact]
     [Trait("takes", "long")]
-    public Task Victim_KilledAThousandTimes_VouchesForNothingElseThanItHas() =>
-        RunAsync(Number("WEIGHTSWARM_KILLS") ?? 1000, Number("WEIGHTSWARM_SEED") ?? Random.Shared.Next(1_000_000));
+    public Task Victim_KilledAThousandTimes_AdvertisesOnlyIntactSlices() =>
+        RunAsync(ReadVariable("WEIGHTSWARM_KILLS") ?? 1000,
+            ReadVariable("WEIGHTSWARM_SEED") ?? Random.Shared.Next(1_000_000));
 
-    private static int? Number(string variable) =>
+    private static int? ReadVariable(string variable) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
             ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
@@ -43,7 +44,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         try
         {
             for (; number < first + kills; number++) await round.KillAsync(number);
-            await round.EndAsync();
+            await round.FinishAsync();
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -9,23 +9,23 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 public sealed class DoctorTests
 {
     [Fact]
-    public async Task Disk_ThatIsFull_ReadOnlyOrAway_IsNamed_UntilItIsNot()
+    public async Task Disk_FullReadOnlyOrUnmounted_IsReportedUntilFixed()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
         using var volume = new TmpfsVolume(64 * ModelFolder.MiB);
         await swarm[1].AskAsync("donate", "50MB", volume.At("donation"));
         await swarm.DonateAsync(0, "50MB");
-        await SeesAsync(swarm, swarm[1], "no problems", code: 0);
+        await WaitForDoctorAsync(swarm, swarm[1], "no problems", code: 0);
 
         ModelFolder.Write(volume.Folder, "photos", 63 * ModelFolder.MiB, seed: 1);
-        await SeesAsync(swarm, swarm[1], "disk-full");
+        await WaitForDoctorAsync(swarm, swarm[1], "disk-full");
         File.Delete(volume.At("photos"));
-        await SeesAsync(swarm, swarm[1], "no problems", code: 0);
+        await WaitForDoctorAsync(swarm, swarm[1], "no problems", code: 0);
 
         volume.RemountReadOnly();
-        await SeesAsync(swarm, swarm[1], "disk-read-only");
+        await WaitForDoctorAsync(swarm, swarm[1], "disk-read-only");
         volume.Unmount();
-        await SeesAsync(swarm, swarm[1], "donation-away");
+        await WaitForDoctorAsync(swarm, swarm[1], "donation-away");
         volume.Mount();
 
         async Task<bool> IsCutOffAsync() => (await swarm[1].RunAsync("health")).Json.TryGetProperty("cut_off", out _);
@@ -35,46 +35,46 @@ public sealed class DoctorTests
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("peers")).GetProperty("peers").EnumerateArray()
                 .Any(peer => peer.GetProperty("liveness").GetString() != "online"), "the only peer to go offline");
-        await SeesAsync(swarm, swarm[1], "no-spare-node");
+        await WaitForDoctorAsync(swarm, swarm[1], "no-spare-node");
         await swarm[1].KillAsync();
-        await SeesAsync(swarm, swarm[1], "daemon-down");
+        await WaitForDoctorAsync(swarm, swarm[1], "daemon-down");
     }
 
     [Fact]
-    public async Task Clock_ThreeDaysAhead_IsNamed_AndNobodyIsForgotten()
+    public async Task Clock_ThreeDaysAhead_IsReported_AndPeersAreKept()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 1);
-        var time = new WrongTime { Ahead = TimeSpan.FromDays(3) };
-        await using var late = await InProcessDaemon.StartAsync(swarm.At("late"), time);
-        await late.AskAsync("network", "join", await swarm.InviteAsync());
-        await UntilNamedAsync(swarm, late, isNamed: true);
+        var time = new SkewedTimeProvider { Ahead = TimeSpan.FromDays(3) };
+        await using var skewed = await InProcessDaemon.StartAsync(swarm.At("late"), time);
+        await skewed.AskAsync("network", "join", await swarm.InviteAsync());
+        await WaitForClockProblemAsync(swarm, skewed, isReported: true);
         await swarm.UntilAsync(
-            async () => (await late.AskAsync("status")).GetProperty("nodes_online").GetInt32() == 3,
-            $"the peers to be online\n{late.Log}");
+            async () => (await skewed.AskAsync("status")).GetProperty("nodes_online").GetInt32() == 3,
+            $"the peers to be online\n{skewed.Log}");
 
-        Assert.Contains("3 days ahead", (await late.RunAsync("doctor")).Output, StringComparison.Ordinal);
+        Assert.Contains("3 days ahead", (await skewed.RunAsync("doctor")).Output, StringComparison.Ordinal);
 
         time.Ahead = TimeSpan.Zero;
-        await UntilNamedAsync(swarm, late, isNamed: false);
+        await WaitForClockProblemAsync(swarm, skewed, isReported: false);
     }
 
     [Fact]
-    public async Task Disk_ThatIsSlow_IsNamed_UntilItIsFast()
+    public async Task Disk_Slow_IsReportedUntilFast()
     {
         using var work = new WorkFolder();
-        var time = new WrongTime();
+        var time = new SkewedTimeProvider();
         await using var node = await InProcessDaemon.StartAsync(work.At("state"), time);
         await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
-        var folder = ModelFolder.Make(work.At("model"), seed: 1, shards: 1, 20 * ModelFolder.MiB);
+        var folder = ModelFolder.Create(work.At("model"), seed: 1, shards: 1, 20 * ModelFolder.MiB);
         await node.AskAsync("add", folder, "--name", "org/model", "--licence", "MIT");
 
-        node.Faults.Reading = () => time.Take(TimeSpan.FromMilliseconds(400));
+        node.Faults.OnRead = () => time.Advance(TimeSpan.FromMilliseconds(400));
         await node.AskAsync("verify");
         var diagnostic = (await node.RunAsync("doctor")).Json.GetProperty("troubles").EnumerateArray()
             .Single(t => t.GetProperty("name").GetString() == "disk-slow");
         Assert.Equal(folder, diagnostic.GetProperty("about").GetString());
 
-        node.Faults.Reading = null;
+        node.Faults.OnRead = null;
         await Eventually.True(
             async () =>
             {
@@ -84,12 +84,14 @@ public sealed class DoctorTests
             TimeSpan.FromSeconds(90), () => "disk-slow is still reported");
     }
 
-    private static Task UntilNamedAsync(Swarm swarm, InProcessDaemon node, bool isNamed) => swarm.UntilAsync(
+    private static Task WaitForClockProblemAsync(Swarm swarm, InProcessDaemon node, bool isReported) =>
+        swarm.UntilAsync(
         async () => (await node.RunAsync("doctor")).Json.GetProperty("troubles").EnumerateArray()
-            .Any(t => t.GetProperty("name").GetString() == "clock-wrong") == isNamed,
-        $"clock-wrong: {isNamed}");
+            .Any(t => t.GetProperty("name").GetString() == "clock-wrong") == isReported,
+        $"clock-wrong: {isReported}");
 
-    private static Task SeesAsync(Swarm swarm, DaemonProcess node, string name, int code = 11) => swarm.UntilAsync(
+    private static Task WaitForDoctorAsync(Swarm swarm, DaemonProcess node, string name, int code = 11) =>
+        swarm.UntilAsync(
         async () =>
         {
             var result = await node.RunAsync("doctor");
@@ -98,17 +100,17 @@ public sealed class DoctorTests
         },
         name);
 
-    private sealed class WrongTime : TimeProvider
+    private sealed class SkewedTimeProvider : TimeProvider
     {
-        private long _taken;
+        private long _addedTicks;
 
         public TimeSpan Ahead { get; set; }
 
         /// <summary>Advances the timestamp, to simulate a slow operation without waiting.</summary>
-        public void Take(TimeSpan span) =>
-            Interlocked.Add(ref _taken, (long)(span.TotalSeconds * TimestampFrequency));
+        public void Advance(TimeSpan span) =>
+            Interlocked.Add(ref _addedTicks, (long)(span.TotalSeconds * TimestampFrequency));
 
-        public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _taken);
+        public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _addedTicks);
 
         public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Ahead;
     }

@@ -8,7 +8,7 @@ public sealed class HubCacheTests
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
 
     [Fact]
-    public async Task Restore_IntoASnapshot_KeepsItsLinksAndBringsWhatIsMissing()
+    public async Task Restore_IntoSnapshot_KeepsLinksAndFetchesMissingFiles()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2);
         var repository = swarm.At("models--org--m");
@@ -30,13 +30,14 @@ public sealed class HubCacheTests
         var copy = swarm.At("copy");
         Directory.CreateDirectory(copy);
         foreach (var file in Directory.GetFiles(snapshot)) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
-        await swarm.HasCopiesAsync(swarm[1], "M", 1);
+        await swarm.WaitForCopiesAsync(swarm[1], "M", 1);
         Assert.True((await swarm.AddAsync(1, copy, "org/m")).GetProperty("existing").GetBoolean());
 
         File.Delete(Path.Combine(snapshot, "b.bin"));
         await swarm[0].AskAsync("restore", "https://huggingface.co/org/m", snapshot);
         Assert.NotNull(new FileInfo(Path.Combine(snapshot, "a.bin")).LinkTarget);
         Assert.Equal(
-            ModelFolder.HashOf(Path.Combine(copy, "b.bin")), ModelFolder.HashOf(Path.Combine(snapshot, "b.bin")));
+            ModelFolder.ComputeSha256(Path.Combine(copy, "b.bin")),
+            ModelFolder.ComputeSha256(Path.Combine(snapshot, "b.bin")));
     }
 }

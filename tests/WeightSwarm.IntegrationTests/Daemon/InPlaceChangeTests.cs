@@ -10,7 +10,7 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
     private const int ShardMiB = 3, Slices = 3 * ShardMiB + 2;
 
     /// <summary>Well below the one-minute interval at which file stamps are polled anyway.</summary>
-    private static readonly TimeSpan _soon = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData("touch", 1)]
@@ -22,71 +22,71 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
     {
         var (swarm, model) = (shared.Swarm, $"org/{how}");
         string At(string name) => swarm.At(how, name);
-        var (folder, original) = (Make(At("model"), seed), Make(At("original"), seed));
+        var (folder, original) = (CreateModel(At("model"), seed), CreateModel(At("original"), seed));
         var file = Path.Combine(folder, Second);
         // Use whole seconds: DateTime lacks nanosecond precision, so other times could not be restored exactly.
         var stamp = DateTime.UnixEpoch.AddDays(20_000);
         File.SetLastWriteTimeUtc(file, stamp);
         // Earlier cases leave intact slices behind.
-        var others = await Swarm.SlicesHeldAsync(swarm[0]);
-        Assert.Equal(others, await Swarm.SlicesHeldAsync(swarm[1]));
+        var others = await Swarm.CountSlicesAsync(swarm[0]);
+        Assert.Equal(others, await Swarm.CountSlicesAsync(swarm[1]));
         await swarm.AddAsync(0, folder, model);
-        await swarm.HasCopiesAsync(swarm[0], model, 2);
-        Assert.Equal(others + Slices, await Swarm.SlicesHeldAsync(swarm[0]));
+        await swarm.WaitForCopiesAsync(swarm[0], model, 2);
+        Assert.Equal(others + Slices, await Swarm.CountSlicesAsync(swarm[0]));
 
         var aside = At("aside");
         Change(how, file, aside);
         File.Delete(Path.Combine(folder, "notes", "empty"));
-        var left = ModelFolder.Fingerprint(folder);
-        await HoldsAsync(swarm, others + Slices - ShardMiB, model);
-        Assert.Contains(Second, await WarningsAsync(swarm), StringComparison.Ordinal);
-        Assert.Contains("folder-changed", await swarm.DiagnosticsAsync(0));
+        var fingerprint = ModelFolder.Fingerprint(folder);
+        await WaitForSlicesHeldAsync(swarm, others + Slices - ShardMiB, model);
+        Assert.Contains(Second, await GetWarningsAsync(swarm), StringComparison.Ordinal);
+        Assert.Contains("folder-changed", await swarm.GetProblemsAsync(0));
 
         // The other copy is still served, and the modified file is not.
-        Assert.Equal(others + Slices, await Swarm.SlicesHeldAsync(swarm[1]));
+        Assert.Equal(others + Slices, await Swarm.CountSlicesAsync(swarm[1]));
         await swarm[2].AskAsync("restore", model, At("restored"));
         ModelFolder.AssertSame(original, At("restored"));
-        Assert.Equal(left, ModelFolder.Fingerprint(folder));
+        Assert.Equal(fingerprint, ModelFolder.Fingerprint(folder));
 
         File.Create(Path.Combine(folder, "notes", "empty")).Dispose();
-        PutBack(how, file, aside, stamp, original);
+        UndoChange(how, file, aside, stamp, original);
         // The empty file is new, but that alone does not withdraw a slice.
         if (how is "append" or "truncate") await swarm.AddAsync(0, folder, model);
-        await HoldsAsync(swarm, others + Slices, model);
+        await WaitForSlicesHeldAsync(swarm, others + Slices, model);
         await swarm.UntilAsync(
-            async () => !(await swarm.DiagnosticsAsync(0)).Contains("folder-changed"), "the warning to clear", model);
+            async () => !(await swarm.GetProblemsAsync(0)).Contains("folder-changed"), "the warning to clear", model);
         ModelFolder.AssertSame(original, folder);
     }
 
     [Fact]
-    public async Task ChangedFile_WhileTheDaemonIsAway_IsNotServedAfterIt()
+    public async Task FileChangedWhileStopped_IsNotServedAfterRestart()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1);
-        var folder = Make(swarm.At("model"), seed: 1);
+        var folder = CreateModel(swarm.At("model"), seed: 1);
         await swarm.AddAsync(0, folder, Model);
         await swarm[0].KillAsync();
         var file = Path.Combine(folder, Second);
         File.Move(file, swarm.At("aside"));
-        await swarm[0].StartAgainAsync();
-        await HoldsAsync(swarm, Slices - ShardMiB);
+        await swarm[0].RestartAsync();
+        await WaitForSlicesHeldAsync(swarm, Slices - ShardMiB);
         File.Move(swarm.At("aside"), file);
-        await HoldsAsync(swarm, Slices);
+        await WaitForSlicesHeldAsync(swarm, Slices);
         Directory.Move(folder, swarm.At("moved"));
-        await HoldsAsync(swarm, 0);
+        await WaitForSlicesHeldAsync(swarm, 0);
         Assert.False(Directory.Exists(folder));
         Directory.Move(swarm.At("moved"), folder);
-        await HoldsAsync(swarm, Slices);
+        await WaitForSlicesHeldAsync(swarm, Slices);
     }
 
-    private static string Make(string folder, int seed) =>
-        ModelFolder.Make(folder, seed, shards: 3, ShardMiB * ModelFolder.MiB);
+    private static string CreateModel(string folder, int seed) =>
+        ModelFolder.Create(folder, seed, shards: 3, ShardMiB * ModelFolder.MiB);
 
     private static void Change(string how, string file, string aside)
     {
         switch (how)
         {
             case "touch": File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1)); break;
-            case "truncate": Cut(file, 1000); break;
+            case "truncate": Truncate(file, 1000); break;
             case "append": File.AppendAllText(file, "more"); break;
             case "delete": File.Move(file, aside); break;
             default:
@@ -100,24 +100,24 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
     /// Restores the file exactly if possible. Otherwise restores only its bytes, and the owner must run <c>add</c>
     /// again.
     /// </summary>
-    private static void PutBack(string how, string file, string aside, DateTime stamp, string original)
+    private static void UndoChange(string how, string file, string aside, DateTime stamp, string original)
     {
         if (how == "touch") File.SetLastWriteTimeUtc(file, stamp);
         else if (how is "delete" or "replace") File.Move(aside, file, overwrite: true);
-        if (how == "append") Cut(file, ShardMiB * ModelFolder.MiB);
+        if (how == "append") Truncate(file, ShardMiB * ModelFolder.MiB);
         if (how == "truncate") File.Copy(Path.Combine(original, Second), file, overwrite: true);
     }
 
-    private static void Cut(string file, long bytes)
+    private static void Truncate(string file, long bytes)
     {
         using var stream = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         stream.SetLength(bytes);
     }
 
-    private static Task HoldsAsync(Swarm swarm, int slices, string model = Model) => swarm.UntilAsync(
-        async () => await Swarm.SlicesHeldAsync(swarm[0]) == slices, $"{slices} slices in place", model, _soon);
+    private static Task WaitForSlicesHeldAsync(Swarm swarm, int slices, string model = Model) => swarm.UntilAsync(
+        async () => await Swarm.CountSlicesAsync(swarm[0]) == slices, $"{slices} slices in place", model, _timeout);
 
-    private static async Task<string> WarningsAsync(Swarm swarm)
+    private static async Task<string> GetWarningsAsync(Swarm swarm)
     {
         var warnings = (await swarm[0].AskAsync("status")).GetProperty("warnings");
         return string.Join('\n', warnings.EnumerateArray().Select(warning => warning.GetString()));

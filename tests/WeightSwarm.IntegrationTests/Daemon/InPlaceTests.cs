@@ -15,29 +15,30 @@ public sealed class InPlaceTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
         var folder = swarm.At("model");
-        for (var n = 0; n < Files; n++) ModelFolder.Write(folder, FileOf(n), ModelFolder.MiB, seed: n);
+        for (var n = 0; n < Files; n++) ModelFolder.Write(folder, GetFileName(n), ModelFolder.MiB, seed: n);
         var original = ModelFolder.Fingerprint(folder);
         await swarm.DonateAsync(1, "50MB");
         await swarm.AddAsync(0, folder, Model);
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
 
         // While the daemon runs: one file changes without a change of size, one vanishes.
-        ModelFolder.Write(folder, FileOf(0), ModelFolder.MiB, seed: 100);
-        File.Delete(Path.Combine(folder, FileOf(1)));
-        await HoldsAsync(swarm, Files - 2);
-        await WarnsAsync(swarm, FileOf(0), FileOf(1));
+        ModelFolder.Write(folder, GetFileName(0), ModelFolder.MiB, seed: 100);
+        File.Delete(Path.Combine(folder, GetFileName(1)));
+        await WaitForSlicesHeldAsync(swarm, Files - 2);
+        await WaitForWarningAsync(swarm, GetFileName(0), GetFileName(1));
 
         // While the daemon is stopped, another file is truncated.
         await swarm[0].TerminateAsync(TimeSpan.FromSeconds(30));
-        using (var file = File.OpenWrite(Path.Combine(folder, FileOf(2)))) file.SetLength(1000);
+        using (var file = File.OpenWrite(Path.Combine(folder, GetFileName(2)))) file.SetLength(1000);
         var changed = ModelFolder.Fingerprint(folder);
-        await swarm[0].StartAgainAsync();
-        await HoldsAsync(swarm, Files - 3);
-        await WarnsAsync(swarm, FileOf(2));
-        await swarm.SeesAsync(swarm[2], 2);
+        await swarm[0].RestartAsync();
+        await WaitForSlicesHeldAsync(swarm, Files - 3);
+        await WaitForWarningAsync(swarm, GetFileName(2));
+        await swarm.WaitForPeersAsync(swarm[2], 2);
         await swarm
             .UntilAsync(
-                async () => await HoldersSlicesAsync(swarm, 0) == Files - 3, "the peers to see the withdrawal", Model);
+                async () => await GetAdvertisedSlicesAsync(swarm, 0) == Files - 3, "the peers to see the withdrawal",
+                Model);
 
         // The other copy and the intact files here are still served.
         await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
@@ -50,31 +51,31 @@ public sealed class InPlaceTests
     public async Task Folder_ThatVanishes_IsWithdrawn_AndServedAgainAfterAnotherAdd()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2);
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 4, shards: 2, 2 * ModelFolder.MiB);
+        var folder = ModelFolder.Create(swarm.At("model"), seed: 4, shards: 2, 2 * ModelFolder.MiB);
         var added = await swarm.AddAsync(0, folder, Model);
         var slices = added.GetProperty("model").GetProperty("slices").GetInt32();
         Directory.Move(folder, swarm.At("away"));
-        await HoldsAsync(swarm, 0);
+        await WaitForSlicesHeldAsync(swarm, 0);
         await swarm.UntilAsync(
-            async () => await HoldersSlicesAsync(swarm, 0) == 0, "the peers to see the withdrawal", Model);
-        var health = await Swarm.HealthAsync(swarm[1], Model);
+            async () => await GetAdvertisedSlicesAsync(swarm, 0) == 0, "the peers to see the withdrawal", Model);
+        var health = await Swarm.GetHealthAsync(swarm[1], Model);
         Assert.Equal(0, health.GetProperty("copies").GetProperty("counted").GetInt32());
 
         var again = await swarm.AddAsync(0, swarm.At("away"), Model);
         Assert.True(again.GetProperty("existing").GetBoolean());
-        await HoldsAsync(swarm, slices);
-        await swarm.HasCopiesAsync(swarm[1], Model, 1);
+        await WaitForSlicesHeldAsync(swarm, slices);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(swarm.At("away"), swarm.At("restored"));
         Assert.False(Directory.Exists(folder));
     }
 
-    private static string FileOf(int n) => $"part-{n}.bin";
+    private static string GetFileName(int n) => $"part-{n}.bin";
 
-    private static Task HoldsAsync(Swarm swarm, int slices) => swarm.UntilAsync(
-        async () => await Swarm.SlicesHeldAsync(swarm[0]) == slices, $"{slices} slices held in place", Model);
+    private static Task WaitForSlicesHeldAsync(Swarm swarm, int slices) => swarm.UntilAsync(
+        async () => await Swarm.CountSlicesAsync(swarm[0]) == slices, $"{slices} slices held in place", Model);
 
-    private static Task WarnsAsync(Swarm swarm, params string[] files) => swarm.UntilAsync(
+    private static Task WaitForWarningAsync(Swarm swarm, params string[] files) => swarm.UntilAsync(
         async () =>
         {
             var warnings = string
@@ -84,7 +85,7 @@ public sealed class InPlaceTests
         $"a warning about {string.Join(" or ", files)}");
 
     /// <summary>Returns the number of slices a node holds, as seen by the last node.</summary>
-    private static async Task<int> HoldersSlicesAsync(Swarm swarm, int node)
+    private static async Task<int> GetAdvertisedSlicesAsync(Swarm swarm, int node)
     {
         var show = await swarm[swarm.Nodes.Count - 1].AskAsync("show", Model);
         return show.GetProperty("holders").EnumerateArray()

@@ -7,29 +7,30 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 public sealed class LabelTests
 {
     [Fact]
-    public async Task Labels_AreToldToOthers_AndOutliveAKilledDaemon()
+    public async Task Labels_ReachPeers_AndSurviveDaemonKill()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
         await swarm[0].AskAsync(
             "labels", "set", "--operator", " acme ", "--site", "attic", "--asn", "AS3320", "--country", "de");
         await swarm[1].AskAsync("labels", "set", "--operator", "acme", "--asn", "3320");
         await swarm.UntilAsync(
-            async () => await ToldAsync(swarm[1]) == ("acme", "attic", 3320, "DE"), "the labels to reach the peer");
+            async () => await GetPeerLabelsAsync(swarm[1]) == ("acme", "attic", 3320, "DE"),
+            "the labels to reach the peer");
         var own = await swarm[1].AskAsync("labels");
         Assert.Equal(swarm[0].Id, Assert.Single(own.GetProperty("same_operator").EnumerateArray()).GetString());
         Assert.Equal((1, 0), (own.GetProperty("others_in_asn").GetInt32(),
             own.GetProperty("others_in_country").GetInt32()));
 
         await swarm[0].KillAsync();
-        await swarm[0].StartAgainAsync();
+        await swarm[0].RestartAsync();
         await swarm[0].AskAsync("labels", "set", "--site", "", "--asn", "0");
         await swarm.UntilAsync(
-            async () => await ToldAsync(swarm[1]) == ("acme", null, null, "DE"),
+            async () => await GetPeerLabelsAsync(swarm[1]) == ("acme", null, null, "DE"),
             "two labels to be kept and two removed");
     }
 
     [Fact]
-    public async Task Labels_ThatNobodyCouldRead_AreRefused()
+    public async Task Labels_Invalid_AreRejected()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var tooLong = await swarm[0].RunAsync("labels", "set", "--site", new string('x', 65));
@@ -43,7 +44,7 @@ public sealed class LabelTests
         Assert.Equal(JsonValueKind.Null, labels.GetProperty("country").ValueKind);
     }
 
-    private static async Task<(string? Operator, string? Site, int? Asn, string? Country)> ToldAsync(
+    private static async Task<(string? Operator, string? Site, int? Asn, string? Country)> GetPeerLabelsAsync(
         DaemonProcess node)
     {
         var peers = (await node.AskAsync("peers")).GetProperty("peers").EnumerateArray().ToList();

@@ -11,17 +11,17 @@ public sealed class NetworkChangeTests
     {
         await using var swarm = new Swarm();
         await swarm.AddNodesAsync(3);
-        var (founder, donor, heir) = (swarm[0], swarm[1], swarm[2]);
+        var (founder, donor, successor) = (swarm[0], swarm[1], swarm[2]);
         await founder.AskAsync("network", "create", "first", "--private", "--copies", "1", "--pace", "drill");
-        await swarm.JoinAsync([donor, heir]);
+        await swarm.JoinAsync([donor, successor]);
         var folder = await AddAsync(swarm, 0, 0);
         await swarm.DonateAsync(1, "100MB");
         (await donor.RunAsync("network", "set", "--copies", "2")).Failed(5, "no-founder", "--from-current");
         await founder.AskAsync("network", "set", "--copies", "2", "--domains", "node");
-        await swarm.HasCopiesAsync(heir, "org/m0", 2);
+        await swarm.WaitForCopiesAsync(successor, "org/m0", 2);
 
         await founder.AskAsync("network", "curator", "add", donor.Id);
-        await donor.CuratesAsync();
+        await donor.WaitUntilCuratorAsync();
         await AddAsync(swarm, 1, 1);
         (await donor.RunAsync("network", "set", "--model", "m0", "--copies", "9")).Failed(5, "not-yours", "founder");
         Assert.Equal(9, await SetCopiesAsync(donor, "m1", "9"));
@@ -29,28 +29,29 @@ public sealed class NetworkChangeTests
         Assert.Equal(4, await SetCopiesAsync(founder, "m0", "4"));
         Assert.Equal(3, await SetCopiesAsync(donor, "m1", "3"));
         await swarm.UntilAsync(
-            async () => await ListAsync(heir, "target_copies") is ["org/m0 4", "org/m1 3"], "the new targets");
-        var (dates, rules) = (await ListAsync(heir, "added_at"), await GetRulesAsync(heir));
+            async () => await ListAsync(successor, "target_copies") is ["org/m0 4", "org/m1 3"], "the new targets");
+        var (dates, rules) = (await ListAsync(successor, "added_at"), await GetRulesAsync(successor));
         await founder.KillAsync();
 
-        await heir.AskAsync("network", "create", "second", "--from-current", "--yes");
-        await donor.AskAsync("network", "join", await InviteAsync(heir), "--yes");
+        await successor.AskAsync("network", "create", "second", "--from-current", "--yes");
+        await donor.AskAsync("network", "join", await InviteAsync(successor), "--yes");
 
         // The donor is the only holder, so it cannot have downloaded its copies again.
-        await swarm.HasCopiesAsync(heir, "org/m0", 1);
-        await swarm.HasCopiesAsync(heir, "org/m1", 1);
+        await swarm.WaitForCopiesAsync(successor, "org/m0", 1);
+        await swarm.WaitForCopiesAsync(successor, "org/m1", 1);
         Assert.Equal(dates, await ListAsync(donor, "added_at"));
         Assert.Equal(["org/m0 4", "org/m1 3"], await ListAsync(donor, "target_copies"));
         Assert.Equal(rules, await GetRulesAsync(donor));
-        Assert.Empty(await ProposalsAsync(donor));
+        Assert.Empty(await GetProposalsAsync(donor));
         Assert.False((await donor.AskAsync("network")).GetProperty("network").GetProperty("curator").GetBoolean());
-        await heir.AskAsync("restore", "org/m0", swarm.At("restored"));
+        await successor.AskAsync("restore", "org/m0", swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
 
         await AddAsync(swarm, 1, 2);
-        await swarm.UntilAsync(async () => (await ProposalsAsync(heir)).Count == 1, "the proposal");
+        await swarm.UntilAsync(async () => (await GetProposalsAsync(successor)).Count == 1, "the proposal");
         await donor.AskAsync("network", "leave", "--yes");
-        await swarm.UntilAsync(async () => (await ProposalsAsync(heir)).Count == 0, "the proposal to be retracted");
+        await swarm.UntilAsync(
+            async () => (await GetProposalsAsync(successor)).Count == 0, "the proposal to be retracted");
     }
 
     [Fact]
@@ -69,30 +70,30 @@ public sealed class NetworkChangeTests
 
         var left = (await owner.AskAsync("network", "join", invite, "--yes", "--offer-all")).GetProperty("left");
         Assert.Equal(18, left.GetProperty("last_copies").GetArrayLength());
-        Assert.Empty(await ProposalsAsync(owner));
+        Assert.Empty(await GetProposalsAsync(owner));
         await owner.AskAsync("network", "offer", "--all", "--include-private");
-        await swarm.UntilAsync(async () => (await ProposalsAsync(friend)).Count == 16, "16 proposals");
-        Assert.Equal(2, (await ProposalsAsync(owner)).Count(p => p.GetProperty("queued").GetBoolean()));
+        await swarm.UntilAsync(async () => (await GetProposalsAsync(friend)).Count == 16, "16 proposals");
+        Assert.Equal(2, (await GetProposalsAsync(owner)).Count(p => p.GetProperty("queued").GetBoolean()));
 
         await friend.AskAsync("proposals", "accept", "org/m5");
         await owner.KillAsync();
         await friend.AskAsync("proposals", "refuse", "org/m3", "--reason", "too small");
-        await owner.StartAgainAsync();
+        await owner.RestartAsync();
         await swarm.UntilAsync(
-            async () => (await ProposalsAsync(friend)).Count(p => GetRefusal(p) is null) == 16, "the queued ones");
-        Assert.Equal(["too small"], (await ProposalsAsync(owner)).Select(GetRefusal).OfType<string>());
-        await swarm.HasCopiesAsync(friend, "org/m5", 1);
+            async () => (await GetProposalsAsync(friend)).Count(p => GetRefusal(p) is null) == 16, "the queued ones");
+        Assert.Equal(["too small"], (await GetProposalsAsync(owner)).Select(GetRefusal).OfType<string>());
+        await swarm.WaitForCopiesAsync(friend, "org/m5", 1);
         await owner.AskAsync("restore", "org/m3", swarm.At("refused"));
         ModelFolder.AssertSame(swarm.At("m3"), swarm.At("refused"));
 
         await owner.AskAsync("network", "join", left.GetProperty("invite").GetString()!, "--yes");
         Assert.Equal(dates, await ListAsync(owner, "added_at"));
         await owner.AskAsync("network", "set", "--copies", "1");
-        Assert.Empty(await ProposalsAsync(owner));
+        Assert.Empty(await GetProposalsAsync(owner));
     }
 
     [Fact]
-    public async Task Leaving_AtRealTimings_EndsTheCopyAtOnce_AndKeepsItForTheNextNetwork()
+    public async Task Leave_AtRealTimings_StopsCountingCopyImmediately_AndKeepsItsFiles()
     {
         await using var swarm = new Swarm();
         await swarm.AddNodesAsync(2);
@@ -101,29 +102,29 @@ public sealed class NetworkChangeTests
         var folder = await AddAsync(swarm, 0, 0);
         var deleted = await AddAsync(swarm, 0, 1);
         await swarm.JoinAsync([other]);
-        await swarm.HasCopiesAsync(other, "org/m0", 1);
+        await swarm.WaitForCopiesAsync(other, "org/m0", 1);
         (await leaver.RunAsync("network", "leave")).Failed(1, "not-confirmed", "--yes");
 
         await leaver.AskAsync("network", "leave", "--yes");
 
         await swarm.UntilAsync(
-            async () => (await Swarm.HealthAsync(other, "org/m0")).GetProperty("copies").GetProperty("counted")
+            async () => (await Swarm.GetHealthAsync(other, "org/m0")).GetProperty("copies").GetProperty("counted")
                 .GetInt32() == 0, "the copy to stop counting");
         await leaver.KillAsync();
         Directory.Delete(deleted, recursive: true);
-        await leaver.StartAgainAsync();
+        await leaver.RestartAsync();
         (await leaver.RunAsync("network", "leave", "--yes")).Failed(5, "no-network");
         await leaver.AskAsync("restore", "org/m0", swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
         await leaver.AskAsync("network", "create", "second");
         var offered = (await leaver.AskAsync("network", "offer", "--all")).GetProperty("models").EnumerateArray();
         Assert.Equal(["catalogued", "not-offered"], offered.Select(model => model.GetProperty("state").GetString()));
-        await swarm.HasCopiesAsync(leaver, "org/m0", 1);
+        await swarm.WaitForCopiesAsync(leaver, "org/m0", 1);
     }
 
     private static async Task<string> AddAsync(Swarm swarm, int node, int model)
     {
-        var folder = ModelFolder.Make(swarm.At($"m{model}"), seed: model, shards: 1, 5000 + model);
+        var folder = ModelFolder.Create(swarm.At($"m{model}"), seed: model, shards: 1, 5000 + model);
         await swarm.AddAsync(node, folder, $"org/m{model}");
         return folder;
     }
@@ -148,7 +149,7 @@ public sealed class NetworkChangeTests
             .Select(field => field.ToString()),
     ];
 
-    private static async Task<List<JsonElement>> ProposalsAsync(DaemonProcess node) =>
+    private static async Task<List<JsonElement>> GetProposalsAsync(DaemonProcess node) =>
         [.. (await node.AskAsync("proposals")).GetProperty("proposals").EnumerateArray()];
 
     private static string? GetRefusal(JsonElement proposal) => proposal.GetProperty("refusal").GetString();

@@ -13,24 +13,24 @@ public sealed class PrivateNetworkTests
     /// The same files give the same torrent in both networks, so one lookup shows which node announces it.
     /// </summary>
     [NamespaceFact]
-    public async Task Model_OfAPrivateNetwork_IsNotInTheDht_AndThatOfAPublicOneIs()
+    public async Task Model_IsAnnouncedInDht_OnlyByPublicNetwork()
     {
         using var work = new WorkFolder();
-        await using var internet = await PrivateInternet.MakeAsync(machines: 4);
+        await using var internet = await PrivateInternet.CreateAsync(machines: 4);
         await internet.AssertClosedAsync();
-        await using var entrance = await DaemonProcess.StartAsync(work.At("n0"), internet.Daemon(0));
-        await using var closed = await DaemonProcess.StartAsync(work.At("n1"), internet.Daemon(1));
-        await using var open = await DaemonProcess.StartAsync(work.At("n2"), internet.Daemon(2));
-        var model = ModelFolder.Make(work.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
+        await using var bootstrap = await DaemonProcess.StartAsync(work.At("n0"), internet.Daemon(0));
+        await using var privateNode = await DaemonProcess.StartAsync(work.At("n1"), internet.Daemon(1));
+        await using var publicNode = await DaemonProcess.StartAsync(work.At("n2"), internet.Daemon(2));
+        var model = ModelFolder.Create(work.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
 
-        Assert.True(await CreateAsync(closed, "--private"));
-        var kept = await AddAsync(closed, model);
-        var hash = kept.GetProperty("info_hash_v2").GetString()!;
-        Assert.Equal("", await LookAsync(internet, hash, seconds: 20));
+        Assert.True(await CreateAsync(privateNode, "--private"));
+        var added = await AddAsync(privateNode, model);
+        var hash = added.GetProperty("info_hash_v2").GetString()!;
+        Assert.Equal("", await LookUpInDhtAsync(internet, hash, seconds: 20));
 
-        Assert.False(await CreateAsync(open));
-        Assert.Equal(hash, (await AddAsync(open, model)).GetProperty("info_hash_v2").GetString());
-        Assert.Equal(PrivateInternet.V4(2), await LookAsync(internet, hash, seconds: 90));
+        Assert.False(await CreateAsync(publicNode));
+        Assert.Equal(hash, (await AddAsync(publicNode, model)).GetProperty("info_hash_v2").GetString());
+        Assert.Equal(PrivateInternet.V4(2), await LookUpInDhtAsync(internet, hash, seconds: 90));
     }
 
     private static async Task<bool> CreateAsync(DaemonProcess node, params string[] options) =>
@@ -41,10 +41,11 @@ public sealed class PrivateNetworkTests
         (await node.AskAsync("add", folder, "--name", Model, "--licence", "MIT")).GetProperty("model");
 
     /// <summary>The DHT key is the first 20 bytes of the v2 info-hash.</summary>
-    private static async Task<string> LookAsync(PrivateInternet internet, string hash, int seconds)
+    private static async Task<string> LookUpInDhtAsync(PrivateInternet internet, string hash, int seconds)
     {
         string[] command = [
-            .. internet.Through(3), .. DhtLook.Command($"{PrivateInternet.V4(0)}:6891", hash[..40], seconds)];
-        return (await RunResult.OfAsync(command[0], command[1..])).Succeeded().Output.Trim();
+            .. internet.GetWrapper(3),
+            .. DhtPeerLookup.BuildCommand($"{PrivateInternet.V4(0)}:6891", hash[..40], seconds)];
+        return (await RunResult.RunAsync(command[0], command[1..])).Succeeded().Output.Trim();
     }
 }

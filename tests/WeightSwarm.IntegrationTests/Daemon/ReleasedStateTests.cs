@@ -8,7 +8,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 public sealed class ReleasedStateTests
 {
     [Fact]
-    public async Task StateOfTheReleasedProgram_IsServedAndRestored()
+    public async Task StateFromReleasedVersion_IsServedAndRestored()
     {
         using var work = new WorkFolder();
         await using var daemon = await DaemonProcess.StartAsync(ReleasedState.UnpackInto(work.Path));

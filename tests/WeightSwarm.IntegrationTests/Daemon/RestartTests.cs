@@ -9,7 +9,7 @@ public sealed class RestartTests
     private const int Slices = 24;
 
     [Fact]
-    public async Task Holder_KilledWhileItFetches_KeepsWhatItHad_AndFetchesItOnce()
+    public async Task Holder_KilledWhileFetching_DoesNotFetchHeldSlicesAgain()
     {
         var random = new Random(20_261);
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
@@ -22,18 +22,19 @@ public sealed class RestartTests
         {
             var wanted = Math.Min(Slices, held.Count + random.Next(0, 5));
             await swarm.UntilAsync(
-                async () => (await HeldAsync(swarm[1])).Count >= wanted, $"{wanted} slices in round {round}", Model);
-            held = await HeldAsync(swarm[1]);
+                async () => (await GetHeldSlicesAsync(swarm[1])).Count >= wanted, $"{wanted} slices in round {round}",
+                Model);
+            held = await GetHeldSlicesAsync(swarm[1]);
             await swarm[1].KillAsync();
-            written = WrittenAt(swarm.DonationOf(1), held);
+            written = GetWriteTimes(swarm.GetDonation(1), held);
             await swarm[0].SignalAsync("STOP");
-            await swarm[1].StartAgainAsync();
-            Assert.Superset(held, await HeldAsync(swarm[1]));
-            Assert.Equal(written, WrittenAt(swarm.DonationOf(1), held));
+            await swarm[1].RestartAsync();
+            Assert.Superset(held, await GetHeldSlicesAsync(swarm[1]));
+            Assert.Equal(written, GetWriteTimes(swarm.GetDonation(1), held));
             await swarm[0].SignalAsync("CONT");
         }
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        Assert.Equal(written, WrittenAt(swarm.DonationOf(1), held));
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        Assert.Equal(written, GetWriteTimes(swarm.GetDonation(1), held));
         await swarm[0].KillAsync();
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
@@ -48,7 +49,7 @@ public sealed class RestartTests
         await swarm[0].KillAsync();
         var before = await swarm[1].AskAsync("network", "show");
         await swarm[1].KillAsync();
-        await swarm[1].StartAgainAsync();
+        await swarm[1].RestartAsync();
         Assert.Equal(before.GetRawText(), (await swarm[1].AskAsync("network", "show")).GetRawText());
         var models = (await swarm[1].AskAsync("ls")).GetProperty("models");
         Assert.Equal(Model, Assert.Single(models.EnumerateArray()).GetProperty("name").GetString());
@@ -63,18 +64,18 @@ public sealed class RestartTests
         for (var round = 0; round < 4; round++)
         {
             var adding = swarm[0].RunAsync("add", folder, "--name", Model, "--licence", "MIT");
-            var asked = random.Next(0, 12);
-            for (var n = 0; n < asked && !adding.IsCompleted; n++) await swarm[0].RunAsync("status");
+            var statusCalls = random.Next(0, 12);
+            for (var n = 0; n < statusCalls && !adding.IsCompleted; n++) await swarm[0].RunAsync("status");
             await swarm[0].KillAsync();
             var added = await adding;
-            await swarm[0].StartAgainAsync();
-            if (added.ExitCode == 0) Assert.Equal(Slices, await Swarm.SlicesHeldAsync(swarm[0]));
+            await swarm[0].RestartAsync();
+            if (added.ExitCode == 0) Assert.Equal(Slices, await Swarm.CountSlicesAsync(swarm[0]));
         }
         await swarm.AddAsync(0, folder, Model);
         await swarm[0].KillAsync();
-        await swarm[0].StartAgainAsync();
-        Assert.Equal(Slices, await Swarm.SlicesHeldAsync(swarm[0]));
-        await swarm.HasCopiesAsync(swarm[1], Model, 1);
+        await swarm[0].RestartAsync();
+        Assert.Equal(Slices, await Swarm.CountSlicesAsync(swarm[0]));
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
     }
@@ -83,19 +84,20 @@ public sealed class RestartTests
     private static string MakeModel(Swarm swarm)
     {
         var folder = swarm.At("model");
-        for (var n = 0; n < Slices; n++) ModelFolder.Write(folder, FileOf(n), ModelFolder.MiB, seed: n);
+        for (var n = 0; n < Slices; n++) ModelFolder.Write(folder, GetFileName(n), ModelFolder.MiB, seed: n);
         return folder;
     }
 
-    private static string FileOf(int slice) => $"part-{slice:00}.bin";
+    private static string GetFileName(int slice) => $"part-{slice:00}.bin";
 
-    private static Dictionary<string, DateTime> WrittenAt(string donation, IEnumerable<int> slices)
+    private static Dictionary<string, DateTime> GetWriteTimes(string donation, IEnumerable<int> slices)
     {
-        var names = slices.Select(FileOf).ToHashSet();
+        var names = slices.Select(GetFileName).ToHashSet();
         return Directory.EnumerateFiles(donation, "*.bin", SearchOption.AllDirectories)
             .Where(path => names.Contains(Path.GetFileName(path))).ToDictionary(path => path, File.GetLastWriteTimeUtc);
     }
 
     /// <summary>Returns the slices that the node itself reports holding.</summary>
-    private static Task<SortedSet<int>> HeldAsync(DaemonProcess node) => HeldSlices.OfAsync(node, Model, node);
+    private static Task<SortedSet<int>> GetHeldSlicesAsync(DaemonProcess node) =>
+        HeldSlices.GetAsync(node, Model, node);
 }

@@ -20,35 +20,35 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
         await using var swarm = await StartAsync("2MB");
         var target = swarm.At("restored");
         using var first = await RestoreCall.StartAsync(swarm[1], Model, target);
-        await FetchesAsync(first, 11_000_000);
+        await WaitForBytesAsync(first, 11_000_000);
         var done = first.Fetched;
         await swarm[1].KillAsync();
-        await Assert.ThrowsAnyAsync<Exception>(() => first.Ended);
+        await Assert.ThrowsAnyAsync<Exception>(() => first.Completion);
         Assert.StartsWith(
             ".weightswarm-", Path.GetFileName(Assert.Single(Directory.GetFileSystemEntries(target))),
             StringComparison.Ordinal);
 
-        await swarm[1].StartAgainAsync();
+        await swarm[1].RestartAsync();
         await swarm[1].AskAsync("limits", "clear");
         using var second = await RestoreCall.StartAsync(swarm[1], Model, target);
-        var result = await Eventually.Ends(second.Ended, _timeout, () => swarm[1].LogTail);
-        var again = (long)result.BytesFetched - ((long)result.Bytes - done);
-        output.WriteLine($"killed at {done} of {result.Bytes}; then fetched {result.BytesFetched}: {again} again");
-        Assert.True(again < done, $"{again} of {done} bytes were fetched again: nothing was kept");
+        var result = await Eventually.Ends(second.Completion, _timeout, () => swarm[1].LogTail);
+        var refetched = (long)result.BytesFetched - ((long)result.Bytes - done);
+        output.WriteLine($"killed at {done} of {result.Bytes}; then fetched {result.BytesFetched}: {refetched} again");
+        Assert.True(refetched < done, $"{refetched} of {done} bytes were fetched again: nothing was kept");
         ModelFolder.AssertSame(swarm.At("model"), target);
     }
 
     [Fact]
-    public async Task Restore_Cancelled_StopsAtOnceAndGoesOnFromThere()
+    public async Task Restore_Cancelled_StopsImmediatelyAndCanResume()
     {
         await using var swarm = await StartAsync("2MB");
         var target = swarm.At("restored");
         using var first = await RestoreCall.StartAsync(swarm[1], Model, target);
-        await FetchesAsync(first, 5_000_000);
+        await WaitForBytesAsync(first, 5_000_000);
         (await swarm[1].RunAsync("restore", Model, target)).Failed(5, "busy", target);
         var done = first.Fetched;
         await first.CancelAsync();
-        await Assert.ThrowsAsync<RpcException>(() => first.Ended);
+        await Assert.ThrowsAsync<RpcException>(() => first.Completion);
         await swarm[1].AskAsync("limits", "clear");
 
         RestoreResult? result = null;
@@ -57,7 +57,7 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
             using var second = await RestoreCall.StartAsync(swarm[1], Model, target);
             try
             {
-                result = await second.Ended;
+                result = await second.Completion;
                 return true;
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
@@ -66,22 +66,22 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
                 return false;
             }
         }, "the second restore");
-        var again = (long)result!.BytesFetched - ((long)result.Bytes - done);
-        output.WriteLine($"cancelled at {done}; the second run fetched {result.BytesFetched}: {again} again");
+        var refetched = (long)result!.BytesFetched - ((long)result.Bytes - done);
+        output.WriteLine($"cancelled at {done}; the second run fetched {result.BytesFetched}: {refetched} again");
         // Only pieces that were in progress are fetched again.
-        Assert.True(again < 4 * ModelFolder.MiB, $"{again} of {done} bytes were fetched again");
+        Assert.True(refetched < 4 * ModelFolder.MiB, $"{refetched} of {done} bytes were fetched again");
         ModelFolder.AssertSame(swarm.At("model"), target);
     }
 
     [Fact]
-    public async Task Restore_OntoAVolumeThatFillsUp_EndsWith8AndGoesOnWhenThereIsRoom()
+    public async Task Restore_VolumeFillsUp_ExitsWith8AndResumesWhenSpaceIsFreed()
     {
         await using var swarm = await StartAsync("2MB");
         using var volume = new TmpfsVolume(40 * ModelFolder.MiB);
         using var first = await RestoreCall.StartAsync(swarm[1], Model, volume.At("out"));
-        await FetchesAsync(first, 1_000_000);
+        await WaitForBytesAsync(first, 1_000_000);
         var filler = Fill(volume);
-        var failed = await Assert.ThrowsAsync<RpcException>(() => first.Ended);
+        var failed = await Assert.ThrowsAsync<RpcException>(() => first.Completion);
         output.WriteLine(failed.Status.Detail);
         Assert.Equal(("8", "no-space"), (
             failed.Trailers.GetValue("weightswarm-exit"), failed.Trailers.GetValue("weightswarm-code")));
@@ -94,15 +94,15 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
     private static async Task<Swarm> StartAsync(string down)
     {
         var swarm = await Swarm.StartAsync(nodes: 2);
-        ModelFolder.Make(swarm.At("model"), seed: 5, Shards, Shard);
+        ModelFolder.Create(swarm.At("model"), seed: 5, Shards, Shard);
         await swarm.AddAsync(0, swarm.At("model"), Model);
         await swarm.UntilAsync(async () => (await swarm[1].RunAsync("show", Model)).ExitCode == 0, "the entry");
         await swarm[1].AskAsync("limits", "set", "--down", down);
         return swarm;
     }
 
-    private static Task FetchesAsync(RestoreCall call, long bytes) => Eventually.True(
-        () => call.Fetched >= bytes || call.Ended.IsCompleted, _timeout, () => $"{call.Fetched} bytes arrived");
+    private static Task WaitForBytesAsync(RestoreCall call, long bytes) => Eventually.True(
+        () => call.Fetched >= bytes || call.Completion.IsCompleted, _timeout, () => $"{call.Fetched} bytes arrived");
 
     private static string Fill(TmpfsVolume volume)
     {

@@ -15,7 +15,7 @@ public sealed class SliceTests
     private const int FittingCopies = Slices + (Nodes - 1) * 5;
 
     [Fact]
-    public async Task Model_LargerThanAnyDonation_IsSpreadEvenly_AndPutTogetherAgain()
+    public async Task Model_LargerThanAnyDonation_IsSpreadEvenlyAndRestored()
     {
         await using var swarm = await Swarm.StartAsync(Nodes + 1, copies: 3, slice: "8MiB");
         for (var node = 0; node < Nodes; node++) await swarm.DonateAsync(node, $"{Quota}");
@@ -26,21 +26,22 @@ public sealed class SliceTests
         Assert.Equal(Slices, added.GetProperty("model").GetProperty("slices").GetInt32());
 
         await swarm.UntilAsync(
-            async () => (await CountsAsync(swarm[Nodes])).Sum() >= FittingCopies, $"{FittingCopies} copies", Model);
-        var counts = await CountsAsync(swarm[Nodes]);
+            async () => (await CountCopiesAsync(swarm[Nodes])).Sum() >= FittingCopies, $"{FittingCopies} copies",
+            Model);
+        var counts = await CountCopiesAsync(swarm[Nodes]);
         Assert.Equal(FittingCopies, counts.Sum());
         Assert.All(counts, copies => Assert.InRange(copies, 2, 3));
-        await SaysThatThereIsNoRoomAsync(swarm);
-        await KeepsTheQuotasAsync(swarm);
+        await AssertReportsNoSpaceAsync(swarm);
+        await AssertWithinQuotasAsync(swarm);
 
         await swarm[0].KillAsync();
         await swarm[Nodes].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
-        await KeepsTheQuotasAsync(swarm);
+        await AssertWithinQuotasAsync(swarm);
     }
 
     /// <summary>Returns the number of copies of each slice that are held, not just claimed.</summary>
-    private static async Task<int[]> CountsAsync(DaemonProcess node)
+    private static async Task<int[]> CountCopiesAsync(DaemonProcess node)
     {
         var why = await node.RunAsync("why", Model);
         if (why.ExitCode == 3) return [];
@@ -51,25 +52,25 @@ public sealed class SliceTests
         ];
     }
 
-    private static async Task SaysThatThereIsNoRoomAsync(Swarm swarm)
+    private static async Task AssertReportsNoSpaceAsync(Swarm swarm)
     {
         for (var node = 1; node < Nodes; node++)
         {
             var lines = (await swarm[node].AskAsync("plan")).GetProperty("lines").EnumerateArray().ToList();
-            Assert.Contains(lines, line => Text(line, "reason").Contains("space", StringComparison.Ordinal));
+            Assert.Contains(lines, line => GetText(line, "reason").Contains("space", StringComparison.Ordinal));
         }
         var why = (await swarm[1].AskAsync("why", Model)).GetProperty("slices").EnumerateArray();
         foreach (var slice in why.Where(s => s.GetProperty("durable").GetInt32() < 3 && !IsHeldBy(s, swarm[1].Id)))
-            Assert.Contains("space", Text(slice, "next"), StringComparison.Ordinal);
+            Assert.Contains("space", GetText(slice, "next"), StringComparison.Ordinal);
     }
 
-    private static async Task KeepsTheQuotasAsync(Swarm swarm)
+    private static async Task AssertWithinQuotasAsync(Swarm swarm)
     {
         for (var node = 0; node < Nodes; node++)
         {
             if (!swarm[node].IsRunning) continue;
             var donation = (await swarm[node].AskAsync("donations")).GetProperty("donations")[0];
-            var files = Directory.EnumerateFiles(swarm.DonationOf(node), "*", SearchOption.AllDirectories)
+            var files = Directory.EnumerateFiles(swarm.GetDonation(node), "*", SearchOption.AllDirectories)
                 .Select(path =>
                     (Path: path, Bytes: WeightSwarm.Node.Platform.Linux.FileMetadata.Read(path)!.AllocatedBytes))
                 .ToList();
@@ -81,7 +82,7 @@ public sealed class SliceTests
     }
 
     private static bool IsHeldBy(JsonElement slice, string node) =>
-        slice.GetProperty("copies").EnumerateArray().Any(copy => Text(copy, "node_id") == node);
+        slice.GetProperty("copies").EnumerateArray().Any(copy => GetText(copy, "node_id") == node);
 
-    private static string Text(JsonElement element, string name) => element.GetProperty(name).GetString()!;
+    private static string GetText(JsonElement element, string name) => element.GetProperty(name).GetString()!;
 }

@@ -25,8 +25,8 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
             Swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
             await Swarm.DonateAsync(1, "50MB");
             await Swarm
-                .AddAsync(0, ModelFolder.Make(Swarm.At("model"), seed: 1, shards: 3, 3 * ModelFolder.MiB), Model);
-            await Swarm.HasCopiesAsync(Swarm[1], Model, 2);
+                .AddAsync(0, ModelFolder.Create(Swarm.At("model"), seed: 1, shards: 3, 3 * ModelFolder.MiB), Model);
+            await Swarm.WaitForCopiesAsync(Swarm[1], Model, 2);
             await Swarm[1].AskAsync("show", Model, "--torrent", Torrent);
             await Swarm[1].AskAsync("show", Model, "--v1", "--torrent", Version1);
         }
@@ -53,19 +53,20 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Libtorrent_WithTheMagnetLinkAlone_Fetches(bool version1)
+    public async Task Libtorrent_WithOnlyTheMagnetLink_Fetches(bool version1)
     {
-        string[] verb = version1 ? ["show", Model, "--v1"] : ["show", Model];
-        var magnet = (await _swarm[1].AskAsync(verb)).GetProperty("magnet").GetString()!;
+        string[] command = version1 ? ["show", Model, "--v1"] : ["show", Model];
+        var magnet = (await _swarm[1].AskAsync(command)).GetProperty("magnet").GetString()!;
         Assert.Contains("&dn=org--model&", magnet, StringComparison.Ordinal);
         var folder = version1 ? "lt-alone-v1" : "lt-alone";
-        (await RunResult.OfAsync(
-            "/usr/bin/python3", [StockClient.Script(), "alone", magnet, _swarm.At(folder), "loopback"])).Succeeded();
+        (await RunResult.RunAsync(
+            "/usr/bin/python3",
+            [StockClient.GetScriptPath(), "alone", magnet, _swarm.At(folder), "loopback"])).Succeeded();
         AssertFetched(folder);
     }
 
     [Fact]
-    public async Task Libtorrent_ThatKnowsTheVersion2HashAlone_Fetches()
+    public async Task Libtorrent_WithOnlyTheV2Hash_Fetches()
     {
         var show = await _swarm[1].AskAsync("show", Model);
         var hash = show.GetProperty("model").GetProperty("info_hash_v2").GetString();
@@ -78,7 +79,7 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
     {
         var folder = Directory.CreateDirectory(_swarm.At("aria2")).FullName;
         await using var tracker = new Tracker(_swarm[1].TorrentPort);
-        var result = await RunResult.OfAsync(
+        var result = await RunResult.RunAsync(
             "aria2c",
             [
                 "--no-conf", "--seed-time=0", "--enable-dht=false", "--enable-dht6=false", "--bt-enable-lpd=false",
@@ -94,7 +95,7 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
     public async Task Node_WithoutAnyOtherSource_FetchesFromAStockClient()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 2, shards: 3, 3 * ModelFolder.MiB);
+        var folder = ModelFolder.Create(swarm.At("model"), seed: 2, shards: 3, 3 * ModelFolder.MiB);
         var added = await swarm.AddAsync(0, folder, "org/other");
         var torrent = swarm.At("other.torrent");
         await swarm.UntilAsync(
@@ -104,21 +105,21 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
         await swarm[0].KillAsync();
         await swarm.DonateAsync(1, "50MB");
         var seeds = Directory.CreateDirectory(swarm.At("seeds")).FullName;
-        Directory.Move(folder, Path.Combine(seeds, NameIn(torrent)));
+        Directory.Move(folder, Path.Combine(seeds, GetTorrentName(torrent)));
         await using var seeder = await StockClient.SeedAsync(torrent, seeds, swarm[1].TorrentPort);
 
         var slices = added.GetProperty("model").GetProperty("slices").GetInt32();
         await swarm.UntilAsync(
             async () =>
-                await Swarm.SlicesHeldAsync(swarm[1]) == slices, "every slice from the stock client", "org/other");
+                await Swarm.CountSlicesAsync(swarm[1]) == slices, "every slice from the stock client", "org/other");
         await swarm[1].AskAsync("restore", "org/other", swarm.At("restored"));
-        ModelFolder.AssertSame(Path.Combine(seeds, NameIn(torrent)), swarm.At("restored"));
+        ModelFolder.AssertSame(Path.Combine(seeds, GetTorrentName(torrent)), swarm.At("restored"));
     }
 
     /// <summary>Asserts that every file is identical. Clients may add padding files and skip empty ones.</summary>
     private void AssertFetched(string client)
     {
-        var folder = Path.Combine(_swarm.At(client), NameIn(fixture.Torrent));
+        var folder = Path.Combine(_swarm.At(client), GetTorrentName(fixture.Torrent));
         var found = ModelFolder.Fingerprint(folder);
         Assert.DoesNotContain(ModelFolder.Fingerprint(_swarm.At("model")), file =>
             !found.Contains(file) && !IsEmptyFile(file));
@@ -128,6 +129,6 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
         fingerprint
             .EndsWith("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855", StringComparison.Ordinal);
 
-    private static string NameIn(string torrent) =>
+    private static string GetTorrentName(string torrent) =>
         WeightSwarm.Core.Content.Torrents.Metainfo.Parse(File.ReadAllBytes(torrent)).Metainfo!.Name;
 }

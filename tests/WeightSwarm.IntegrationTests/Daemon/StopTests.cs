@@ -11,10 +11,10 @@ public sealed class StopTests
     private static readonly TimeSpan _stopWithin = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task Sigterm_EndsADaemonSoon_WhateverItDoes()
+    public async Task Sigterm_StopsBusyDaemonQuickly()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 3, slice: "4MiB");
-        var folder = ModelFolder.Make(swarm.At("big"), seed: 3, shards: 4, 24 * ModelFolder.MiB);
+        var folder = ModelFolder.Create(swarm.At("big"), seed: 3, shards: 4, 24 * ModelFolder.MiB);
         await swarm.DonateAsync(1, "200MB");
         await swarm.DonateAsync(2, "200MB");
         await swarm.AddAsync(0, folder, Model);
@@ -28,7 +28,7 @@ public sealed class StopTests
         await swarm[2].TerminateAsync(_stopWithin);
         await restoring;
         await swarm[0].TerminateAsync(_stopWithin);
-        await swarm[0].StartAgainAsync();
-        Assert.True(await Swarm.SlicesHeldAsync(swarm[0]) > 0, swarm[0].LogTail);
+        await swarm[0].RestartAsync();
+        Assert.True(await Swarm.CountSlicesAsync(swarm[0]) > 0, swarm[0].LogTail);
     }
 }

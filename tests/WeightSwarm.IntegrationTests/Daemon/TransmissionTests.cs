@@ -18,35 +18,35 @@ public sealed class TransmissionTests
     public async Task Transmission_FetchesFromADaemon()
     {
         using var work = new WorkFolder();
-        await using var apart = await TwoMachines.MakeAsync();
+        await using var machines = await TwoMachines.CreateAsync();
         await using var daemon = await DaemonProcess.StartAsync(
             work.At("n0"), new DaemonStart
             {
                 Listen = TwoMachines.First,
                 DhtNodes = [$"{TwoMachines.Second}:9"],
-                Through = apart.ThroughFirst,
+                Wrapper = machines.FirstWrapper,
             });
-        var model = ModelFolder.Make(work.At("model"), seed: 1, shards: 3, 3 * ModelFolder.MiB);
+        var model = ModelFolder.Create(work.At("model"), seed: 1, shards: 3, 3 * ModelFolder.MiB);
         await daemon.AskAsync("network", "create", "test", "--copies", "1", "--pace", "drill", "--domains", "node");
         await daemon.AskAsync("add", model, "--name", Model, "--licence", "MIT");
         var torrent = work.At("model.torrent");
         await daemon.AskAsync("show", Model, "--v1", "--torrent", torrent);
 
         await using var tracker = new Tracker(
-            IPAddress.Parse(TwoMachines.Ours),
+            IPAddress.Parse(TwoMachines.Host),
             new IPEndPoint(IPAddress.Parse(TwoMachines.First), daemon.TorrentPort));
         await File.WriteAllBytesAsync(torrent, tracker.AddTo(await File.ReadAllBytesAsync(torrent)));
         var target = Directory.CreateDirectory(work.At("theirs")).FullName;
-        await using var transmission = OtherProgram.Start(apart.ThroughSecond[0],
+        await using var transmission = ExternalProgram.Start(machines.SecondWrapper[0],
         [
-            .. apart.ThroughSecond[1..], "transmission-cli", "-g", Settings(work), "-w", target, "-M", torrent,
+            .. machines.SecondWrapper[1..], "transmission-cli", "-g", WriteSettings(work), "-w", target, "-M", torrent,
         ]);
         await Eventually.True(
-            () => Missing(model, target).Length == 0, TimeSpan.FromSeconds(60),
-            () => $"{Missing(model, target)} is missing. Output: {transmission.Said}. {daemon.LogTail}");
+            () => FindMissingFile(model, target).Length == 0, TimeSpan.FromSeconds(60),
+            () => $"{FindMissingFile(model, target)} is missing. Output: {transmission.Output}. {daemon.LogTail}");
     }
 
-    private static string Settings(WorkFolder work)
+    private static string WriteSettings(WorkFolder work)
     {
         var home = Directory.CreateDirectory(work.At("transmission")).FullName;
         File.WriteAllText(Path.Combine(home, "settings.json"), string.Create(CultureInfo.InvariantCulture, $$"""
@@ -60,12 +60,12 @@ public sealed class TransmissionTests
     /// <summary>
     /// Returns a file that is missing or differs, or "" if there is none. Transmission skips empty files.
     /// </summary>
-    private static string Missing(string model, string target) => Directory
+    private static string FindMissingFile(string model, string target) => Directory
         .EnumerateFiles(model, "*", SearchOption.AllDirectories)
         .Where(file => new FileInfo(file).Length > 0)
         .FirstOrDefault(file => !IsCopied(file, Path.GetRelativePath(model, file), target)) ?? "";
 
     private static bool IsCopied(string file, string path, string target) => Directory.EnumerateDirectories(target)
         .Select(folder => Path.Combine(folder, path))
-        .Any(copy => File.Exists(copy) && ModelFolder.HashOf(copy) == ModelFolder.HashOf(file));
+        .Any(copy => File.Exists(copy) && ModelFolder.ComputeSha256(copy) == ModelFolder.ComputeSha256(file));
 }

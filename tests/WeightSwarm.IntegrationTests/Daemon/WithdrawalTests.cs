@@ -15,16 +15,16 @@ public sealed class WithdrawalTests
     private const string Model = "org/model";
 
     [Fact]
-    public async Task Withdrawal_StopsSeedingIfItIsTheFounders_AndNeverFinishesAnEarlierUnshare()
+    public async Task Withdrawal_StopsSeedingOnlyIfByFounder_AndNeverFinishesEarlierUnshare()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         var (founder, curator) = (swarm[0], swarm[1]);
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
+        var folder = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await founder.AskAsync("network", "curator", "add", curator.Id);
-        await curator.CuratesAsync();
+        await curator.WaitUntilCuratorAsync();
         await swarm.DonateAsync(0, "50MB");
         await swarm.AddAsync(1, folder, Model);
-        await swarm.HasCopiesAsync(founder, Model, 2);
+        await swarm.WaitForCopiesAsync(founder, Model, 2);
         byte[][] hashes = [await GetInfoHashAsync(founder), await GetInfoHashAsync(founder, "--v1")];
         await founder.AskAsync("unshare", Model);
         await founder.AskAsync("drain");
@@ -36,18 +36,18 @@ public sealed class WithdrawalTests
         await founder.AskAsync("withdraw", Model);
         await WaitForSeedingAsync(false);
         await founder.KillAsync();
-        await founder.StartAgainAsync();
+        await founder.RestartAsync();
         await WaitForRemedyAsync();
         foreach (var node in swarm.Nodes) await AssertKeptAsync(node, folder, swarm.At($"restored-{node.Id}"));
         await WaitForSeedingAsync(false);
 
         await swarm.AddAsync(0, folder, Model);
         await WaitForSeedingAsync(true);
-        Assert.Equal(0, await founder.ReceivedAsync());
+        Assert.Equal(0, await founder.GetReceivedBytesAsync());
 
         await founder.AskAsync("withdraw", Model);
         Assert.True((await founder.AskAsync("unshare", Model)).GetProperty("bytes_deleted").GetInt64() > 0);
-        Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(swarm.DonationOf(0), "models")));
+        Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(swarm.GetDonation(0), "models")));
         Assert.Empty((await founder.AskAsync("ls")).GetProperty("models").EnumerateArray());
         await curator.AskAsync("unshare", Model, "--now");
         ModelFolder.AssertSame(swarm.At($"restored-{founder.Id}"), folder);
@@ -59,7 +59,7 @@ public sealed class WithdrawalTests
         {
             foreach (var node in swarm.Nodes)
                 foreach (var hash in hashes)
-                    await swarm.UntilAsync(async () => await SeedsAsync(node, hash) == seeds, $"seeding: {seeds}");
+                    await swarm.UntilAsync(async () => await IsSeedingAsync(node, hash) == seeds, $"seeding: {seeds}");
         }
     }
 
@@ -67,26 +67,26 @@ public sealed class WithdrawalTests
     public async Task UnshareNow_AtTheLimitOfRules_DeletesOneRevision_UntilItIsAccepted()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 2, shards: 1, ModelFolder.MiB);
+        var folder = ModelFolder.Create(swarm.At("model"), seed: 2, shards: 1, ModelFolder.MiB);
         await swarm.DonateAsync(1, "50MB");
         await swarm.AddAsync(0, folder, Model, "--revision", "one");
-        await swarm.HasCopiesAsync(swarm[1], Model, 2);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
         for (var rule = 0; rule < DeclineRule.MaxRules; rule++)
             await swarm[1].AskAsync("decline", "--name", $"x/{rule}");
 
         var deleted = await swarm[1].AskAsync("unshare", Model, "--now");
         Assert.Equal(1, deleted.GetProperty("other_copies").GetInt32());
-        var models = Path.Combine(swarm.DonationOf(1), "models");
+        var models = Path.Combine(swarm.GetDonation(1), "models");
         Assert.Empty(Directory.GetDirectories(models));
 
-        var second = ModelFolder.Make(swarm.At("second"), seed: 2, shards: 1, ModelFolder.MiB);
+        var second = ModelFolder.Create(swarm.At("second"), seed: 2, shards: 1, ModelFolder.MiB);
         ModelFolder.Write(second, "extra.bin", 1000, seed: 3);
         await swarm.AddAsync(0, second, Model, "--revision", "two");
-        await swarm.HasCopiesAsync(swarm[1], $"{Model}@two", 2);
+        await swarm.WaitForCopiesAsync(swarm[1], $"{Model}@two", 2);
         Assert.Single(Directory.GetDirectories(models));
 
         await swarm[1].AskAsync("accept", deleted.GetProperty("rule").ToString());
-        await swarm.HasCopiesAsync(swarm[1], $"{Model}@one", 2);
+        await swarm.WaitForCopiesAsync(swarm[1], $"{Model}@one", 2);
         (await swarm[1].RunAsync("unshare", Model, "--now")).Failed(2, "ambiguous");
         await swarm[1].AskAsync("unshare", $"{Model}@two", "--now");
         await swarm[1].AskAsync("verify", $"{Model}@one");
@@ -98,11 +98,11 @@ public sealed class WithdrawalTests
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         await using var node = await InProcessDaemon.StartAsync(swarm.At("other"));
         await node.AskAsync("network", "join", await swarm.InviteAsync());
-        await swarm.AddAsync(0, ModelFolder.Make(swarm.At("model"), seed: 4, shards: 1, ModelFolder.MiB), Model);
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 4, shards: 1, ModelFolder.MiB), Model);
         using var store = NodeStore.Open(Directory.CreateDirectory(swarm.At("store")).FullName, TimeProvider.System);
         var hashes = Directory.GetFiles(Path.Combine(swarm[0].State, "content"), "*", SearchOption.AllDirectories)
             .Select(file => store.Content.Put(File.ReadAllBytes(file))).ToList();
-        var server = new ContentServer(store, await node.InboxAsync());
+        var server = new ContentServer(store, await node.GetInboxAsync());
 
         await swarm.UntilAsync(async () => await CountServedAsync() == 2, "the manifest and the .torrent");
         await swarm[0].AskAsync("withdraw", Model);
@@ -135,7 +135,7 @@ public sealed class WithdrawalTests
             .GetProperty("magnet").GetString()!.Split("btih:")[1][..40]);
 
     /// <summary>Whether the node completes a BitTorrent handshake for an info-hash.</summary>
-    private static async Task<bool> SeedsAsync(DaemonProcess node, byte[] infoHash)
+    private static async Task<bool> IsSeedingAsync(DaemonProcess node, byte[] infoHash)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, node.TorrentPort);

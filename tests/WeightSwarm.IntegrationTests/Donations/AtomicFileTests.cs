@@ -7,7 +7,7 @@ public sealed class AtomicFileTests
 {
     /// <summary>The error message depends on the errno, which not every .NET call preserves.</summary>
     [Fact]
-    public void Write_OntoAFullVolume_IsToldAsThat_AndLeavesNothing()
+    public void Write_OnFullVolume_ReportsNoSpace_AndLeavesNoTemporaryFile()
     {
         using var volume = new TmpfsVolume(2 * ModelFolder.MiB);
         File.WriteAllBytes(volume.At("kept"), [1]);

@@ -56,5 +56,5 @@ internal sealed class BtrfsVolume : IDisposable
     }
 
     private static string Run(string program, params string[] arguments) =>
-        RunResult.OfAsync(program, arguments).GetAwaiter().GetResult().Succeeded().Output.Trim();
+        RunResult.RunAsync(program, arguments).GetAwaiter().GetResult().Succeeded().Output.Trim();
 }

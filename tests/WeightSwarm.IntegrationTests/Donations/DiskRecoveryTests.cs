@@ -15,7 +15,7 @@ public sealed class DiskRecoveryTests
         await swarm.DonateAsync(1, "5MB");
         await swarm.DonateAsync(2, "5MB");
         var original = await AddModelAsync(swarm);
-        var (first, second, target) = (swarm.DonationOf(1), swarm.DonationOf(2), swarm.At("out"));
+        var (first, second, target) = (swarm.GetDonation(1), swarm.GetDonation(2), swarm.At("out"));
         (await swarm[0].RunAsync("add", first, "--name", "org/other", "--licence", "MIT"))
             .Failed(5, "donated-files", "--from");
         foreach (var node in swarm.Nodes)
@@ -59,38 +59,39 @@ public sealed class DiskRecoveryTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         await swarm.DonateAsync(1, "50MB");
-        var (original, disk) = (await AddModelAsync(swarm), swarm.DonationOf(1));
+        var (original, disk) = (await AddModelAsync(swarm), swarm.GetDonation(1));
         var metadata = Directory.GetDirectories(disk, "recovery", SearchOption.AllDirectories).Single();
-        var expected = Directory.GetFiles(metadata).ToDictionary(path => path, ModelFolder.HashOf);
+        var expected = Directory.GetFiles(metadata).ToDictionary(path => path, ModelFolder.ComputeSha256);
         Task<bool> IsIntact() =>
-            Task.FromResult(expected.All(file => File.Exists(file.Key) && ModelFolder.HashOf(file.Key) == file.Value));
+            Task.FromResult(
+                expected.All(file => File.Exists(file.Key) && ModelFolder.ComputeSha256(file.Key) == file.Value));
         await swarm[0].KillAsync();
         await swarm[1].KillAsync();
         Directory.Delete(metadata, recursive: true);
-        await swarm[1].StartAgainAsync();
+        await swarm[1].RestartAsync();
         await swarm.UntilAsync(IsIntact, "the metadata to be backfilled", Model);
         File.WriteAllText(swarm.At("rotten"), "rotten");
         File.Move(swarm.At("rotten"), Path.Combine(metadata, "model.torrent"), overwrite: true);
         await swarm.UntilAsync(IsIntact, "the metadata to be repaired", Model);
 
         await swarm.AddNodesAsync(1);
-        var heir = swarm[2];
-        (await heir.RunAsync("donate", "50MB", disk, "--take-over")).Failed(5, "in-use", swarm[1].Id);
+        var successor = swarm[2];
+        (await successor.RunAsync("donate", "50MB", disk, "--take-over")).Failed(5, "in-use", swarm[1].Id);
         await swarm[1].KillAsync();
-        (await heir.RunAsync("donate", "50MB", disk)).Failed(5, "refused", "--take-over");
-        (await heir.RunAsync("donate", "2MB", disk, "--take-over")).Failed(5, "too-small", "8MB");
-        await heir.AskAsync("donate", "8MB", disk, "--take-over");
+        (await successor.RunAsync("donate", "50MB", disk)).Failed(5, "refused", "--take-over");
+        (await successor.RunAsync("donate", "2MB", disk, "--take-over")).Failed(5, "too-small", "8MB");
+        await successor.AskAsync("donate", "8MB", disk, "--take-over");
         await swarm.UntilAsync(
-            async () => (await heir.AskAsync("donations")).GetProperty("donations")[0]
+            async () => (await successor.AskAsync("donations")).GetProperty("donations")[0]
                 .GetProperty("slices_held").GetInt32() == Slices, "the files to be verified", Model);
-        await heir.AskAsync("restore", Model, swarm.At("out"));
+        await successor.AskAsync("restore", Model, swarm.At("out"));
         ModelFolder.AssertSame(original, swarm.At("out"));
     }
 
     [Fact]
     public async Task FatDisk_IsRestoredFrom_AndTakenOverWithoutItsMarker()
     {
-        await using var usb = await UsbDisk.MakeAsync(11 * ModelFolder.MiB);
+        await using var usb = await UsbDisk.CreateAsync(11 * ModelFolder.MiB);
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
         await swarm[1].AskAsync("donate", "9MB", usb.At("weightswarm"));
         var original = await AddModelAsync(swarm);
@@ -102,21 +103,22 @@ public sealed class DiskRecoveryTests
         (await RunAsync("restore", Model, swarm.At("out"), "--from", usb.Folder)).Succeeded();
         ModelFolder.AssertSame(original, swarm.At("out"));
         await swarm[2].AskAsync("donate", "all", usb.Folder, "--take-over");
-        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[2]) == Slices, "the copy to count", Model);
+        await swarm.UntilAsync(
+            async () => await Swarm.CountSlicesAsync(swarm[2]) == Slices, "the copy to count", Model);
     }
 
     private static async Task<string> AddModelAsync(Swarm swarm)
     {
         ModelFolder.Write(swarm.At("model"), "weights.bin", Slices * ModelFolder.MiB, seed: 1);
         await swarm.AddAsync(0, swarm.At("model"), Model);
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
         return swarm.At("model");
     }
 
-    private static Task<RunResult> RunAsync(params string[] words) =>
-        CommandLineUnderTest.RunAsync([.. words, "--json"]);
+    private static Task<RunResult> RunAsync(params string[] arguments) =>
+        CommandLineUnderTest.RunAsync([.. arguments, "--json"]);
 
-    private static async Task<string?> ListStateAsync(params string[] words) =>
-        (await RunAsync(["ls", "--from", .. words])).Succeeded().Json
+    private static async Task<string?> ListStateAsync(params string[] arguments) =>
+        (await RunAsync(["ls", "--from", .. arguments])).Succeeded().Json
             .GetProperty("models")[0].GetProperty("state").GetString();
 }

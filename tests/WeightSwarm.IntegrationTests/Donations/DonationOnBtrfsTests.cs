@@ -29,7 +29,7 @@ public sealed class DonationOnBtrfsTests : IDisposable
     }
 
     [BtrfsFact]
-    public void TwoSubvolumes_HaveTheRoomOfOneVolume()
+    public void TwoSubvolumes_ShareTheSpaceOfOneVolume()
     {
         using var volume = new BtrfsVolume(629 * Mega);
         volume.Mount("a", "first");
@@ -44,7 +44,7 @@ public sealed class DonationOnBtrfsTests : IDisposable
     }
 
     [BtrfsFact]
-    public void Volume_MountedAgain_IsPresentWithoutAWord()
+    public void RemountedVolume_IsPresentWithoutWarning()
     {
         using var volume = new BtrfsVolume(200 * Mega);
         volume.Unmount("all");

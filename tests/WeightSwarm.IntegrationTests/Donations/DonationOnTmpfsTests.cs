@@ -28,7 +28,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
     }
 
     [Fact]
-    public void Donate_MoreThanTheVolume_IsRefusedAndLeavesNothing()
+    public void Donate_MoreThanTheVolume_IsRejectedAndCreatesNothing()
     {
         var result = _ledger.Donate(64 * Mebi, _volume.At("d"));
         Assert.Equal(DonateOutcome.TooLargeForVolume, result.Outcome);
@@ -37,7 +37,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
     }
 
     [Fact]
-    public async Task Room_VolumeFillsUp_ShrinksToTheReserve()
+    public async Task AvailableBytes_VolumeFillsUp_ShrinkToKeepTheReserve()
     {
         var donation = _ledger.Donate(60 * Mebi, _volume.At("d")).Donation!;
         var reserve = 64 * Mebi / 50;
@@ -56,7 +56,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
     }
 
     [Fact]
-    public void Look_VolumeUnmountedAndEmptyAgain_IsAwayAndTheMountPointStaysClean()
+    public void GetStatus_VolumeUnmountedOrEmpty_IsAwayAndWritesNothing()
     {
         var donation = _ledger.Donate(10 * Mebi, _volume.Folder).Donation!;
         Assert.Equal(DonationState.Present, _ledger.GetStatus(donation.Id)!.State);
@@ -75,7 +75,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
     }
 
     [Fact]
-    public void Look_VolumeReadOnly_IsAwayWithTheReason()
+    public void GetStatus_ReadOnlyVolume_IsAwayWithReason()
     {
         var donation = _ledger.Donate(10 * Mebi, _volume.At("d")).Donation!;
         _volume.RemountReadOnly();
@@ -85,7 +85,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
     }
 
     [Fact]
-    public void Donate_ReadOnlyVolume_IsRefused()
+    public void Donate_ReadOnlyVolume_IsRejected()
     {
         _volume.RemountReadOnly();
         var result = _ledger.Donate(10 * Mebi, _volume.At("d"));

@@ -13,13 +13,13 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
 
     private UsbDisk _disk = null!;
 
-    public async Task InitializeAsync() => _disk = await UsbDisk.MakeAsync(64 * ModelFolder.MiB);
+    public async Task InitializeAsync() => _disk = await UsbDisk.CreateAsync(64 * ModelFolder.MiB);
 
     public async Task DisposeAsync() => await _disk.DisposeAsync();
 
     /// <summary>The disk's block size is 256 times the fragment size in which it reports its capacity.</summary>
     [Fact]
-    public void Volume_WithBlocksLargerThanItsFragments_HasItsOwnSize()
+    public void Volume_WithBlocksLargerThanFragments_ReportsCorrectSize()
     {
         var volume = new LinuxVolumes().GetVolume(_disk.Folder)!;
         Assert.Equal(64 * ModelFolder.MiB, volume.TotalBytes);
@@ -39,18 +39,18 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         await swarm[1].AskAsync("donate", $"{QuotaMB}MB", _disk.At("donation"));
         await swarm.AddAsync(0, folder, Model);
         await swarm.UntilAsync(
-            async () => await Swarm.SlicesHeldAsync(swarm[1]) >= QuotaMB - 3, "the disk to be filled", Model);
+            async () => await Swarm.CountSlicesAsync(swarm[1]) >= QuotaMB - 3, "the disk to be filled", Model);
         await AssertWithinQuotaAsync(swarm[1]);
 
         // After replugging, the disk's contents are enough to serve those slices again.
-        var held = await Swarm.SlicesHeldAsync(swarm[1]);
+        var held = await Swarm.CountSlicesAsync(swarm[1]);
         await swarm[1].KillAsync();
-        await _disk.PullOutAsync();
+        await _disk.UnplugAsync();
         await _disk.PlugInAsync();
-        await swarm[1].StartAgainAsync();
+        await swarm[1].RestartAsync();
         await swarm.UntilAsync(
-            async () => await Swarm.SlicesHeldAsync(swarm[1]) == held, "the disk to be served again", Model);
-        Assert.Equal(0, await swarm[1].ReceivedAsync());
+            async () => await Swarm.CountSlicesAsync(swarm[1]) == held, "the disk to be served again", Model);
+        Assert.Equal(0, await swarm[1].GetReceivedBytesAsync());
         var verified = await swarm[1].AskAsync("verify", Model);
         Assert.DoesNotContain("slice-", verified.GetRawText(), StringComparison.Ordinal);
 
@@ -61,13 +61,14 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         // Shrinking the donation frees the space once another node has the excess slices.
         await swarm.DonateAsync(2, "50MB");
         await swarm[1].AskAsync("donate", "4MB", _disk.At("donation"));
-        await swarm.UntilAsync(async () => await UsedAsync(swarm[1]) <= 4_000_000, "the space to be freed", Model);
+        await swarm.UntilAsync(
+            async () => await GetUsedBytesAsync(swarm[1]) <= 4_000_000, "the space to be freed", Model);
         await AssertWithinQuotaAsync(swarm[1]);
     }
 
     /// <summary>Simulates a donation from an earlier version, which stored files at their full length.</summary>
     [Fact]
-    public void Donation_MadeBeforeFilesWereCut_TakesNothingNew_AndSaysWhatToDo()
+    public void Donation_WithOldLayout_IsSuspendedAndSuggestsRemedy()
     {
         using var state = new WorkFolder();
         using var store = NodeStore.Open(state.Path, TimeProvider.System);
@@ -95,6 +96,6 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         Assert.InRange(files.Sum(file => file.Length), 1, donation.GetProperty("quota_bytes").GetInt64());
     }
 
-    private static async Task<long> UsedAsync(DaemonProcess node) =>
+    private static async Task<long> GetUsedBytesAsync(DaemonProcess node) =>
         (await node.AskAsync("donations")).GetProperty("donations")[0].GetProperty("used_bytes").GetInt64();
 }

@@ -12,16 +12,16 @@ public sealed class HangingVolumeTests
     [Theory]
     [InlineData("stale", "")]
     [InlineData("hang", "is not responding")]
-    public async Task Donation_ThatDoesNotAnswer_IsAway_AndServedAgainWhenItDoes(string how, string reason)
+    public async Task UnresponsiveDonation_IsAway_AndIsServedAgainWhenItResponds(string how, string reason)
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
-        await using var disk = await FilledDiskAsync(swarm);
-        await disk.BehaveAsync(how);
-        await StateIsAsync(swarm, "away", reason);
-        Assert.Equal(Slices, await Swarm.SlicesHeldAsync(swarm[1]));
-        await disk.BehaveAsync("go");
-        await StateIsAsync(swarm, "present", "");
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        await using var disk = await CreateFilledDiskAsync(swarm);
+        await disk.SetModeAsync(how);
+        await WaitForStateAsync(swarm, "away", reason);
+        Assert.Equal(Slices, await Swarm.CountSlicesAsync(swarm[1]));
+        await disk.SetModeAsync("go");
+        await WaitForStateAsync(swarm, "present", "");
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
         await swarm[0].KillAsync();
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(swarm.At("model"), swarm.At("restored"));
@@ -31,37 +31,37 @@ public sealed class HangingVolumeTests
     /// The kernel may keep the exited process until the disk responds, because its open files must be closed.
     /// </summary>
     [Fact]
-    public async Task Daemon_WhoseDiskDoesNotAnswer_EndsAllTheSame()
+    public async Task Daemon_WithHangingDisk_StillExits()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
-        await using var disk = await FilledDiskAsync(swarm);
-        await disk.BehaveAsync("hang");
+        await using var disk = await CreateFilledDiskAsync(swarm);
+        await disk.SetModeAsync("hang");
         await swarm[1].SignalAsync("TERM");
-        await swarm.UntilAsync(() => Task.FromResult(HasEnded(swarm[1])), "the daemon to exit");
-        await disk.BehaveAsync("go");
+        await swarm.UntilAsync(() => Task.FromResult(HasExited(swarm[1])), "the daemon to exit");
+        await disk.SetModeAsync("go");
         await swarm.UntilAsync(() => Task.FromResult(!swarm[1].IsRunning), "the kernel to release the process");
         Assert.Equal(0, swarm[1].ExitCode);
-        await swarm[1].StartAgainAsync();
+        await swarm[1].RestartAsync();
         await swarm.UntilAsync(
-            async () => await Swarm.SlicesHeldAsync(swarm[1]) == Slices, "the disk to be served again", Model);
+            async () => await Swarm.CountSlicesAsync(swarm[1]) == Slices, "the disk to be served again", Model);
     }
 
-    private static bool HasEnded(DaemonProcess node) => !node.IsRunning || File
+    private static bool HasExited(DaemonProcess node) => !node.IsRunning || File
         .ReadLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{node.Pid}/status"))
         .Any(line => line.StartsWith("State:\tZ", StringComparison.Ordinal));
 
-    private static async Task<UsbDisk> FilledDiskAsync(Swarm swarm)
+    private static async Task<UsbDisk> CreateFilledDiskAsync(Swarm swarm)
     {
-        var disk = await UsbDisk.MakeAsync(64 * ModelFolder.MiB);
+        var disk = await UsbDisk.CreateAsync(64 * ModelFolder.MiB);
         await swarm[1].AskAsync("donate", "40MB", disk.At("donation"));
         await swarm.AddAsync(
-            0, ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, 2 * ModelFolder.MiB), Model);
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        Assert.Equal(Slices, await Swarm.SlicesHeldAsync(swarm[1]));
+            0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, 2 * ModelFolder.MiB), Model);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        Assert.Equal(Slices, await Swarm.CountSlicesAsync(swarm[1]));
         return disk;
     }
 
-    private static Task StateIsAsync(Swarm swarm, string state, string reason) => swarm.UntilAsync(
+    private static Task WaitForStateAsync(Swarm swarm, string state, string reason) => swarm.UntilAsync(
         async () =>
         {
             var donation = (await swarm[1].AskAsync("donations")).GetProperty("donations")[0];

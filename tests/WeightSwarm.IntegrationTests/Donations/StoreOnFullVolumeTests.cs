@@ -15,12 +15,12 @@ public sealed class StoreOnFullVolumeTests : IDisposable
     {
         using (var store = NodeStore.Open(_volume.Folder, TimeProvider.System))
         {
-            store.Records.Upsert(Records(0, 100));
+            store.Records.Upsert(CreateRecords(0, 100));
             var last = store.Sequence.Next(5_000_000);
             File.WriteAllBytes(_volume.At("filler"), new byte[5 << 20]);
-            FillTheRest();
+            FillVolume();
 
-            var error = Assert.Throws<StoreException>(() => store.Records.Upsert(Records(100, 4_000)));
+            var error = Assert.Throws<StoreException>(() => store.Records.Upsert(CreateRecords(100, 4_000)));
             Assert.Contains(_volume.At("weightswarm.db"), error.Message, StringComparison.Ordinal);
             Assert.Contains("free space", error.Message, StringComparison.Ordinal);
             Assert.Throws<IOException>(() => store.Content.Put(new byte[1 << 20]));
@@ -29,7 +29,7 @@ public sealed class StoreOnFullVolumeTests : IDisposable
 
             File.Delete(_volume.At("filler"));
             Assert.True(store.Sequence.Next(5_000_000) > last, "sequence numbers keep increasing after the failure");
-            store.Records.Upsert(Records(100, 100));
+            store.Records.Upsert(CreateRecords(100, 100));
             Assert.Empty(store.Content.List());
         }
         using var again = NodeStore.Open(_volume.Folder, TimeProvider.System);
@@ -37,14 +37,14 @@ public sealed class StoreOnFullVolumeTests : IDisposable
     }
 
     [Fact]
-    public void SaveKey_VolumeFull_LeavesNoHalfKey()
+    public void SaveKey_VolumeFull_LeavesNoPartialKey()
     {
-        FillTheRest();
+        FillVolume();
         Assert.Throws<IOException>(() => NodeKey.LoadOrCreate(_volume.At("node.key")));
         Assert.Equal(["rest"], Directory.GetFileSystemEntries(_volume.Folder).Select(Path.GetFileName));
     }
 
-    private void FillTheRest()
+    private void FillVolume()
     {
         using var rest = File.OpenWrite(_volume.At("rest"));
         var block = new byte[4096];
@@ -58,7 +58,8 @@ public sealed class StoreOnFullVolumeTests : IDisposable
         }
     }
 
-    private static IEnumerable<StoredRecord> Records(int first, int count) => Enumerable.Range(first, count).Select(
+    private static IEnumerable<StoredRecord> CreateRecords(int first, int count) =>
+        Enumerable.Range(first, count).Select(
         n => new StoredRecord(
             new RecordRegister(NodeId.FromPublicKey(BitConverter.GetBytes(n)), Kind: 3, Subject: default), Seq: 1,
             ExpiresMs: 1, new byte[500]));

@@ -5,15 +5,15 @@ namespace WeightSwarm.IntegrationTests.Donations;
 /// <summary>A simulated USB disk, implemented by usb_disk.py. Requires root. Its contents survive unplugging.</summary>
 internal sealed class UsbDisk : IAsyncDisposable
 {
-    private readonly TmpfsVolume _bytes;
-    private OtherProgram? _driver;
+    private readonly TmpfsVolume _backingVolume;
+    private ExternalProgram? _driver;
 
-    private UsbDisk(long bytes) => _bytes = new TmpfsVolume(bytes);
+    private UsbDisk(long bytes) => _backingVolume = new TmpfsVolume(bytes);
 
     /// <summary>The mount point.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("weightswarm-usb-").FullName;
 
-    public static async Task<UsbDisk> MakeAsync(long bytes)
+    public static async Task<UsbDisk> CreateAsync(long bytes)
     {
         var disk = new UsbDisk(bytes);
         await disk.PlugInAsync();
@@ -25,34 +25,34 @@ internal sealed class UsbDisk : IAsyncDisposable
     public async Task PlugInAsync()
     {
         var script = Path.Combine(AppContext.BaseDirectory, "Donations", "usb_disk.py");
-        _driver = OtherProgram.Start("/usr/bin/python3", script, _bytes.Folder, Folder);
-        await _driver.LineAsync("ready");
+        _driver = ExternalProgram.Start("/usr/bin/python3", script, _backingVolume.Folder, Folder);
+        await _driver.WaitForLineAsync("ready");
     }
 
     /// <summary>Unplugs the disk. Open files on it become invalid.</summary>
-    public async Task PullOutAsync()
+    public async Task UnplugAsync()
     {
         if (_driver is not { } driver) return;
         _driver = null;
-        await driver.TellAsync("");
-        await driver.ExitAsync();
+        await driver.WriteLineAsync("");
+        await driver.WaitForExitAsync();
         await driver.DisposeAsync();
     }
 
     /// <summary>
     /// Sets the disk's mode: "hang" never responds, "stale" fails every call, and "go" works normally.
     /// </summary>
-    public async Task BehaveAsync(string how)
+    public async Task SetModeAsync(string mode)
     {
-        await _driver!.TellAsync(how);
-        await _driver.LineAsync($"now: {how}");
+        await _driver!.WriteLineAsync(mode);
+        await _driver.WaitForLineAsync($"now: {mode}");
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await PullOutAsync();
-        _bytes.Dispose();
+        await UnplugAsync();
+        _backingVolume.Dispose();
         Directory.Delete(Folder);
     }
 }

@@ -10,16 +10,16 @@ public sealed class HubErrorsTests
     private const string Model = "org/Model-1";
 
     [Fact]
-    public async Task Refusals_HaveTheirReason_AndNothingIsFetched()
+    public async Task Add_Rejected_GivesReasonAndDownloadsNothing()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1);
         await using var hub = await HubUnderTest.StartAsync();
         var repository = new HubRepository(
-            Model, ModelFolder.Make(swarm.At("hub"), seed: 7, shards: 2, 2 * ModelFolder.MiB));
-        Task<RunResult> AddAsync(HubRepository model, params string[] more)
+            Model, ModelFolder.Create(swarm.At("hub"), seed: 7, shards: 2, 2 * ModelFolder.MiB));
+        Task<RunResult> AddAsync(HubRepository model, params string[] options)
         {
             hub.Add(model);
-            return swarm[0].RunAsync(["add", model.Name, "--hub", hub.Url, .. more]);
+            return swarm[0].RunAsync(["add", model.Name, "--hub", hub.Url, .. options]);
         }
 
         (await swarm[0].RunAsync("add", "org/none", "--hub", hub.Url)).Failed(3, "no-such-model", "org/none");
@@ -32,16 +32,16 @@ public sealed class HubErrorsTests
         (await AddAsync(repository, "--revision", "v9")).Failed(3, "no-such-revision", "v9");
         (await AddAsync(repository, "--files", "*.gguf")).Failed(2, "no-such-file", "*.gguf", "model-00001");
         (await AddAsync(repository, "--exclude", "*.bin")).Failed(2, "usage", "--files");
-        Assert.Equal(0, hub.Requests("resolve"));
+        Assert.Equal(0, hub.CountRequests("resolve"));
         Assert.Empty((await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray());
     }
 
     [Fact]
-    public async Task Model_WithAnotherNameNow_IsAddedAsThat()
+    public async Task RenamedModel_IsAddedUnderItsNewName()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         await using var hub = await HubUnderTest.StartAsync(new HubRepository(
-            Model, ModelFolder.Make(swarm.At("hub"), seed: 7, shards: 1, ModelFolder.MiB)));
+            Model, ModelFolder.Create(swarm.At("hub"), seed: 7, shards: 1, ModelFolder.MiB)));
         hub.Renamed["old/name"] = Model;
         await swarm.DonateAsync(0, "100MB");
         var added = await swarm[0].AskAsync("add", "old/name", "--hub", hub.Url);
@@ -52,7 +52,7 @@ public sealed class HubErrorsTests
     }
 
     [Fact]
-    public async Task Daemon_ThatStaysOnLoopback_AsksNoOtherMachine()
+    public async Task LoopbackOnlyDaemon_ContactsNoOtherMachine()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1);
         (await swarm[0].RunAsync("add", Model)).Failed(5, "stays-on-loopback", "https://huggingface.co", "--hub");
@@ -62,11 +62,11 @@ public sealed class HubErrorsTests
     }
 
     [Fact]
-    public async Task Token_OpensAGatedModel_AndGoesToTheHubAlone()
+    public async Task Token_UnlocksGatedModel_AndIsSentOnlyToTheHub()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var repository = new HubRepository(
-            Model, ModelFolder.Make(swarm.At("hub"), seed: 7, shards: 2, 2 * ModelFolder.MiB))
+            Model, ModelFolder.Create(swarm.At("hub"), seed: 7, shards: 2, 2 * ModelFolder.MiB))
         { IsGated = true };
         await using var hub = await HubUnderTest.StartAsync(repository);
         await swarm.DonateAsync(0, "100MB");

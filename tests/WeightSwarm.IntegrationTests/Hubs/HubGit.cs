@@ -9,20 +9,20 @@ internal static class HubGit
     private const UnixFileMode Executable = UnixFileMode.UserExecute;
 
     /// <summary>Returns the repository's path, next to the model folder.</summary>
-    public static string FolderOf(string files) => files + ".git";
+    public static string GetRepositoryPath(string files) => files + ".git";
 
     /// <summary>
     /// Commits a model folder deterministically and returns the commit id. The callback returns the blob to store for
     /// each file.
     /// </summary>
-    public static string Make(string files, Func<string, byte[]> keptOf)
+    public static string Create(string files, Func<string, byte[]> getBlob)
     {
-        var folder = FolderOf(files);
+        var folder = GetRepositoryPath(files);
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         Run(["init", "--quiet", "--bare", "--template=", "--initial-branch=main", folder]);
         using var stream = new MemoryStream();
         void Write(string text) => stream.Write(Encoding.UTF8.GetBytes(text));
-        void Data(byte[] bytes)
+        void WriteData(byte[] bytes)
         {
             Write($"data {bytes.Length}\n");
             stream.Write(bytes);
@@ -30,12 +30,12 @@ internal static class HubGit
         }
         Write("commit refs/heads/main\nauthor A. Author <author@example.org> 1700000000 +0100\n"
             + "committer Hub <hub@example.org> 1700000060 +0000\n");
-        Data("Upload the model\n\nWith all files."u8.ToArray());
+        WriteData("Upload the model\n\nWith all files."u8.ToArray());
         foreach (var path in Directory.EnumerateFiles(files, "*", SearchOption.AllDirectories))
         {
             var isExecutable = (File.GetUnixFileMode(path) & Executable) != 0;
             Write($"M {(isExecutable ? "100755" : "100644")} inline {Path.GetRelativePath(files, path)}\n");
-            Data(keptOf(path));
+            WriteData(getBlob(path));
         }
         Run(["--git-dir", folder, "fast-import", "--quiet"], stream.ToArray());
         return Encoding.ASCII.GetString(Run(["--git-dir", folder, "rev-parse", "main"])).Trim();

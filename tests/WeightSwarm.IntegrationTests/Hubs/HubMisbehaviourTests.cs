@@ -14,12 +14,12 @@ public sealed class HubMisbehaviourTests(LoneDonor donor) : IClassFixture<LoneDo
     [InlineData("caps", 6)]
     [InlineData("stalls", 7)]
     [InlineData("expires", 8)]
-    public async Task Hub_ThatMisbehaves_IsSurvived(string how, int seed)
+    public async Task Download_FromMisbehavingHub_Succeeds(string how, int seed)
     {
         var (swarm, model) = (donor.Swarm, $"org/{how}");
-        var folder = ModelFolder.Make(swarm.At("hub", how), seed, shards: 2, 2 * ModelFolder.MiB);
+        var folder = ModelFolder.Create(swarm.At("hub", how), seed, shards: 2, 2 * ModelFolder.MiB);
         await using var hub = await HubUnderTest.StartAsync(new HubRepository(model, folder));
-        hub.Misbehave = HubFaults.Of(how);
+        hub.Misbehave = HubFaults.FromName(how);
         await swarm[0].AskAsync("add", model, "--hub", hub.Url);
         await swarm[0].AskAsync("restore", model, swarm.At("restored", how));
         ModelFolder.AssertSame(folder, swarm.At("restored", how));

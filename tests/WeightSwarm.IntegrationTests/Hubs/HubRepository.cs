@@ -13,10 +13,10 @@ internal sealed record HubRepository(string Name, string Folder)
         new();
 
     // Largest file stored in git itself. Larger files use LFS and are listed with their SHA-256.
-    private const int MaxOfGit = 10_000;
+    private const int MaxGitFileBytes = 10_000;
 
     /// <summary>40 hexadecimal digits, determined by the files.</summary>
-    public string Commit { get; init; } = HubGit.Make(Folder, KeptOf);
+    public string Commit { get; init; } = HubGit.Create(Folder, GetGitBlob);
 
     public string Licence { get; init; } = "apache-2.0";
 
@@ -36,7 +36,7 @@ internal sealed record HubRepository(string Name, string Folder)
 
     public bool IsLarge(string path) => IsLargeFile(Path.Combine(Folder, path));
 
-    public object Info() => new Dictionary<string, object>
+    public object GetInfo() => new Dictionary<string, object>
     {
         ["id"] = Name,
         ["sha"] = Commit,
@@ -48,22 +48,22 @@ internal sealed record HubRepository(string Name, string Folder)
         ["siblings"] = Paths.Select(path => new { rfilename = path }),
     };
 
-    public object Entry(string path)
+    public object GetEntry(string path)
     {
         var file = new FileInfo(Path.Combine(Folder, path));
-        return _entries.GetOrAdd((file.FullName, file.Length, file.LastWriteTimeUtc), _ => new(() => EntryOf(path)))
+        return _entries.GetOrAdd((file.FullName, file.Length, file.LastWriteTimeUtc), _ => new(() => CreateEntry(path)))
             .Value;
     }
 
-    private object EntryOf(string path)
+    private object CreateEntry(string path)
     {
         var content = Read(path);
-        if (!IsLarge(path)) return new { type = "file", oid = GitId(content), size = content.Length, path };
-        var pointer = PointerTo(content);
+        if (!IsLarge(path)) return new { type = "file", oid = ComputeGitId(content), size = content.Length, path };
+        var pointer = CreateLfsPointer(content);
         return new
         {
             type = "file",
-            oid = GitId(pointer),
+            oid = ComputeGitId(pointer),
             size = content.Length,
             lfs = new
             {
@@ -76,18 +76,18 @@ internal sealed record HubRepository(string Name, string Folder)
         };
     }
 
-    private static string GitId(byte[] content) => Convert.ToHexStringLower(
+    private static string ComputeGitId(byte[] content) => Convert.ToHexStringLower(
         Sha1.Compute([.. Encoding.ASCII.GetBytes($"blob {content.Length}\0"), .. content]));
 
-    private static bool IsLargeFile(string path) => new FileInfo(path).Length > MaxOfGit;
+    private static bool IsLargeFile(string path) => new FileInfo(path).Length > MaxGitFileBytes;
 
-    private static byte[] KeptOf(string path)
+    private static byte[] GetGitBlob(string path)
     {
         var content = File.ReadAllBytes(path);
-        return IsLargeFile(path) ? PointerTo(content) : content;
+        return IsLargeFile(path) ? CreateLfsPointer(content) : content;
     }
 
-    private static byte[] PointerTo(byte[] content) => Encoding.ASCII.GetBytes(
+    private static byte[] CreateLfsPointer(byte[] content) => Encoding.ASCII.GetBytes(
         "version https://git-lfs.github.com/spec/v1\n"
             + $"oid sha256:{Convert.ToHexStringLower(SHA256.HashData(content))}\nsize {content.Length}\n");
 }

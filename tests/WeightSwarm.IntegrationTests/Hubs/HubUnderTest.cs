@@ -29,7 +29,7 @@ internal sealed record HubRequest(HttpContext Context, string Area, string Path,
     private RangeItemHeaderValue? Range => Context.Request.GetTypedHeaders().Range?.Ranges.Single();
 
     /// <summary>Sets the status and headers of a correct response.</summary>
-    public void Promise()
+    public void SetSuccessHeaders()
     {
         if (Range is not null)
         {
@@ -61,7 +61,7 @@ internal sealed class HubUnderTest : IAsyncDisposable
         builder.WebHost.UseKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Logging.ClearProviders();
         _app = builder.Build();
-        _app.Run(AnswerAsync);
+        _app.Run(HandleAsync);
     }
 
     /// <summary>The value for <c>--hub</c>.</summary>
@@ -92,33 +92,36 @@ internal sealed class HubUnderTest : IAsyncDisposable
 
     public void Remove(string model) => _models.TryRemove(model, out _);
 
-    public int Requests(string area) => _counts.GetValueOrDefault(area);
+    public int CountRequests(string area) => _counts.GetValueOrDefault(area);
 
     /// <summary>Counts the requests for large files that start before the given offset.</summary>
-    public int FilesAsked(int upTo) => _log.Count(line => line.StartsWith("signed model-", StringComparison.Ordinal)
+    public int CountFileRequests(int upTo) =>
+        _log.Count(line => line.StartsWith("signed model-", StringComparison.Ordinal)
         && int.Parse(line.Split("bytes=")[1].Split('-')[0], CultureInfo.InvariantCulture) < upTo);
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task HandleAsync(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
         var parts = target.Trim('/').Split('/').Select(Uri.UnescapeDataString).ToArray();
         var task = parts switch
         {
-            ["api", "models", var org, var model, "tree", ..] => TreeAsync(context, $"{org}/{model}"),
-            ["api", "models", var org, var model] => InfoAsync(context, $"{org}/{model}", "main"),
-            ["api", "models", var org, var model, "revision", var at] => InfoAsync(context, $"{org}/{model}", at),
-            [var org, var model, "info", "refs"] => GitAsync(context, $"{org}/{model}", "--http-backend-info-refs"),
-            [var org, var model, "git-upload-pack"] => GitAsync(context, $"{org}/{model}"),
-            ["signed", var org, var model, .. var path] => FileAsync(context, "signed", $"{org}/{model}", path),
-            [var org, var model, "resolve", _, .. var path] => FileAsync(context, "resolve", $"{org}/{model}", path),
-            _ => RefuseAsync(context, 404, "", "no such page"),
+            ["api", "models", var org, var model, "tree", ..] => ServeTreeAsync(context, $"{org}/{model}"),
+            ["api", "models", var org, var model] => ServeInfoAsync(context, $"{org}/{model}", "main"),
+            ["api", "models", var org, var model, "revision", var at] => ServeInfoAsync(context, $"{org}/{model}", at),
+            [var org, var model, "info", "refs"] =>
+                ServeGitAsync(context, $"{org}/{model}", "--http-backend-info-refs"),
+            [var org, var model, "git-upload-pack"] => ServeGitAsync(context, $"{org}/{model}"),
+            ["signed", var org, var model, .. var path] => ServeFileAsync(context, "signed", $"{org}/{model}", path),
+            [var org, var model, "resolve", _, .. var path] =>
+                ServeFileAsync(context, "resolve", $"{org}/{model}", path),
+            _ => SendErrorAsync(context, 404, "", "no such page"),
         };
         await task;
     }
 
-    private async Task<bool> IsAnsweredAsync(HttpContext context, string area, string path, byte[]? content = null)
+    private async Task<bool> InterceptAsync(HttpContext context, string area, string path, byte[]? content = null)
     {
         var token = context.Request.Headers.Authorization.Count > 0 ? " token" : "";
         _log.Enqueue($"{area} {path} {context.Request.Headers.Range}{token}");
@@ -126,46 +129,46 @@ internal sealed class HubUnderTest : IAsyncDisposable
         return await Misbehave(new HubRequest(context, area, path, number, content ?? []));
     }
 
-    private async Task InfoAsync(HttpContext context, string name, string revision)
+    private async Task ServeInfoAsync(HttpContext context, string name, string revision)
     {
-        if (await IsAnsweredAsync(context, "info", "")) return;
-        if (Renamed.TryGetValue(name, out var today))
+        if (await InterceptAsync(context, "info", "")) return;
+        if (Renamed.TryGetValue(name, out var currentName))
         {
             context.Response.StatusCode = 307;
-            context.Response.Headers.Location = $"/api/models/{today}";
+            context.Response.Headers.Location = $"/api/models/{currentName}";
         }
         else if (!_models.TryGetValue(name, out var model))
-            await RefuseAsync(context, 401, "RepoNotFound", "Invalid username or password.");
+            await SendErrorAsync(context, 401, "RepoNotFound", "Invalid username or password.");
         else if (revision != "main" && !_commits.TryGetValue((name, revision), out model))
-            await RefuseAsync(context, 404, "RevisionNotFound", $"Invalid rev id: {revision}");
-        else await context.Response.WriteAsJsonAsync(model.Info());
+            await SendErrorAsync(context, 404, "RevisionNotFound", $"Invalid rev id: {revision}");
+        else await context.Response.WriteAsJsonAsync(model.GetInfo());
     }
 
-    private async Task TreeAsync(HttpContext context, string name)
+    private async Task ServeTreeAsync(HttpContext context, string name)
     {
-        if (await IsAnsweredAsync(context, "tree", "")) return;
+        if (await InterceptAsync(context, "tree", "")) return;
         var model = _models[name];
         var from = int.Parse(context.Request.Query["cursor"].FirstOrDefault("0")!, CultureInfo.InvariantCulture);
         if (from + PageFiles < model.Paths.Count)
             context.Response.Headers.Link = string.Create(
                 CultureInfo.InvariantCulture,
                 $"<{Url}{context.Request.Path}?recursive=true&cursor={from + PageFiles}>; rel=\"next\"");
-        await context.Response.WriteAsJsonAsync(model.Paths.Skip(from).Take(PageFiles).Select(model.Entry));
+        await context.Response.WriteAsJsonAsync(model.Paths.Skip(from).Take(PageFiles).Select(model.GetEntry));
     }
 
-    private async Task FileAsync(HttpContext context, string area, string name, string[] segments)
+    private async Task ServeFileAsync(HttpContext context, string area, string name, string[] segments)
     {
         var path = string.Join('/', segments);
         if (!_models.TryGetValue(name, out var model))
         {
-            await RefuseAsync(context, 401, "RepoNotFound", "Invalid username or password.");
+            await SendErrorAsync(context, 401, "RepoNotFound", "Invalid username or password.");
             return;
         }
         var content = model.Read(path);
-        if (await IsAnsweredAsync(context, area, path, content)) return;
+        if (await InterceptAsync(context, area, path, content)) return;
         if (area == "resolve" && model.IsGated && context.Request.Headers.Authorization != $"Bearer {Token}")
         {
-            await RefuseAsync(context, 401, "GatedRepo", "Access to this model is restricted.");
+            await SendErrorAsync(context, 401, "GatedRepo", "Access to this model is restricted.");
             return;
         }
         if (area == "resolve")
@@ -176,37 +179,37 @@ internal sealed class HubUnderTest : IAsyncDisposable
             // A different host name, so that the client sees another server.
             context.Response.Headers.Location =
                 (model.IsLarge(path) ? Url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal) : "")
-                + $"/signed/{name}/{escaped}?X-Amz-Expires=3600&X-Amz-Signature={Requests("resolve")}";
+                + $"/signed/{name}/{escaped}?X-Amz-Expires=3600&X-Amz-Signature={CountRequests("resolve")}";
             return;
         }
         var request = new HubRequest(context, area, path, 0, content);
-        request.Promise();
+        request.SetSuccessHeaders();
         await context.Response.Body.WriteAsync(content.AsMemory(request.First, request.Last - request.First + 1));
     }
 
-    private async Task GitAsync(HttpContext context, string name, params string[] more)
+    private async Task ServeGitAsync(HttpContext context, string name, params string[] options)
     {
-        if (await IsAnsweredAsync(context, "git", "")) return;
+        if (await InterceptAsync(context, "git", "")) return;
         var model = _models[name];
         if (model.IsGated && context.Request.Headers.Authorization != $"Bearer {Token}")
         {
-            await RefuseAsync(context, 401, "GatedRepo", "Access to this model is restricted.");
+            await SendErrorAsync(context, 401, "GatedRepo", "Access to this model is restricted.");
             return;
         }
-        using var asked = new MemoryStream();
-        await context.Request.Body.CopyToAsync(asked);
-        var answer = await Task.Run(() => HubGit.Run(
+        using var requestBody = new MemoryStream();
+        await context.Request.Body.CopyToAsync(requestBody);
+        var responseBody = await Task.Run(() => HubGit.Run(
             [
-                "-c", "uploadpack.allowFilter=true", "upload-pack", "--stateless-rpc", .. more,
-                HubGit.FolderOf(model.Folder),
+                "-c", "uploadpack.allowFilter=true", "upload-pack", "--stateless-rpc", .. options,
+                HubGit.GetRepositoryPath(model.Folder),
             ],
-            asked.ToArray(), context.Request.Headers["Git-Protocol"].ToString()));
-        context.Response.ContentType = more.Length > 0
+            requestBody.ToArray(), context.Request.Headers["Git-Protocol"].ToString()));
+        context.Response.ContentType = options.Length > 0
             ? "application/x-git-upload-pack-advertisement" : "application/x-git-upload-pack-result";
-        await context.Response.Body.WriteAsync(answer);
+        await context.Response.Body.WriteAsync(responseBody);
     }
 
-    private static Task RefuseAsync(HttpContext context, int status, string code, string message)
+    private static Task SendErrorAsync(HttpContext context, int status, string code, string message)
     {
         context.Response.StatusCode = status;
         if (code.Length > 0) context.Response.Headers["X-Error-Code"] = code;

@@ -9,38 +9,38 @@ public sealed class MissingDependenciesTests
     private const string Adapter = "org/Adapter-1", Base = "meta/Base-1";
 
     [Fact]
-    public async Task Adapter_NamesItsBase_UntilSomebodyKeepsIt()
+    public async Task Adapter_ReportsMissingBase_UntilItIsAdded()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
-        var whole = BaseOf(swarm);
-        await using var hub = await HubUnderTest.StartAsync(AdapterOf(swarm, Base), whole);
+        var baseModel = CreateBase(swarm);
+        await using var hub = await HubUnderTest.StartAsync(CreateAdapter(swarm, Base), baseModel);
         await swarm.DonateAsync(0, "100MB");
 
         var added = await swarm[0].AskAsync("add", Adapter, "--hub", hub.Url);
-        Assert.Equal((Base, "base-model", "none"), NeededBy(added));
+        Assert.Equal((Base, "base-model", "none"), GetDependency(added));
         var text = await CommandLineUnderTest.RunAsync(["--state", swarm[0].State, "health"]);
         Assert.Equal(0, text.ExitCode);
         Assert.Contains($"'weightswarm add {Base}'", text.Output, StringComparison.Ordinal);
 
         await swarm[0].AskAsync("add", Base, "--files", "config.json", "--hub", hub.Url);
-        Assert.Equal((Base, "base-model", "partial"), NeededBy(await swarm[0].AskAsync("show", Adapter)));
+        Assert.Equal((Base, "base-model", "partial"), GetDependency(await swarm[0].AskAsync("show", Adapter)));
 
         await swarm[0].AskAsync("add", Base, "--hub", hub.Url);
-        await swarm.HasCopiesAsync(swarm[0], $"{Base}@{whole.Commit}", 1);
-        Assert.Equal((Base, "base-model", "safe"), NeededBy(await Swarm.HealthAsync(swarm[0], Adapter)));
-        Assert.Equal((Base, "base-model", "safe"), NeededBy(await swarm[0].AskAsync("show", Adapter)));
+        await swarm.WaitForCopiesAsync(swarm[0], $"{Base}@{baseModel.Commit}", 1);
+        Assert.Equal((Base, "base-model", "safe"), GetDependency(await Swarm.GetHealthAsync(swarm[0], Adapter)));
+        Assert.Equal((Base, "base-model", "safe"), GetDependency(await swarm[0].AskAsync("show", Adapter)));
     }
 
     [Fact]
-    public async Task Folder_IsAddedWithItsBase_WhenThatIsAskedFor()
+    public async Task Add_WithNeeded_AlsoAddsBaseModel()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
-        await using var hub = await HubUnderTest.StartAsync(AdapterOf(swarm, Base), BaseOf(swarm));
+        await using var hub = await HubUnderTest.StartAsync(CreateAdapter(swarm, Base), CreateBase(swarm));
         await swarm.DonateAsync(0, "100MB");
 
         // A dry run reads the model's configuration but no large files.
-        var seen = (await swarm[0].AskAsync("add", Adapter, "--dry-run", "--hub", hub.Url)).GetProperty("models")[0];
-        Assert.Equal((Base, "base-model", "none"), NeededBy(seen));
+        var preview = (await swarm[0].AskAsync("add", Adapter, "--dry-run", "--hub", hub.Url)).GetProperty("models")[0];
+        Assert.Equal((Base, "base-model", "none"), GetDependency(preview));
         Assert.DoesNotContain(hub.Log, line => line.Contains("adapter_model", StringComparison.Ordinal));
 
         var both = await swarm.AddAsync(0, swarm.At("adapter"), Adapter, "--with-needed", "--hub", hub.Url);
@@ -48,23 +48,23 @@ public sealed class MissingDependenciesTests
             [Adapter, Base],
             both.GetProperty("models").EnumerateArray()
                 .Select(added => added.GetProperty("model").GetProperty("name").GetString()));
-        await swarm.HasCopiesAsync(swarm[0], Base, 1);
-        Assert.Equal((Base, "base-model", "safe"), NeededBy(await Swarm.HealthAsync(swarm[0], Adapter)));
+        await swarm.WaitForCopiesAsync(swarm[0], Base, 1);
+        Assert.Equal((Base, "base-model", "safe"), GetDependency(await Swarm.GetHealthAsync(swarm[0], Adapter)));
     }
 
-    private static (string?, string?, string?) NeededBy(JsonElement answer)
+    private static (string?, string?, string?) GetDependency(JsonElement reply)
     {
-        var needed = answer.GetProperty("needed").EnumerateArray().Single();
+        var needed = reply.GetProperty("needed").EnumerateArray().Single();
         return (
             needed.GetProperty("name").GetString(), needed.GetProperty("parts").EnumerateArray().Single().GetString(),
             needed.GetProperty("state").GetString());
     }
 
-    private static HubRepository BaseOf(Swarm swarm) =>
-        new(Base, ModelFolder.Make(swarm.At("base"), seed: 3, shards: 1, ModelFolder.MiB));
+    private static HubRepository CreateBase(Swarm swarm) =>
+        new(Base, ModelFolder.Create(swarm.At("base"), seed: 3, shards: 1, ModelFolder.MiB));
 
     /// <summary>Creates an adapter in PEFT's format.</summary>
-    private static HubRepository AdapterOf(Swarm swarm, string model)
+    private static HubRepository CreateAdapter(Swarm swarm, string model)
     {
         var folder = swarm.At("adapter");
         ModelFolder.Write(folder, "adapter_model.bin", 20_000, seed: 4);

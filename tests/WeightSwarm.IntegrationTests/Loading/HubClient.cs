@@ -6,17 +6,17 @@ namespace WeightSwarm.IntegrationTests.Loading;
 internal static class HubClient
 {
     // The larger client is half a gigabyte.
-    private static readonly TimeSpan _installsWithin = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan _installTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Runs a script from a folder next to the tests, installing its packages on first use.</summary>
     public static async Task<RunResult> RunAsync(string folder, string script, params string[] arguments)
     {
-        var place = Path.Combine(AppContext.BaseDirectory, "Loading", folder);
+        var packageFolder = Path.Combine(AppContext.BaseDirectory, "Loading", folder);
         // npm writes this file last.
-        if (!File.Exists(Path.Combine(place, "node_modules", ".package-lock.json")))
-            (await RunResult.OfAsync(
-                "npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"], place,
-                _installsWithin)).Succeeded();
-        return await RunResult.OfAsync("node", [Path.Combine(place, script), .. arguments]);
+        if (!File.Exists(Path.Combine(packageFolder, "node_modules", ".package-lock.json")))
+            (await RunResult.RunAsync(
+                "npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"], packageFolder,
+                _installTimeout)).Succeeded();
+        return await RunResult.RunAsync("node", [Path.Combine(packageFolder, script), .. arguments]);
     }
 }

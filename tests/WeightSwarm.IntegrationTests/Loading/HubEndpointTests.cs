@@ -9,23 +9,23 @@ namespace WeightSwarm.IntegrationTests.Loading;
 public sealed class HubEndpointTests(HubIsGoneFixture models) : IClassFixture<HubIsGoneFixture>
 {
     [Fact]
-    public async Task Client_OfTheHub_LoadsTheModel_FromANodeThatHeldNothingOfIt()
+    public async Task HubClient_LoadsModel_FromNodeThatDidNotHoldIt()
     {
         var url = $"http://127.0.0.1:{models.Other.HttpPort}";
 
         var found = (await HubClient.RunAsync(
             "client", "load.mjs", url, HubIsGoneFixture.Model, models.Swarm.At("cache"))).Succeeded().Json;
 
-        Assert.Equal(models.Repository.Commit, Path.GetFileName(Text(found, "snapshot")));
-        ModelFolder.AssertSame(models.Repository.Folder, Text(found, "snapshot"));
+        Assert.Equal(models.Repository.Commit, Path.GetFileName(GetText(found, "snapshot")));
+        ModelFolder.AssertSame(models.Repository.Folder, GetText(found, "snapshot"));
         Assert.Equal(models.Repository.Paths, found.GetProperty("listed").EnumerateArray().Select(p => p.GetString()!));
         var weights = models.Repository.Read(HubIsGoneFixture.Weights);
-        Assert.Equal(Convert.ToHexStringLower(weights[..8]), Text(found, "start"));
+        Assert.Equal(Convert.ToHexStringLower(weights[..8]), GetText(found, "start"));
         Assert.Equal(weights.Length, found.GetProperty("bytes").GetInt32());
         Assert.True(found.GetProperty("exists").GetBoolean());
         Assert.False(found.GetProperty("missing").GetBoolean());
         Assert.Equal(JsonValueKind.Null, found.GetProperty("absent").ValueKind);
-        Assert.Equal(HubIsGoneFixture.Model, Text(found, "name"));
+        Assert.Equal(HubIsGoneFixture.Model, GetText(found, "name"));
         Assert.Equal(1, found.GetProperty("paths").GetArrayLength());
     }
 
@@ -33,25 +33,26 @@ public sealed class HubEndpointTests(HubIsGoneFixture models) : IClassFixture<Hu
     [InlineData("python")]
     [InlineData("llama.cpp")]
     [InlineData("others")]
-    public async Task Program_IsAnswered_AsByTheHub(string program)
+    public async Task ClientRequests_GetTheSameResponsesAsFromTheHub(string program)
     {
         using var client = new HttpClient();
         client.BaseAddress = new Uri($"http://127.0.0.1:{models.Other.HttpPort}");
         var weights = Path.Combine(models.Repository.Folder, HubIsGoneFixture.Weights);
         var size = new FileInfo(weights).Length;
-        var words = new Dictionary<string, string>
+        var placeholders = new Dictionary<string, string>
         {
             ["{id}"] = HubIsGoneFixture.Model,
             ["{commit}"] = models.Repository.Commit,
-            ["{sha256}"] = ModelFolder.HashOf(weights),
+            ["{sha256}"] = ModelFolder.ComputeSha256(weights),
             ["{git}"] = GitObject.ComputeId("blob", models.Repository.Read("config.json")),
             ["{size}"] = size.ToString(CultureInfo.InvariantCulture),
             ["{last}"] = (size - 1).ToString(CultureInfo.InvariantCulture),
         };
-        foreach (var step in Requests.Of(program))
-            await step.RunAsync(client, text => words.Aggregate(
-                text, (filled, word) => filled.Replace(word.Key, word.Value, StringComparison.Ordinal)));
+        foreach (var step in ClientRequests.GetSteps(program))
+            await step.RunAsync(client, text => placeholders.Aggregate(
+                text, (filled, placeholder) =>
+                    filled.Replace(placeholder.Key, placeholder.Value, StringComparison.Ordinal)));
     }
 
-    private static string Text(JsonElement element, string name) => element.GetProperty(name).GetString()!;
+    private static string GetText(JsonElement element, string name) => element.GetProperty(name).GetString()!;
 }

@@ -29,10 +29,10 @@ public sealed class HubIsGoneFixture : IAsyncLifetime
     {
         _swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
         await _swarm.DonateAsync(0, "100MB");
-        _repository = new HubRepository(Model, MakeFiles(_swarm.At("hub")));
+        _repository = new HubRepository(Model, CreateFiles(_swarm.At("hub")));
         await using (var hub = await HubUnderTest.StartAsync(_repository))
             await _swarm[0].AskAsync("add", Model, "--hub", hub.Url, "--force");
-        await _swarm.HasCopiesAsync(_swarm[1], Model, 1);
+        await _swarm.WaitForCopiesAsync(_swarm[1], Model, 1);
         await _swarm.DonateAsync(1, "100MB");
     }
 
@@ -41,7 +41,7 @@ public sealed class HubIsGoneFixture : IAsyncLifetime
         if (_swarm is not null) await _swarm.DisposeAsync();
     }
 
-    private static string MakeFiles(string folder)
+    private static string CreateFiles(string folder)
     {
         ModelFolder.Write(folder, Weights, 3 * ModelFolder.MiB + 17, seed: 1);
         ModelFolder.Write(folder, Gguf, 100_000, seed: 2);

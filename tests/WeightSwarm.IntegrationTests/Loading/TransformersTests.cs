@@ -11,7 +11,7 @@ public sealed class TransformersTests
 
     [Fact]
     [Trait("takes", "long")]
-    public async Task Transformers_RunAModel_OfWhichTheNodeHeldHalf()
+    public async Task Transformers_RunsModel_FromNodeHoldingHalfOfIt()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
         var folder = swarm.At("hub");
@@ -19,13 +19,13 @@ public sealed class TransformersTests
         await swarm.DonateAsync(0, "100MB");
         await using (var hub = await HubUnderTest.StartAsync(new HubRepository(Model, folder)))
             await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
-        await swarm.HasCopiesAsync(swarm[1], Model, 1);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
         await swarm.DonateAsync(1, "100MB");
         var url = $"http://127.0.0.1:{swarm[1].HttpPort}";
         var weights = new FileInfo(Path.Combine(folder, Weights));
         await LoadHalfAsync(new Uri($"{url}/{Model}/resolve/main/{Weights}"), weights);
-        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[1]) > 1, "half of the model", Model);
-        Assert.InRange(await Swarm.SlicesHeldAsync(swarm[1]), 2, await Swarm.SlicesHeldAsync(swarm[0]) - 2);
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) > 1, "half of the model", Model);
+        Assert.InRange(await Swarm.CountSlicesAsync(swarm[1]), 2, await Swarm.CountSlicesAsync(swarm[0]) - 2);
 
         var found = (await HubClient.RunAsync("transformers", "run.mjs", url, Model, swarm.At("cache")))
             .Succeeded().Json;

@@ -12,25 +12,27 @@ namespace WeightSwarm.IntegrationTests.Notices;
 public sealed class AlertTests
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
-    private static readonly string _rules = Path.GetFullPath(Path.Combine(Here(), "../../../deploy/alerts.yml"));
+    private static readonly string _rules =
+        Path.GetFullPath(Path.Combine(GetSourceFolder(), "../../../deploy/alerts.yml"));
 
     [Fact]
-    public async Task Rules_AreRight_ByPromtool()
+    public async Task Rules_PassPromtool()
     {
-        (await RunResult.OfAsync("promtool", ["check", "rules", _rules])).Succeeded();
-        (await RunResult.OfAsync("promtool", ["test", "rules", Path.Combine(Here(), "alerts-test.yml")]))
+        (await RunResult.RunAsync("promtool", ["check", "rules", _rules])).Succeeded();
+        (await RunResult.RunAsync("promtool", ["test", "rules", Path.Combine(GetSourceFolder(), "alerts-test.yml")]))
             .Succeeded();
     }
 
     [Fact]
-    public async Task Daemon_InDiagnostic_AndThenDead_FiresThem()
+    public async Task Daemon_WithProblemsThenKilled_FiresAlerts()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2);
-        await swarm.AddAsync(0, ModelFolder.Make(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), "org/model");
+        await swarm.AddAsync(
+            0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), "org/model");
         await swarm.DonateAsync(0, "50MB");
-        Directory.Move(swarm.DonationOf(0), swarm.At("unplugged"));
+        Directory.Move(swarm.GetDonation(0), swarm.At("unplugged"));
 
-        var port = OtherProgram.FreePort();
+        var port = ExternalProgram.FindFreePort();
         // Remove the hours-long waiting periods so that alerts fire immediately.
         await File.WriteAllTextAsync(
             swarm.At("alerts.yml"), Regex.Replace(await File.ReadAllTextAsync(_rules), @"for: \w+", "for: 0s"));
@@ -41,7 +43,7 @@ public sealed class AlertTests
               - job_name: weightswarm
                 static_configs: [{targets: ["127.0.0.1:{{swarm[0].HttpPort}}"]}]
             """));
-        using var prometheus = Process.Start(ProgramUnderTest.Start("prometheus",
+        using var prometheus = Process.Start(ProgramUnderTest.CreateStartInfo("prometheus",
         [
             $"--config.file={swarm.At("prometheus.yml")}", $"--storage.tsdb.path={swarm.At("data")}",
             string.Create(CultureInfo.InvariantCulture, $"--web.listen-address=127.0.0.1:{port}"),
@@ -52,9 +54,9 @@ public sealed class AlertTests
             prometheus.BeginOutputReadLine();
             prometheus.BeginErrorReadLine();
             foreach (var alert in new[] { "WeightSwarmLastCopy", "WeightSwarmDanger", "WeightSwarmNeedsYou" })
-                await FiresAsync(port, alert);
+                await WaitForAlertAsync(port, alert);
             await swarm[0].KillAsync();
-            await FiresAsync(port, "WeightSwarmDown");
+            await WaitForAlertAsync(port, "WeightSwarmDown");
         }
         finally
         {
@@ -63,7 +65,7 @@ public sealed class AlertTests
         }
     }
 
-    private static async Task FiresAsync(int port, string alert)
+    private static async Task WaitForAlertAsync(int port, string alert)
     {
         using var http = new HttpClient();
         var address = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}/api/v1/alerts"));
@@ -84,5 +86,5 @@ public sealed class AlertTests
             _timeout, () => $"{alert} did not fire; last response: {seen}");
     }
 
-    private static string Here([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
+    private static string GetSourceFolder([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
 }

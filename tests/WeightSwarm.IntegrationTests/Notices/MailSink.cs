@@ -9,7 +9,7 @@ namespace WeightSwarm.IntegrationTests.Notices;
 internal sealed class MailSink : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly ConcurrentQueue<string> _got = new();
+    private readonly ConcurrentQueue<string> _received = new();
 
     public MailSink()
     {
@@ -20,7 +20,7 @@ internal sealed class MailSink : IDisposable
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     /// <summary>The received messages, each with its envelope.</summary>
-    public IReadOnlyList<string> Got => [.. _got];
+    public IReadOnlyList<string> Received => [.. _received];
 
     public void Dispose() => _listener.Dispose();
 
@@ -31,7 +31,7 @@ internal sealed class MailSink : IDisposable
             while (true)
             {
                 using var client = await _listener.AcceptTcpClientAsync();
-                await TalkAsync(client.GetStream());
+                await ServeAsync(client.GetStream());
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or IOException)
@@ -41,13 +41,13 @@ internal sealed class MailSink : IDisposable
     }
 
     /// <summary>Returns the envelope and headers unchanged, followed by the body decoded from base64.</summary>
-    private static string Readable(string mail)
+    private static string DecodeBody(string mail)
     {
         var body = mail.IndexOf("\n\n", StringComparison.Ordinal) + 2;
         return mail[..body] + Encoding.UTF8.GetString(Convert.FromBase64String(mail[body..]));
     }
 
-    private async Task TalkAsync(NetworkStream stream)
+    private async Task ServeAsync(NetworkStream stream)
     {
         using var reader = new StreamReader(stream, Encoding.UTF8);
         await using var writer = new StreamWriter(stream) { NewLine = "\r\n", AutoFlush = true };
@@ -60,7 +60,7 @@ internal sealed class MailSink : IDisposable
             {
                 await writer.WriteLineAsync("354 go on");
                 while (await reader.ReadLineAsync() is { } text and not ".") mail.Append(text).Append('\n');
-                _got.Enqueue(Readable(mail.ToString()));
+                _received.Enqueue(DecodeBody(mail.ToString()));
             }
             await writer.WriteLineAsync(line == "QUIT" ? "221 bye" : "250 ok");
         }

@@ -11,13 +11,13 @@ public sealed class NotifyTests
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task DiskThatGoesAway_IsToldOnce_ByEveryWay_AndThatItIsBack()
+    public async Task MissingDisk_IsReportedOnceOnEveryChannel_AndSoIsItsReturn()
     {
         using var work = new WorkFolder();
         using var mail = new MailSink();
         await using var chat = await WebhookSink.StartAsync();
-        var (program, told) = (work.At("tell"), work.At("told"));
-        await File.WriteAllTextAsync(program, $"#!/bin/sh\ncat >>'{told}'\n");
+        var (program, outputFile) = (work.At("tell"), work.At("told"));
+        await File.WriteAllTextAsync(program, $"#!/bin/sh\ncat >>'{outputFile}'\n");
         File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         await File.WriteAllTextAsync(work.At("settings"), string.Create(CultureInfo.InvariantCulture,
             $"[notify]\nto = [\"anna@example.org\"]\nsmtp-port = {mail.Port}\n"));
@@ -29,22 +29,23 @@ public sealed class NotifyTests
         await node.AskAsync("donate", "50MB", work.At("donation"));
 
         Directory.Move(work.At("donation"), work.At("unplugged"));
-        await ToldAsync(chat, node, "donation-away");
+        await WaitForNotificationAsync(chat, node, "donation-away");
         await Eventually.True(
-            () => mail.Got.Any(m => m.Contains(work.At("donation"), StringComparison.Ordinal)) && File.Exists(told)
-                && File.ReadAllText(told).Contains(work.At("donation"), StringComparison.Ordinal),
-            _timeout, () => $"{string.Join('\n', mail.Got)}\n{node.LogTail}");
-        Assert.Contains("RCPT TO:<anna@example.org>", mail.Got[0], StringComparison.Ordinal);
+            () => mail.Received.Any(m => m.Contains(work.At("donation"), StringComparison.Ordinal))
+            && File.Exists(outputFile)
+                && File.ReadAllText(outputFile).Contains(work.At("donation"), StringComparison.Ordinal),
+            _timeout, () => $"{string.Join('\n', mail.Received)}\n{node.LogTail}");
+        Assert.Contains("RCPT TO:<anna@example.org>", mail.Received[0], StringComparison.Ordinal);
 
         await node.TerminateAsync(_timeout);
-        await node.StartAgainAsync();
+        await node.RestartAsync();
         Directory.Move(work.At("unplugged"), work.At("donation"));
-        await ToldAsync(chat, node, "-donation-away");
-        Assert.Single(chat.Told, "donation-away");
+        await WaitForNotificationAsync(chat, node, "-donation-away");
+        Assert.Single(chat.ReportedProblems, "donation-away");
     }
 
     [Fact]
-    public async Task Receiver_ThatRefuses_IsNamedByTheTest_AndIsADiagnosticAfterAWhile()
+    public async Task FailingReceiver_FailsNotifyTest_AndBecomesAProblem()
     {
         using var work = new WorkFolder();
         await using var chat = await WebhookSink.StartAsync();
@@ -55,7 +56,7 @@ public sealed class NotifyTests
         var test = await node.RunAsync("notify", "test");
         Assert.Equal(1, test.ExitCode);
         Assert.Contains("returned 302", test.Output, StringComparison.Ordinal);
-        Assert.Equal(0, chat.Strays);
+        Assert.Equal(0, chat.StrayRequests);
         await Eventually.True(
             async () => (await node.RunAsync("doctor")).Output.Contains("not-told", StringComparison.Ordinal),
             _timeout, () => node.LogTail);
@@ -67,19 +68,19 @@ public sealed class NotifyTests
     }
 
     [Fact]
-    public async Task SignsOfLife_Come_UntilTheDaemonDies()
+    public async Task Heartbeats_AreSentRepeatedly()
     {
         using var work = new WorkFolder();
         await using var watcher = await WebhookSink.StartAsync();
         await using var node = await DaemonProcess.StartAsync(work.At("state"));
         await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
         await node.AskAsync("notify", "add", watcher.Address, "--alive");
-        await Eventually.True(() => watcher.Got.Count >= 3, _timeout, () => node.LogTail);
-        Assert.Empty(watcher.Told);
+        await Eventually.True(() => watcher.Received.Count >= 3, _timeout, () => node.LogTail);
+        Assert.Empty(watcher.ReportedProblems);
     }
 
     [Fact]
-    public async Task Receivers_OutsideThisMachine_AreRefused_ByADaemonThatStaysOnIt()
+    public async Task LoopbackDaemon_RejectsRemoteAndInvalidReceivers()
     {
         using var work = new WorkFolder();
         await using var node = await DaemonProcess.StartAsync(work.At("state"));
@@ -90,7 +91,7 @@ public sealed class NotifyTests
         (await node.RunAsync("notify", "remove", "anna")).Failed(3, "no-such-receiver", "weightswarm notify");
     }
 
-    private static Task ToldAsync(WebhookSink chat, DaemonProcess node, string name) => Eventually.True(
-        () => chat.Told.Contains(name), _timeout,
-        () => $"{name} was not reported; received: {string.Join(", ", chat.Told)}\n{node.LogTail}");
+    private static Task WaitForNotificationAsync(WebhookSink chat, DaemonProcess node, string name) => Eventually.True(
+        () => chat.ReportedProblems.Contains(name), _timeout,
+        () => $"{name} was not reported; received: {string.Join(", ", chat.ReportedProblems)}\n{node.LogTail}");
 }

@@ -12,7 +12,7 @@ namespace WeightSwarm.IntegrationTests.Notices;
 internal sealed class WebhookSink : IAsyncDisposable
 {
     private readonly WebApplication _app;
-    private readonly ConcurrentQueue<JsonElement> _got = new();
+    private readonly ConcurrentQueue<JsonElement> _received = new();
 
     private WebhookSink()
     {
@@ -26,12 +26,12 @@ internal sealed class WebhookSink : IAsyncDisposable
             context.Response.Headers.Location = Status == StatusCodes.Status302Found ? "/elsewhere" : default;
             if (Status != StatusCodes.Status200OK) return;
             using var json = await JsonDocument.ParseAsync(context.Request.Body);
-            _got.Enqueue(json.RootElement.Clone());
+            _received.Enqueue(json.RootElement.Clone());
             await context.Response.WriteAsync("ok");
         });
         _app.MapFallback(context =>
         {
-            Strays++;
+            StrayRequests++;
             return Task.CompletedTask;
         });
     }
@@ -40,16 +40,16 @@ internal sealed class WebhookSink : IAsyncDisposable
     public int Status { get; set; } = StatusCodes.Status200OK;
 
     /// <summary>Number of requests to paths other than the webhook's.</summary>
-    public int Strays { get; private set; }
+    public int StrayRequests { get; private set; }
 
     /// <summary>The accepted messages.</summary>
-    public IReadOnlyList<JsonElement> Got => [.. _got];
+    public IReadOnlyList<JsonElement> Received => [.. _received];
 
     public string Address => $"{_app.Urls.First()}/hook";
 
     /// <summary>Names of the reported problems, in order. Resolved problems are prefixed with "-".</summary>
-    public IEnumerable<string> Told => Got.SelectMany(message => Names(message, "troubles", "")
-        .Concat(Names(message, "over", "-")));
+    public IEnumerable<string> ReportedProblems => Received.SelectMany(message => GetNames(message, "troubles", "")
+        .Concat(GetNames(message, "over", "-")));
 
     public static async Task<WebhookSink> StartAsync()
     {
@@ -60,7 +60,7 @@ internal sealed class WebhookSink : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
-    private static IEnumerable<string> Names(JsonElement message, string list, string mark) =>
+    private static IEnumerable<string> GetNames(JsonElement message, string list, string prefix) =>
         message.GetProperty(list).EnumerateArray()
-            .Select(diagnostic => mark + diagnostic.GetProperty("name").GetString());
+            .Select(diagnostic => prefix + diagnostic.GetProperty("name").GetString());
 }

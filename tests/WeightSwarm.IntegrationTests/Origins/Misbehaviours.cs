@@ -8,34 +8,34 @@ namespace WeightSwarm.IntegrationTests.Origins;
 /// <summary>Known ways in which origin servers misbehave.</summary>
 internal static class Misbehaviours
 {
-    private const int Times = 2, MaxAtOnce = 100_000;
+    private const int Times = 2, MaxResponseBytes = 100_000;
 
     /// <summary>Returns the misbehaviour with the given name.</summary>
-    public static Misbehaviour Of(string name) => name switch
+    public static Misbehaviour FromName(string name) => name switch
     {
         "none" => _ => Task.FromResult(false),
-        "forbidden" => AtFirst(Status(403)),
-        "busy" => AtFirst(Status(429, "1")),
-        "error-500" => AtFirst(Status(500)),
-        "error-502" => AtFirst(Status(502)),
-        "error-503" => AtFirst(Status(503, "1")),
-        "hangs-up" => AtFirst(HangUp),
-        "silent" => AtFirst(Silent),
-        "stalls" => AtFirst(Stall),
-        "truncates" => AtFirst(Truncate),
-        "wrong-range" => AtFirst(WrongRange),
-        "wrong-length" => AtFirst(WrongLength),
-        "page" => AtFirst(Page),
-        "gzip" => AtFirst(Gzip),
-        "no-ranges" => Whole,
+        "forbidden" => ForFirstRequests(Status(403)),
+        "busy" => ForFirstRequests(Status(429, "1")),
+        "error-500" => ForFirstRequests(Status(500)),
+        "error-502" => ForFirstRequests(Status(502)),
+        "error-503" => ForFirstRequests(Status(503, "1")),
+        "hangs-up" => ForFirstRequests(HangUp),
+        "silent" => ForFirstRequests(NeverRespond),
+        "stalls" => ForFirstRequests(Stall),
+        "truncates" => ForFirstRequests(Truncate),
+        "wrong-range" => ForFirstRequests(WrongRange),
+        "wrong-length" => ForFirstRequests(WrongLength),
+        "page" => ForFirstRequests(SendLoginPage),
+        "gzip" => ForFirstRequests(Gzip),
+        "no-ranges" => IgnoreRange,
         "caps" => Cap,
         "hangs-up-after-a-part" => CutOff,
         "redirects" => Redirects(int.MaxValue),
         "expires" => Redirects(uses: 1),
         "expires-in-the-middle" => Redirects(uses: 1, cuts: true),
-        "redirect-loop" => AtFirst(RedirectTo("/files/"), times: 7),
-        "redirect-to-private" => AtFirst(RedirectTo("http://10.255.255.1/")),
-        "redirect-to-file" => AtFirst(RedirectTo("file:///etc/")),
+        "redirect-loop" => ForFirstRequests(RedirectTo("/files/"), times: 7),
+        "redirect-to-private" => ForFirstRequests(RedirectTo("http://10.255.255.1/")),
+        "redirect-to-file" => ForFirstRequests(RedirectTo("file:///etc/")),
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "unknown"),
     };
 
@@ -45,15 +45,16 @@ internal static class Misbehaviours
         if (request.Path != path || at < request.First || at > request.Last) return false;
         var content = request.Content[request.First..(request.Last + 1)];
         content[at - request.First] ^= 1;
-        request.Promise();
+        request.SetRangeHeaders();
         await request.Response.Body.WriteAsync(content);
         return true;
     };
 
-    private static Misbehaviour AtFirst(Func<OriginRequest, Task> how, int times = Times) => async request =>
+    private static Misbehaviour ForFirstRequests(Func<OriginRequest, Task> respond, int times = Times) =>
+        async request =>
     {
         if (request.Number > times) return false;
-        await how(request);
+        await respond(request);
         return true;
     };
 
@@ -70,7 +71,7 @@ internal static class Misbehaviours
         return Task.CompletedTask;
     }
 
-    private static async Task Silent(OriginRequest request)
+    private static async Task NeverRespond(OriginRequest request)
     {
         var gone = new TaskCompletionSource();
         using var _ = request.Context.RequestAborted.Register(gone.SetResult);
@@ -79,21 +80,21 @@ internal static class Misbehaviours
 
     private static async Task Stall(OriginRequest request)
     {
-        request.Promise();
+        request.SetRangeHeaders();
         await request.SendAsync((request.Last - request.First + 1) / 2);
-        await Silent(request);
+        await NeverRespond(request);
     }
 
     private static async Task Truncate(OriginRequest request)
     {
-        request.Promise();
+        request.SetRangeHeaders();
         await request.SendAsync((request.Last - request.First + 1) / 2);
         request.Context.Abort();
     }
 
     private static async Task WrongRange(OriginRequest request)
     {
-        request.Promise();
+        request.SetRangeHeaders();
         var (first, last) = (Math.Max(0, request.First - 1), request.Last - (request.First == 0 ? 1 : 0));
         if (first == request.First && last == request.Last) last = request.First;
         request.Response.ContentLength = last - first + 1;
@@ -104,13 +105,13 @@ internal static class Misbehaviours
 
     private static async Task WrongLength(OriginRequest request)
     {
-        request.Promise();
+        request.SetRangeHeaders();
         request.Response.Headers.ContentRange =
             $"bytes {request.First}-{request.Last}/{request.Content.Length + 1}";
         await request.SendAsync(request.Last - request.First + 1);
     }
 
-    private static async Task Page(OriginRequest request)
+    private static async Task SendLoginPage(OriginRequest request)
     {
         var page = Encoding.UTF8.GetBytes("<html>sign in, please</html>");
         request.Response.ContentType = "text/html; charset=utf-8";
@@ -127,7 +128,7 @@ internal static class Misbehaviours
         await request.Response.Body.WriteAsync(packed.ToArray());
     }
 
-    private static async Task<bool> Whole(OriginRequest request)
+    private static async Task<bool> IgnoreRange(OriginRequest request)
     {
         request.Response.ContentLength = request.Content.Length;
         try
@@ -144,30 +145,30 @@ internal static class Misbehaviours
     /// <summary>Caps the length of each range and reports the shorter range (RFC 9110 section 14.2).</summary>
     private static async Task<bool> Cap(OriginRequest request)
     {
-        if (request.Last - request.First < MaxAtOnce) return false;
-        var part = request with { Last = request.First + MaxAtOnce - 1 };
-        part.Promise();
-        await part.SendAsync(MaxAtOnce);
+        if (request.Last - request.First < MaxResponseBytes) return false;
+        var part = request with { Last = request.First + MaxResponseBytes - 1 };
+        part.SetRangeHeaders();
+        await part.SendAsync(MaxResponseBytes);
         return true;
     }
 
     /// <summary>Announces the full range, but closes the connection after the capped length.</summary>
     private static async Task<bool> CutOff(OriginRequest request)
     {
-        if (request.Last - request.First < MaxAtOnce) return false;
-        request.Promise();
-        await request.SendAsync(MaxAtOnce);
+        if (request.Last - request.First < MaxResponseBytes) return false;
+        request.SetRangeHeaders();
+        await request.SendAsync(MaxResponseBytes);
         request.Context.Abort();
         return true;
     }
 
     private static Func<OriginRequest, Task> RedirectTo(string where) => request =>
     {
-        request.Response.Redirect(where + Escaped(request.Path));
+        request.Response.Redirect(where + EscapePath(request.Path));
         return Task.CompletedTask;
     };
 
-    private static string Escaped(string path) => string.Join('/', path.Split('/').Select(Uri.EscapeDataString));
+    private static string EscapePath(string path) => string.Join('/', path.Split('/').Select(Uri.EscapeDataString));
 
     /// <summary>Redirects to signed URLs, each of which returns 403 after the given number of uses.</summary>
     private static Misbehaviour Redirects(int uses, bool cuts = false)
@@ -179,7 +180,7 @@ internal static class Misbehaviours
             if (request.Area == "files")
             {
                 request.Response.Redirect(string.Create(CultureInfo.InvariantCulture,
-                    $"/signed/{Escaped(request.Path)}?X-Amz-Expires=3600" +
+                    $"/signed/{EscapePath(request.Path)}?X-Amz-Expires=3600" +
                 $"&X-Amz-Signature={Interlocked.Increment(ref issued)}"));
                 return true;
             }

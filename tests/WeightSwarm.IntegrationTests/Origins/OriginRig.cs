@@ -27,26 +27,26 @@ internal sealed class OriginRig : IAsyncDisposable
     {
         (Torrent, Origin, Probe) = (torrent, origin, new EngineProbe(engine));
         var options = new DaemonOptions { StateFolder = _folder.Make("state"), Listen = IPAddress.Loopback };
-        Book = new OriginTracker(options, new Clock(TimeProvider.System), NullLogger<OriginTracker>.Instance)
+        Tracker = new OriginTracker(options, new Clock(TimeProvider.System), NullLogger<OriginTracker>.Instance)
         {
             Timings = Timings.Drill,
         };
-        _shim = new WebSeedShim(Book);
-        _link = new OriginLink(Book, _shim, engine);
-        Content = ContentOf(torrent, origin.Url);
+        _shim = new WebSeedShim(Tracker);
+        _link = new OriginLink(Tracker, _shim, engine);
+        Content = CreateContent(torrent, origin.Url);
     }
 
     public TestTorrent Torrent { get; }
     public OriginUnderTest Origin { get; }
     public EngineProbe Probe { get; }
-    public OriginTracker Book { get; }
+    public OriginTracker Tracker { get; }
     public ModelContent Content { get; }
 
     public string Folder => _folder.Make("ours");
 
     public static async Task<OriginRig> StartAsync(Misbehaviour misbehave, string name = "model", int seed = 5)
     {
-        var torrent = TestTorrent.Make(seed, name, 128 << 10, ("a b#c%20/config.json", 700), ("empty.txt", 0),
+        var torrent = TestTorrent.Create(seed, name, 128 << 10, ("a b#c%20/config.json", 700), ("empty.txt", 0),
             ("weights-1.bin", 1_300_000), ("weights-2.bin", 900_001));
         return await StartAsync(
             torrent, await OriginUnderTest.StartAsync(path => torrent.Files.GetValueOrDefault(path), misbehave));
@@ -54,57 +54,57 @@ internal sealed class OriginRig : IAsyncDisposable
 
     public static async Task<OriginRig> StartAsync(TestTorrent torrent, OriginUnderTest origin)
     {
-        var rig = new OriginRig(torrent, origin, await EngineAsync());
+        var rig = new OriginRig(torrent, origin, await CreateEngineAsync());
         await rig._shim.StartAsync(default);
         await rig.Probe.AddAndCheckAsync(new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = rig.Folder });
         return rig;
     }
 
-    public static Task<LibtorrentEngine> EngineAsync() => LibtorrentEngine.CreateAsync(new TorrentEngineOptions
+    public static Task<LibtorrentEngine> CreateEngineAsync() => LibtorrentEngine.CreateAsync(new TorrentEngineOptions
     {
         Listen = new IPEndPoint(IPAddress.Loopback, 0),
         UsesInternet = false,
     });
 
     /// <summary>Keeps updating the origin link, as the daemon does, until the condition holds.</summary>
-    public Task UntilAsync(Func<bool> condition, string what) => Eventually.True(
+    public Task WaitUntilAsync(Func<bool> condition, string what) => Eventually.True(
         async () =>
         {
             await _link.UpdateAsync(Torrent.Key, Content, wanted: true, default);
             return condition();
         },
         _timeout, () => $"no {what}; {Probe.Verified(Torrent.Key).Count} of {Torrent.Pieces} pieces; "
-            + $"{Book.Describe(Content.Entry)}; {string.Join(", ", Book.Warnings.Select(w => w.Text))}\n"
+            + $"{Tracker.Describe(Content.Entry)}; {string.Join(", ", Tracker.Warnings.Select(w => w.Text))}\n"
             + string.Join('\n', Origin.Log.TakeLast(30)));
 
     /// <summary>Waits for the download to finish and verifies every byte.</summary>
-    /// <param name="meanwhile">An optional assertion to run on each poll.</param>
-    public async Task FinishesAsync(Action? meanwhile = null)
+    /// <param name="onPoll">An optional assertion to run on each poll.</param>
+    public async Task AssertFinishesAsync(Action? onPoll = null)
     {
-        await UntilAsync(() =>
+        await WaitUntilAsync(() =>
         {
-            meanwhile?.Invoke();
+            onPoll?.Invoke();
             return Probe.Events.OfType<TorrentFinished>().Any();
         }, "end");
         await Probe.Engine.FlushAsync(Torrent.Key, default);
         foreach (var (path, content) in Torrent.Files.Where(file => file.Value.Length > 0))
-            Assert.Equal(content, await File.ReadAllBytesAsync(Torrent.PathOf(Folder, path)));
+            Assert.Equal(content, await File.ReadAllBytesAsync(Torrent.GetPath(Folder, path)));
     }
 
     /// <summary>Issues a new shim URL like the one an engine receives.</summary>
-    public Uri OpenDoor() => _shim.GetUrl(Book.IssueToken(Content)!);
+    public Uri IssueShimUrl() => _shim.GetUrl(Tracker.IssueToken(Content)!);
 
     public async ValueTask DisposeAsync()
     {
         await Probe.DisposeAsync();
         await _shim.StopAsync(default);
         await _shim.DisposeAsync();
-        Book.Dispose();
+        Tracker.Dispose();
         await Origin.DisposeAsync();
         _folder.Delete();
     }
 
-    private static ModelContent ContentOf(TestTorrent torrent, string origin)
+    private static ModelContent CreateContent(TestTorrent torrent, string origin)
     {
         var metainfo = Metainfo.Parse(torrent.Metainfo).Metainfo!;
         var manifest = Manifest.Create(

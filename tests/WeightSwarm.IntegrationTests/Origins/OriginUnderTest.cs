@@ -24,7 +24,7 @@ internal sealed record OriginRequest(
     public HttpResponse Response => Context.Response;
 
     /// <summary>Sets the status and headers of a correct response.</summary>
-    public void Promise()
+    public void SetRangeHeaders()
     {
         Response.StatusCode = StatusCodes.Status206PartialContent;
         Response.ContentType = "application/octet-stream";
@@ -56,7 +56,7 @@ internal sealed class OriginUnderTest : IAsyncDisposable
         builder.WebHost.UseKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Logging.ClearProviders();
         _app = builder.Build();
-        _app.Run(AnswerAsync);
+        _app.Run(HandleAsync);
     }
 
     /// <summary>Base URL of the files.</summary>
@@ -67,7 +67,7 @@ internal sealed class OriginUnderTest : IAsyncDisposable
     /// <summary>The requests received, in order: area, path and range.</summary>
     public IReadOnlyList<string> Log => [.. _log];
 
-    public int Requests(string area) => _counts.GetValueOrDefault(area);
+    public int CountRequests(string area) => _counts.GetValueOrDefault(area);
 
     public static async Task<OriginUnderTest> StartAsync(Func<string, byte[]?> files, Misbehaviour? misbehave = null)
     {
@@ -78,7 +78,7 @@ internal sealed class OriginUnderTest : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task HandleAsync(HttpContext context)
     {
         var parts = context.Request.Path.Value!.TrimStart('/').Split('/', 2);
         var (area, path) = (parts[0], parts[^1]);
@@ -93,7 +93,7 @@ internal sealed class OriginUnderTest : IAsyncDisposable
             context, area, path, content, _counts.AddOrUpdate(area, 1, (_, n) => n + 1),
             (int)range.From!.Value, (int)range.To!.Value);
         if (await _misbehave(request)) return;
-        request.Promise();
+        request.SetRangeHeaders();
         await request.SendAsync(request.Last - request.First + 1);
     }
 }

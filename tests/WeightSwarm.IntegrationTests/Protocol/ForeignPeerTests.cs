@@ -22,27 +22,28 @@ public sealed class ForeignPeerTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Peer_OfAnotherImplementation_GossipsAndReconcilesWithADaemon()
+    public async Task IndependentPeer_GossipsAndReconcilesWithDaemon()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var network = Invite.Parse(await swarm.InviteAsync(), out _)!.Network;
-        using var own = OwnCertificate();
-        using var server = await ServerCertificate(swarm[0].GossipPort, own);
+        using var own = CreateClientCertificate();
+        using var server = await GetServerCertificateAsync(swarm[0].GossipPort, own);
         string[] arguments =
         [
             $"{swarm[0].GossipPort}", network.Hash.ToString(), Write("server.pem", server.ExportCertificatePem()),
             server.GetNameInfo(X509NameType.SimpleName, false), Write("own.pem", own.ExportCertificatePem()),
             Write("key.pem", own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()),
         ];
-        var saw = await Run(arguments);
-        Assert.True(saw.GetProperty("settled").GetBoolean(), $"the peer saw {saw}");
+        var result = await RunPeerAsync(arguments);
+        Assert.True(result.GetProperty("settled").GetBoolean(), $"the peer saw {result}");
         // The charter, the daemon's node record, and the peer's two.
-        Assert.InRange(saw.GetProperty("records").GetInt32(), 4, 31);
+        Assert.InRange(result.GetProperty("records").GetInt32(), 4, 31);
     }
 
-    private static ECDsa TestKey()
+    private static ECDsa LoadTestKey()
     {
-        using var vectors = JsonDocument.Parse(File.ReadAllText(Beside("../../../docs/vectors/keys.json")));
+        using var vectors =
+            JsonDocument.Parse(File.ReadAllText(GetSourceRelativePath("../../../docs/vectors/keys.json")));
         var hex = vectors.RootElement.GetProperty("keys").EnumerateArray()
             .Single(key => key.GetProperty("name").GetString()!.EndsWith(": node", StringComparison.Ordinal))
             .GetProperty("pkcs8").EnumerateArray().Select(line => line.GetString());
@@ -51,20 +52,20 @@ public sealed class ForeignPeerTests : IDisposable
         return key;
     }
 
-    private static X509Certificate2 OwnCertificate()
+    private static X509Certificate2 CreateClientCertificate()
     {
-        using var key = TestKey();
+        using var key = LoadTestKey();
         var request = new CertificateRequest("CN=a second implementation", key, HashAlgorithmName.SHA256);
         var now = TimeProvider.System.GetUtcNow();
-        using var made = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        using var created = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
         return X509CertificateLoader.LoadPkcs12(
-            made.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
+            created.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
     }
 
     /// <summary>
     /// Fetches the daemon's certificate. grpcio cannot pin a public key, so it must trust this certificate.
     /// </summary>
-    private static async Task<X509Certificate2> ServerCertificate(int port, X509Certificate2 own)
+    private static async Task<X509Certificate2> GetServerCertificateAsync(int port, X509Certificate2 own)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port);
@@ -87,9 +88,9 @@ public sealed class ForeignPeerTests : IDisposable
         return path;
     }
 
-    private static async Task<JsonElement> Run(string[] arguments)
+    private static async Task<JsonElement> RunPeerAsync(string[] arguments)
     {
-        var start = new ProcessStartInfo("/usr/bin/python3", ["-B", Beside("peer.py"), .. arguments])
+        var start = new ProcessStartInfo("/usr/bin/python3", ["-B", GetSourceRelativePath("peer.py"), .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -102,6 +103,6 @@ public sealed class ForeignPeerTests : IDisposable
         return JsonDocument.Parse(output).RootElement;
     }
 
-    private static string Beside(string name, [CallerFilePath] string here = "") =>
+    private static string GetSourceRelativePath(string name, [CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, name));
 }

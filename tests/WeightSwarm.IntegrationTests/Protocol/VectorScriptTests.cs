@@ -14,28 +14,28 @@ public sealed class VectorScriptTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Script_MakesTheVectorsThatAreKept()
+    public async Task Script_ReproducesStoredVectors()
     {
-        var (code, output) = await Run(Kept());
+        var (code, output) = await RunScriptAsync(GetVectorsFolder());
         Assert.True(code == 0, $"the stored vectors differ from the script's output: {output}");
         Assert.Contains("files agree", output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Script_ForAVectorThatIsAltered_NamesTheFile()
+    public async Task Script_WithAlteredVector_NamesTheFile()
     {
-        foreach (var file in Directory.GetFiles(Kept()))
+        foreach (var file in Directory.GetFiles(GetVectorsFolder()))
             File.Copy(file, Path.Combine(_folder, Path.GetFileName(file)));
         var altered = Path.Combine(_folder, "scores.json");
         File.WriteAllText(altered, (await File.ReadAllTextAsync(altered)).Replace("\"epoch\": 0", "\"epoch\": 1",
             StringComparison.Ordinal));
-        var (code, output) = await Run(_folder);
+        var (code, output) = await RunScriptAsync(_folder);
         Assert.Equal((1, "scores.json"), (code, output.Trim()));
     }
 
-    private static async Task<(int Code, string Output)> Run(string folder)
+    private static async Task<(int Code, string Output)> RunScriptAsync(string folder)
     {
-        using var process = Process.Start(new ProcessStartInfo("/usr/bin/python3", ["-B", Script(), folder])
+        using var process = Process.Start(new ProcessStartInfo("/usr/bin/python3", ["-B", GetScriptPath(), folder])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -46,9 +46,9 @@ public sealed class VectorScriptTests : IDisposable
         return (process.ExitCode, output + await error);
     }
 
-    private static string Script([CallerFilePath] string here = "") =>
+    private static string GetScriptPath([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "vectors.py");
 
-    private static string Kept([CallerFilePath] string here = "") =>
+    private static string GetVectorsFolder([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/vectors"));
 }

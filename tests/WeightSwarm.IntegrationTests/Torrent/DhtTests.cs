@@ -13,7 +13,7 @@ public sealed class DhtTests
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Lookup_AnotherNodeAnnounced_FindsIt()
+    public async Task Lookup_FindsAnnouncedNode()
     {
         var engines = new List<LibtorrentEngine>();
         try
@@ -42,7 +42,7 @@ public sealed class DhtTests
     }
 
     [Fact]
-    public async Task Announce_ATorrentThatWasAddedWhileNobodyWasThere_IsFoundUnderBothHashes()
+    public async Task Announce_TorrentAddedBeforeBootstrap_IsFoundUnderBothHashes()
     {
         var torrent = TestTorrent.Typical(seed: 1);
         var folder = new TempFolder();
@@ -53,14 +53,14 @@ public sealed class DhtTests
             PrivateDht = true,
             AnnounceOnDemand = true,
         };
-        await using var entrance = await LibtorrentEngine.CreateAsync(options);
+        await using var bootstrap = await LibtorrentEngine.CreateAsync(options);
         await using var other = await LibtorrentEngine.CreateAsync(options);
         await using var seeder = new EngineProbe(await LibtorrentEngine.CreateAsync(options));
         torrent.WriteTo(folder.Make("seeds"));
         await seeder.AddAndCheckAsync(
             new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = folder.Make("seeds") });
         foreach (var engine in new[] { other, seeder.Engine })
-            await engine.AddDhtNodeAsync(new IPEndPoint(IPAddress.Loopback, entrance.ListenPort), default);
+            await engine.AddDhtNodeAsync(new IPEndPoint(IPAddress.Loopback, bootstrap.ListenPort), default);
         var metainfo = Metainfo.Parse(torrent.Metainfo).Metainfo!;
 
         // BEP 52: the DHT uses the v2 hash truncated to 20 bytes.
@@ -78,7 +78,7 @@ public sealed class DhtTests
     }
 
     [Fact]
-    public async Task Lookup_NobodyAnnounced_EndsEmpty()
+    public async Task Lookup_WithoutAnnounce_ReturnsEmpty()
     {
         await using var engine = await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
         {
@@ -91,7 +91,7 @@ public sealed class DhtTests
     }
 
     [Fact]
-    public async Task MapPort_OnLoopback_AsksNobody()
+    public async Task MapPort_OnLoopback_MapsNothing()
     {
         await using var engine = await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
         {
@@ -109,8 +109,8 @@ public sealed class DhtTests
     private static async Task<IReadOnlyList<IPEndPoint>> AnnounceUntilFoundAsync(
         List<LibtorrentEngine> engines, ReadOnlyMemory<byte> key)
     {
-        var begun = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(begun) < _timeout)
+        var started = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(started) < _timeout)
         {
             await engines[1].DhtAnnounceAsync(key, 4711, default);
             var found = await engines[2].DhtLookupAsync(key, TimeSpan.FromSeconds(2), default);

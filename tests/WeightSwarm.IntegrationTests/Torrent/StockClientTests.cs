@@ -10,7 +10,7 @@ namespace WeightSwarm.IntegrationTests.Torrent;
 /// <summary>Interoperability of the engine with common BitTorrent clients, over 127.0.0.1.</summary>
 public sealed class StockClientTests : IAsyncLifetime
 {
-    private readonly TestTorrent _torrent = TestTorrent.Make(seed: 7, "model", 64 * 1024,
+    private readonly TestTorrent _torrent = TestTorrent.Create(seed: 7, "model", 64 * 1024,
         ("config.json", 900), ("empty.txt", 0), ("nested/tokenizer.bin", 200_000), ("weights.safetensors", 3_000_000));
     private readonly TempFolder _folder = new();
     private string _v1Key = "";
@@ -38,8 +38,8 @@ public sealed class StockClientTests : IAsyncLifetime
         await SeedAsync();
         await using var peer = await StartLibtorrentAsync(_folder.Make("theirs"));
 
-        await peer.Program.TellAsync($"connect {Engine.Engine.ListenPort}");
-        await peer.Program.LineAsync("finished");
+        await peer.Program.WriteLineAsync($"connect {Engine.Engine.ListenPort}");
+        await peer.Program.WaitForLineAsync("finished");
 
         AssertSameFiles(_folder.Make("theirs"));
     }
@@ -49,8 +49,8 @@ public sealed class StockClientTests : IAsyncLifetime
     {
         _torrent.WriteTo(_folder.Make("theirs"));
         await using var peer = await StartLibtorrentAsync(_folder.Make("theirs"));
-        await peer.Program.LineAsync("finished");
-        await Engine.AddAndCheckAsync(Spec("ours"));
+        await peer.Program.WaitForLineAsync("finished");
+        await Engine.AddAndCheckAsync(CreateSpec("ours"));
 
         await Engine.Engine.ConnectPeerAsync(_torrent.Key, new IPEndPoint(IPAddress.Loopback, peer.Port), default);
         await Engine.WaitForAsync<TorrentFinished>("all pieces");
@@ -63,15 +63,16 @@ public sealed class StockClientTests : IAsyncLifetime
     public async Task Aria2_FetchesV1FromUs()
     {
         await SeedV1OnlyAsync();
-        var port = OtherProgram.FreePort();
-        await using var aria2 = OtherProgram.Start("aria2c", "--no-conf", "--enable-dht=false", "--enable-dht6=false",
+        var port = ExternalProgram.FindFreePort();
+        await using var aria2 =
+            ExternalProgram.Start("aria2c", "--no-conf", "--enable-dht=false", "--enable-dht6=false",
             "--bt-enable-lpd=false", "--enable-peer-exchange=false", "--interface=127.0.0.1", "--seed-time=0",
             "--summary-interval=0", "--file-allocation=none", "--allow-overwrite=true", $"--listen-port={port}",
             $"--dir={_folder.Make("theirs")}", TorrentFile);
-        await aria2.ListensOnAsync(port);
+        await aria2.WaitForPortAsync(port);
 
         await Engine.Engine.ConnectPeerAsync(_v1Key, new IPEndPoint(IPAddress.Loopback, port), default);
-        await aria2.ExitAsync();
+        await aria2.WaitForExitAsync();
 
         AssertSameFiles(_folder.Make("theirs"));
     }
@@ -80,15 +81,16 @@ public sealed class StockClientTests : IAsyncLifetime
     public async Task Transmission_FetchesV1FromUs()
     {
         await SeedV1OnlyAsync();
-        var port = OtherProgram.FreePort();
+        var port = ExternalProgram.FindFreePort();
         var home = _folder.Make("transmission");
         await File.WriteAllTextAsync(Path.Combine(home, "settings.json"), """
             {"dht-enabled": false, "lpd-enabled": false, "pex-enabled": false, "utp-enabled": false,
              "port-forwarding-enabled": false, "bind-address-ipv4": "127.0.0.1", "bind-address-ipv6": "::1"}
             """);
-        await using var transmission = OtherProgram.Start("transmission-cli", "-g", home, "-w", _folder.Make("theirs"),
+        await using var transmission =
+            ExternalProgram.Start("transmission-cli", "-g", home, "-w", _folder.Make("theirs"),
             "-p", port.ToString(CultureInfo.InvariantCulture), "-M", TorrentFile);
-        await transmission.ListensOnAsync(port);
+        await transmission.WaitForPortAsync(port);
 
         await Engine.Engine.ConnectPeerAsync(_v1Key, new IPEndPoint(IPAddress.Loopback, port), default);
         await WaitForFilesAsync(_folder.Make("theirs"), transmission);
@@ -98,7 +100,7 @@ public sealed class StockClientTests : IAsyncLifetime
 
     private string TorrentFile => Path.Combine(_folder.FullPath, "model.torrent");
 
-    private TorrentSpec Spec(string folder) => new()
+    private TorrentSpec CreateSpec(string folder) => new()
     {
         Metainfo = _torrent.Metainfo,
         SaveFolder = _folder.Make(folder),
@@ -107,21 +109,21 @@ public sealed class StockClientTests : IAsyncLifetime
     private async Task SeedAsync()
     {
         _torrent.WriteTo(_folder.Make("ours"));
-        await Engine.AddAndCheckAsync(Spec("ours") with { ReadOnly = true });
+        await Engine.AddAndCheckAsync(CreateSpec("ours") with { ReadOnly = true });
     }
 
     // aria2 before 1.37 and Transmission before 4.0 cannot read the empty names in a hybrid torrent's file tree. They
     // get only its v1 fields, which gives a different info-hash.
     private async Task SeedV1OnlyAsync()
     {
-        var metainfo = V1Only(_torrent.Metainfo);
+        var metainfo = ToV1Only(_torrent.Metainfo);
         await File.WriteAllBytesAsync(TorrentFile, metainfo);
         _torrent.WriteTo(_folder.Make("ours"));
-        _v1Key = await Engine.AddAndCheckAsync(Spec("ours") with { Metainfo = metainfo, ReadOnly = true });
+        _v1Key = await Engine.AddAndCheckAsync(CreateSpec("ours") with { Metainfo = metainfo, ReadOnly = true });
         Assert.Equal(40, _v1Key.Length);
     }
 
-    private static byte[] V1Only(byte[] hybrid)
+    private static byte[] ToV1Only(byte[] hybrid)
     {
         var text = Encoding.Latin1.GetString(hybrid);
         text = Cut(text, from: "9:file tree", to: "5:filesl");
@@ -139,23 +141,24 @@ public sealed class StockClientTests : IAsyncLifetime
     private async Task<LibtorrentPeer> StartLibtorrentAsync(string folder)
     {
         var script = Path.Combine(AppContext.BaseDirectory, "Torrent", "libtorrent_peer.py");
-        var program = OtherProgram.Start("/usr/bin/python3", script, TorrentFile, folder);
-        var port = int.Parse((await program.LineAsync("port ")).Split(' ')[1], CultureInfo.InvariantCulture);
+        var program = ExternalProgram.Start("/usr/bin/python3", script, TorrentFile, folder);
+        var port = int.Parse((await program.WaitForLineAsync("port ")).Split(' ')[1], CultureInfo.InvariantCulture);
         return new LibtorrentPeer(program, port);
     }
 
     // transmission-cli keeps seeding and prints its status with control characters, so check its files instead.
-    private Task WaitForFilesAsync(string folder, OtherProgram program) => Eventually.True(
-        () => WrongFile(folder) is null, TimeSpan.FromSeconds(60),
-        () => $"{WrongFile(folder)} is missing or differs. Output: {program.Said}. {string.Join("; ", Engine.Events)}");
+    private Task WaitForFilesAsync(string folder, ExternalProgram program) => Eventually.True(
+        () => FindMismatchedFile(folder) is null, TimeSpan.FromSeconds(60),
+        () => $"{FindMismatchedFile(folder)} is missing or differs. Output: {program.Output}. " +
+        $"{string.Join("; ", Engine.Events)}");
 
-    private void AssertSameFiles(string folder) => Assert.Null(WrongFile(folder));
+    private void AssertSameFiles(string folder) => Assert.Null(FindMismatchedFile(folder));
 
-    private string? WrongFile(string folder) => _torrent.Files.Where(file => file.Value.Length > 0)
-        .FirstOrDefault(file => !File.Exists(_torrent.PathOf(folder, file.Key))
-            || !File.ReadAllBytes(_torrent.PathOf(folder, file.Key)).AsSpan().SequenceEqual(file.Value)).Key;
+    private string? FindMismatchedFile(string folder) => _torrent.Files.Where(file => file.Value.Length > 0)
+        .FirstOrDefault(file => !File.Exists(_torrent.GetPath(folder, file.Key))
+            || !File.ReadAllBytes(_torrent.GetPath(folder, file.Key)).AsSpan().SequenceEqual(file.Value)).Key;
 
-    private sealed record LibtorrentPeer(OtherProgram Program, int Port) : IAsyncDisposable
+    private sealed record LibtorrentPeer(ExternalProgram Program, int Port) : IAsyncDisposable
     {
         public ValueTask DisposeAsync() => Program.DisposeAsync();
     }

@@ -31,7 +31,7 @@ public sealed class WebSeedTests
         await engine.FlushAsync(torrent.Key, default);
 
         foreach (var (path, content) in torrent.Files)
-            Assert.Equal(content, await File.ReadAllBytesAsync(torrent.PathOf(folder.Make("ours"), path)));
+            Assert.Equal(content, await File.ReadAllBytesAsync(torrent.GetPath(folder.Make("ours"), path)));
         folder.Delete();
     }
 

@@ -28,24 +28,24 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
     [Theory]
     [InlineData(Limit, 0)]
     [InlineData(0, Limit)]
-    public async Task Limit_OfOneSide_HoldsOnLoopback(int up, int down)
+    public async Task UploadOrDownloadLimit_AppliesOnLoopback(int up, int down)
     {
-        var torrent = TestTorrent.Make(1, "model", 1 << 18, ("w.bin", Bytes));
-        await using var seeder = await SeederAsync(torrent);
-        await using var leecher = await EngineAsync();
+        var torrent = TestTorrent.Create(1, "model", 1 << 18, ("w.bin", Bytes));
+        await using var seeder = await StartSeederAsync(torrent);
+        await using var leecher = await CreateEngineAsync();
         await seeder.SetLimitsAsync(up, 0, default);
         await leecher.SetLimitsAsync(0, down, default);
-        var key = await leecher.AddAsync(SpecOf(torrent, "down"), default);
+        var key = await leecher.AddAsync(CreateSpec(torrent, "down"), default);
         await leecher.ConnectPeerAsync(key, new IPEndPoint(IPAddress.Loopback, seeder.ListenPort), default);
-        AssertObeyed(await MeasureAsync([leecher], [key]));
+        AssertWithinLimit(await MeasureAsync([leecher], [key]));
     }
 
     [Fact]
-    public async Task Limit_OfADaemonThatRestores_HoldsForBothEnginesTogether()
+    public async Task Limit_DuringRestore_IsSharedByBothEngines()
     {
-        var (one, two) = (TestTorrent.Make(1, "one", 1 << 18, ("w.bin", Bytes)),
-            TestTorrent.Make(2, "two", 1 << 18, ("w.bin", Bytes)));
-        await using var seeder = await SeederAsync(one, two);
+        var (one, two) = (TestTorrent.Create(1, "one", 1 << 18, ("w.bin", Bytes)),
+            TestTorrent.Create(2, "two", 1 << 18, ("w.bin", Bytes)));
+        await using var seeder = await StartSeederAsync(one, two);
         var options = new DaemonOptions { StateFolder = _folder, Listen = IPAddress.Loopback, TorrentPort = 0 };
         await using var host = new EngineHost(options, new LibtorrentFactory());
         using var store = NodeStore.Open(_folder, TimeProvider.System);
@@ -54,20 +54,21 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
             NodeSettings.Read(SettingInput.Empty), clock, NullLogger<LiveSettings>.Instance);
         using var bandwidth = new BandwidthLimiter(host, store, settings, clock);
         await bandwidth.SetAsync(LimitSchedule.Unlimited.With(new LimitRule([], null, Limit)), default);
-        await using var guest = await EngineAsync();
+        await using var guest = await CreateEngineAsync();
         using var membership = await bandwidth.JoinAsync(guest, default);
 
         ITorrentEngine[] engines = [host.Engine, guest];
         string[] keys =
         [
-            await host.Engine.AddAsync(SpecOf(one, "a"), default), await guest.AddAsync(SpecOf(two, "b"), default),
+            await host.Engine.AddAsync(CreateSpec(one, "a"), default),
+            await guest.AddAsync(CreateSpec(two, "b"), default),
         ];
         foreach (var (engine, key) in engines.Zip(keys))
             await engine.ConnectPeerAsync(key, new IPEndPoint(IPAddress.Loopback, seeder.ListenPort), default);
-        AssertObeyed(await MeasureAsync(engines, keys, () => bandwidth.ApplyAsync(default)));
+        AssertWithinLimit(await MeasureAsync(engines, keys, () => bandwidth.ApplyAsync(default)));
     }
 
-    private void AssertObeyed((long Bytes, double Seconds) measured)
+    private void AssertWithinLimit((long Bytes, double Seconds) measured)
     {
         var rate = measured.Bytes / measured.Seconds;
         output.WriteLine($"{measured.Bytes} bytes in {measured.Seconds:0.00} s: {rate / Limit:P1} of the limit");
@@ -81,7 +82,7 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
     private static async Task<(long Bytes, double Seconds)> MeasureAsync(
         ITorrentEngine[] engines, string[] keys, Func<Task>? everySecond = null)
     {
-        var (from, begun, applied) = (-1L, 0L, Stopwatch.GetTimestamp());
+        var (from, started, applied) = (-1L, 0L, Stopwatch.GetTimestamp());
         (long Bytes, double Seconds) measured = default;
         await Eventually.True(async () =>
         {
@@ -98,27 +99,27 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
                 await everySecond();
                 applied = Stopwatch.GetTimestamp();
             }
-            if (from < 0 && bytes > Limit) (from, begun) = (bytes, Stopwatch.GetTimestamp());
-            if (from >= 0) measured = (bytes - from, Stopwatch.GetElapsedTime(begun).TotalSeconds);
+            if (from < 0 && bytes > Limit) (from, started) = (bytes, Stopwatch.GetTimestamp());
+            if (from >= 0) measured = (bytes - from, Stopwatch.GetElapsedTime(started).TotalSeconds);
             return done;
         }, _timeout, () => $"{measured}");
         return measured;
     }
 
-    private TorrentSpec SpecOf(TestTorrent torrent, string folder) =>
+    private TorrentSpec CreateSpec(TestTorrent torrent, string folder) =>
         new() { Metainfo = torrent.Metainfo, SaveFolder = Path.Combine(_folder, folder) };
 
-    private async Task<ITorrentEngine> SeederAsync(params TestTorrent[] torrents)
+    private async Task<ITorrentEngine> StartSeederAsync(params TestTorrent[] torrents)
     {
-        var seeder = await EngineAsync();
+        var seeder = await CreateEngineAsync();
         foreach (var torrent in torrents)
         {
             torrent.WriteTo(Path.Combine(_folder, "up"));
-            await seeder.AddAsync(SpecOf(torrent, "up") with { ReadOnly = true }, default);
+            await seeder.AddAsync(CreateSpec(torrent, "up") with { ReadOnly = true }, default);
         }
         return seeder;
     }
 
-    private static async Task<ITorrentEngine> EngineAsync() => await LibtorrentEngine.CreateAsync(
+    private static async Task<ITorrentEngine> CreateEngineAsync() => await LibtorrentEngine.CreateAsync(
         new TorrentEngineOptions { Listen = new IPEndPoint(IPAddress.Loopback, 0), UsesInternet = false });
 }

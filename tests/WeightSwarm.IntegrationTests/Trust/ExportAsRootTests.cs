@@ -12,7 +12,7 @@ public sealed class ExportAsRootTests(LoneDonor donor) : IClassFixture<LoneDonor
     private readonly Swarm _swarm = donor.Swarm;
 
     [NamespaceFact]
-    public async Task UsersLinks_LeadOnlyWhereThatUserMayWrite()
+    public async Task UserSymlinks_AreFollowedOnlyWhereUserCanWrite()
     {
         await AddAsync(_swarm.At("links-model"), "org/links", seed: 1);
         var home = CreateFolder("home", User);
@@ -24,7 +24,7 @@ public sealed class ExportAsRootTests(LoneDonor donor) : IClassFixture<LoneDonor
                 var place = Path.Combine(home, $"{owner}-{link.Length}");
                 Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(place, link))!);
                 Directory.CreateSymbolicLink(Path.Combine(place, link), victim);
-                (await RunResult.OfAsync("chown", ["-hR", $"{User}", place])).Succeeded();
+                (await RunResult.RunAsync("chown", ["-hR", $"{User}", place])).Succeeded();
 
                 var result = await ExportAsync("org/links", Path.Combine(place, "store"));
 
@@ -41,7 +41,7 @@ public sealed class ExportAsRootTests(LoneDonor donor) : IClassFixture<LoneDonor
     }
 
     [NamespaceFact]
-    public async Task ThirdUsersModel_IsCopied_AndTheSudoUserGetsWhatRootCreates()
+    public async Task OtherUsersModel_IsCopied_AndOwnedBySudoUser()
     {
         var model = await AddAsync(CreateFolder("third-model", Other), "org/third", seed: 2);
         FileOwner.Change(model, 0, Other);
@@ -58,13 +58,13 @@ public sealed class ExportAsRootTests(LoneDonor donor) : IClassFixture<LoneDonor
     {
         using var volume = new BtrfsVolume(256L << 20);
         var model = await AddAsync(volume.At("all", "model"), "org/reflink", seed: 3);
-        var hash = ModelFolder.HashOf(model);
+        var hash = ModelFolder.ComputeSha256(model);
 
-        var made = (await ExportAsync("org/reflink", volume.At("all", "store"))).Succeeded().Json;
+        var exported = (await ExportAsync("org/reflink", volume.At("all", "store"))).Succeeded().Json;
 
-        Assert.Equal((1, 0), (made.GetProperty("linked").GetInt32(), made.GetProperty("copied").GetInt32()));
-        Damage.Spoil(volume.At("all", "store", "org/reflink/w.bin"));
-        Assert.Equal(hash, ModelFolder.HashOf(model));
+        Assert.Equal((1, 0), (exported.GetProperty("linked").GetInt32(), exported.GetProperty("copied").GetInt32()));
+        Damage.Invert(volume.At("all", "store", "org/reflink/w.bin"));
+        Assert.Equal(hash, ModelFolder.ComputeSha256(model));
         await _swarm[0].AskAsync("unshare", "org/reflink");
     }
 
@@ -91,7 +91,7 @@ public sealed class ExportAsRootTests(LoneDonor donor) : IClassFixture<LoneDonor
         return file;
     }
 
-    private Task<RunResult> ExportAsync(string model, string folder, params string[] more) => RunResult.OfAsync(
+    private Task<RunResult> ExportAsync(string model, string folder, params string[] more) => RunResult.RunAsync(
         "env", [
             $"SUDO_UID={User}", ProgramUnderTest.Path, "--state", _swarm[0].State, "--json", "export", model, "--to",
             "lmstudio", folder, .. more,

@@ -15,7 +15,7 @@ public sealed class HostileReplyTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         await swarm.DonateAsync(0, "100MB");
-        var folder = ModelFolder.Make(swarm.At("hub"), seed: 1, shards: 1, 100_000);
+        var folder = ModelFolder.Create(swarm.At("hub"), seed: 1, shards: 1, 100_000);
         await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/m", folder));
         using var broken = new TcpListener(IPAddress.Loopback, 0);
         broken.Start();
@@ -38,9 +38,9 @@ public sealed class HostileReplyTests
         hub.Misbehave = _ => Task.FromResult(false);
         await swarm[0].AskAsync(add);
         await swarm[0].TerminateAsync(TimeSpan.FromSeconds(30));
-        await swarm[0].StartAgainAsync();
+        await swarm[0].RestartAsync();
         Assert.Empty((await swarm[0].AskAsync("jobs", "cancel", "1")).GetProperty("jobs").EnumerateArray());
-        await swarm.HasCopiesAsync(swarm[0], "org/m", 1);
+        await swarm.WaitForCopiesAsync(swarm[0], "org/m", 1);
     }
 
     /// <summary>Uses a raw socket, because Kestrel rejects such a header.</summary>

@@ -13,20 +13,20 @@ namespace WeightSwarm.IntegrationTests.Trust;
 public sealed class PrivateNetworkAccessTests
 {
     [Fact]
-    public async Task Stranger_LearnsNothing_WhileAMemberJoinsAndFetches()
+    public async Task NonMember_LearnsNothing_WhileMemberJoinsAndFetches()
     {
         await using var swarm = new Swarm();
         await swarm.AddNodesAsync(2);
         await swarm[0].AskAsync("network", "create", "closed", "--private", "--pace", "drill", "--domains", "node");
-        var model = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
+        var model = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
         await swarm.AddAsync(0, model, "org/m");
         await swarm.JoinAsync([swarm[1]]);
 
-        var heard = Task.WhenAll(swarm.Nodes.Select(ListenAsync));
-        await swarm.HasCopiesAsync(swarm[1], "org/m", 1);
+        var received = Task.WhenAll(swarm.Nodes.Select(ListenAsync));
+        await swarm.WaitForCopiesAsync(swarm[1], "org/m", 1);
         await swarm[1].AssertRestoresAsync("org/m", model);
 
-        Assert.All((await heard).SelectMany(frames => frames), frame => Assert.NotNull(frame.Close));
+        Assert.All((await received).SelectMany(frames => frames), frame => Assert.NotNull(frame.Close));
         Assert.Contains("This invite is a secret", await GetInvitePageAsync(swarm[0]), StringComparison.Ordinal);
 
         // Its models stay private after the node has moved to a public network.

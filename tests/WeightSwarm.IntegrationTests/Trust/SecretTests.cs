@@ -18,10 +18,10 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
     [InlineData("name", "HF_ENDPOINT HF_TOKEN HF_HUB_DISABLE_IMPLICIT_TOKEN", false)]
     [InlineData("--hub", "", false)]
     [InlineData("--hub", "HF_TOKEN", true)]
-    public async Task Token_GoesOnlyWhereItIsMeantFor(string form, string variables, bool isSent)
+    public async Task Token_IsSentOnlyToIntendedServer(string form, string variables, bool isSent)
     {
         ToolStores.Write(_swarm.At("home", "token"), "saved"u8.ToArray());
-        var folder = ModelFolder.Make(_swarm.At($"token {form} {variables}"), seed: 1, shards: 1, 20_000);
+        var folder = ModelFolder.Create(_swarm.At($"token {form} {variables}"), seed: 1, shards: 1, 20_000);
         await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/t", folder));
         string[] model = form == "url" ? [$"{hub.Url}/org/t"] : form == "name" ? ["org/t"] : ["org/t", form, hub.Url];
 
@@ -36,13 +36,13 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
     [InlineData("node.key", "-s")]
     [InlineData("web.key", "-P")]
     [InlineData("", "-s")]
-    public async Task Add_RefusesLinksToTheDaemonsFiles(string name, string linkKind)
+    public async Task Add_RejectsLinksToDaemonFiles(string name, string linkKind)
     {
         await _swarm[0].AskAsync("open");
         var target = Path.Combine(_swarm[0].State, name.Length > 0 ? name : "below/file");
         if (name.Length == 0) ToolStores.Write(target, [1]);
-        var folder = ModelFolder.Make(_swarm.At($"link-{name}{linkKind}"), seed: 2, shards: 1, 1000);
-        (await RunResult.OfAsync("ln", [linkKind, target, $"{folder}/.x"])).Succeeded();
+        var folder = ModelFolder.Create(_swarm.At($"link-{name}{linkKind}"), seed: 2, shards: 1, 1000);
+        (await RunResult.RunAsync("ln", [linkKind, target, $"{folder}/.x"])).Succeeded();
         string[] add = ["add", folder, "--name", "org/link", "--licence", "MIT", "--include", ".x"];
 
         (await _swarm[0].RunAsync(add)).Failed(5, "daemon-file", "--exclude .x");
@@ -50,10 +50,10 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [NamespaceFact]
-    public async Task Add_RefusesWhatTheCallerCannotRead()
+    public async Task Add_RejectsFilesCallerCannotRead()
     {
         File.SetUnixFileMode(_swarm.At(), (UnixFileMode)0b111_101_101);
-        var folder = ModelFolder.Make(_swarm.At("others"), seed: 3, shards: 1, 1000);
+        var folder = ModelFolder.Create(_swarm.At("others"), seed: 3, shards: 1, 1000);
         var secret = ModelFolder.Write(_swarm.At("closed"), "secret", 100, seed: 4);
         File.CreateSymbolicLink($"{folder}/notes.dat", secret);
 
@@ -61,7 +61,7 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
         await AssertAsync(folderMode: 0b111_000_000, fileMode: 0b110_100_100, isAllowed: false);
         await AssertAsync(folderMode: 0b111_101_000, fileMode: 0b110_100_000, isAllowed: true);
         // An ACL that names the caller and grants nothing: u::rw-, u:65534:---, g::r--, m::r--, o::r--.
-        (await RunResult.OfAsync("/usr/bin/python3", [
+        (await RunResult.RunAsync("/usr/bin/python3", [
             "-c", "import os, sys; os.setxattr(sys.argv[1], 'system.posix_acl_access', bytes.fromhex(sys.argv[2]))",
             secret, "02000000 01000600ffffffff 02000000feff0000 04000400ffffffff 10000400ffffffff 20000400ffffffff",
         ])).Succeeded();
@@ -73,7 +73,7 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
             File.SetUnixFileMode(secret, (UnixFileMode)fileMode);
             // The group grants access to the control socket; the capability allows running a program in root's home
             // folder.
-            var result = await RunResult.OfAsync("setpriv", [
+            var result = await RunResult.RunAsync("setpriv", [
                 "--reuid=65534", "--regid=65534", "--groups=0", "--inh-caps=+dac_read_search",
                 "--ambient-caps=+dac_read_search", ProgramUnderTest.Path, "--state", _swarm[0].State, "--json", "add",
                 folder, "--name", "org/others", "--licence", "MIT", isAllowed ? "--dry-run" : "--yes",
@@ -84,7 +84,7 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [Fact]
-    public async Task BulkAdoption_SkipsPrivateWork_AndTakesItWhenNamed()
+    public async Task BulkAdoption_SkipsPrivateModelsUnlessNamed()
     {
         var store = _swarm.At("store");
         // A GGUF file of version 3 without tensors or metadata.
@@ -94,7 +94,7 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
             store, "registry.ollama.ai/library/tiny/mine", ("model", weights), ("system", "private"u8.ToArray()));
         var manifest = $"{store}/manifests/registry.ollama.ai/library/tiny/mine";
         File.WriteAllText(manifest, File.ReadAllText(manifest).Replace("\"size\"", "\"from\":\"tiny:1b\",\"size\""));
-        var repository = new HubRepository("lab/internal", ModelFolder.Make(_swarm.At("lab"), 6, 1, 20_000));
+        var repository = new HubRepository("lab/internal", ModelFolder.Create(_swarm.At("lab"), 6, 1, 20_000));
         await using var hub = await HubUnderTest.StartAsync(repository with { IsPrivate = true });
         var other = File.ReadAllBytes(ModelFolder.Write(_swarm.At(), "w", 9000, seed: 5));
         ToolStores.Hub(_swarm.At("cache"), repository.Name, repository.Commit, [("pytorch_model.bin", other)]);
@@ -108,11 +108,11 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
 
         var bulk = await AdoptAsync("--yes");
         Assert.Equal(
-            ["lab/internal", "ollama/tiny"], List(bulk, "skipped").Select(m => m.GetProperty("name").GetString()));
-        Assert.Equal([1], List(bulk, "models").Select(CountFiles));
-        Assert.Empty(List(await AdoptAsync("--yes", store), "models"));
-        Assert.Empty(List(await AdoptAsync("ollama/tiny"), "models"));
-        Assert.Equal([2], List(await AdoptAsync("ollama/tiny@mine"), "models").Select(CountFiles));
+            ["lab/internal", "ollama/tiny"], GetList(bulk, "skipped").Select(m => m.GetProperty("name").GetString()));
+        Assert.Equal([1], GetList(bulk, "models").Select(CountFiles));
+        Assert.Empty(GetList(await AdoptAsync("--yes", store), "models"));
+        Assert.Empty(GetList(await AdoptAsync("ollama/tiny"), "models"));
+        Assert.Equal([2], GetList(await AdoptAsync("ollama/tiny@mine"), "models").Select(CountFiles));
 
         Task<JsonElement> AdoptAsync(params string[] more) =>
             AskAsync(["adopt", "--licence", "MIT", .. more], variables.GetValueOrDefault);
@@ -120,10 +120,10 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
 
     private static int CountFiles(JsonElement result) => result.GetProperty("model").GetProperty("files").GetInt32();
 
-    private static List<JsonElement> List(JsonElement json, string name) =>
+    private static List<JsonElement> GetList(JsonElement json, string name) =>
         [.. json.GetProperty(name).EnumerateArray()];
 
-    private async Task<JsonElement> AskAsync(string[] verb, Func<string, string?> environment) =>
-        (await CommandLineUnderTest.RunAsync(["--state", _swarm[0].State, "--json", .. verb], environment))
+    private async Task<JsonElement> AskAsync(string[] command, Func<string, string?> environment) =>
+        (await CommandLineUnderTest.RunAsync(["--state", _swarm[0].State, "--json", .. command], environment))
             .Succeeded().Json;
 }

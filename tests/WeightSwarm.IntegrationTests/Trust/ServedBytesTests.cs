@@ -15,7 +15,7 @@ public sealed class ServedBytesTests
     // Root would ignore the write protection.
     private static readonly DaemonStart _unprivileged = new()
     {
-        Through = Environment.IsPrivilegedProcess ? ["setpriv", "--bounding-set=-dac_override"] : [],
+        Wrapper = Environment.IsPrivilegedProcess ? ["setpriv", "--bounding-set=-dac_override"] : [],
     };
 
     [Fact]
@@ -25,18 +25,18 @@ public sealed class ServedBytesTests
         var original = File.ReadAllBytes(ModelFolder.Write(swarm.At("model"), Weights, 4 * ModelFolder.MiB, seed: 1));
         await swarm.AddAsync(0, swarm.At("model"), Model);
         await swarm.DonateAsync(1, "50MB");
-        await swarm.HasCopiesAsync(swarm[1], Model, 2);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
         await swarm[1].AskAsync("export", Model, "--to", "lmstudio", swarm.At("store"));
-        var held = Assert.Single(Directory.GetFiles(swarm.DonationOf(1), Weights, SearchOption.AllDirectories));
+        var held = Assert.Single(Directory.GetFiles(swarm.GetDonation(1), Weights, SearchOption.AllDirectories));
         var mode = File.GetUnixFileMode(held);
 
         File.SetUnixFileMode(held, mode | UnixFileMode.UserWrite);
         Damage.Flip(held, 2 * ModelFolder.MiB + 5);
         File.SetUnixFileMode(held, mode);
 
-        Assert.Equal(original, await _client.GetByteArrayAsync(UrlOf(swarm[1])));
+        Assert.Equal(original, await _client.GetByteArrayAsync(GetUrl(swarm[1])));
         await swarm.UntilAsync(
-            async () => await Swarm.SlicesHeldAsync(swarm[1]) == 4 && File.GetUnixFileMode(held) == mode,
+            async () => await Swarm.CountSlicesAsync(swarm[1]) == 4 && File.GetUnixFileMode(held) == mode,
             "the repair to end", Model);
         Assert.Equal(original, File.ReadAllBytes(swarm.At("store", Model, Weights)));
         Assert.Equal(FileMetadata.Read(held)!.Links > 1, !mode.HasFlag(UnixFileMode.UserWrite));
@@ -53,14 +53,14 @@ public sealed class ServedBytesTests
         var original = File.ReadAllBytes(ModelFolder.Write(swarm.At("model"), Weights, 4 * ModelFolder.MiB, seed: 1));
         await swarm.AddAsync(0, swarm.At("model"), Model);
         await swarm.DonateAsync(1, "50MB");
-        await swarm.HasCopiesAsync(swarm[1], Model, 1);
-        Assert.Equal(original, await _client.GetByteArrayAsync(UrlOf(swarm[1])));
-        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[1]) == 1, "the copy to count", Model);
-        var held = Assert.Single(Directory.GetFiles(swarm.DonationOf(1), Weights, SearchOption.AllDirectories));
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
+        Assert.Equal(original, await _client.GetByteArrayAsync(GetUrl(swarm[1])));
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 1, "the copy to count", Model);
+        var held = Assert.Single(Directory.GetFiles(swarm.GetDonation(1), Weights, SearchOption.AllDirectories));
 
         Damage.Flip(held, 5);
 
-        Assert.Equal(original, await _client.GetByteArrayAsync(UrlOf(swarm[1])));
+        Assert.Equal(original, await _client.GetByteArrayAsync(GetUrl(swarm[1])));
     }
 
     [Fact]
@@ -75,13 +75,13 @@ public sealed class ServedBytesTests
             await using var hub = await HubUnderTest.StartAsync(new HubRepository($"org/{name}", swarm.At(name)));
             await swarm[0].AskAsync("add", $"org/{name}", "--hub", hub.Url, "--licence", "MIT");
         }
-        foreach (var file in Directory.GetFiles(swarm.DonationOf(0), Weights, SearchOption.AllDirectories))
+        foreach (var file in Directory.GetFiles(swarm.GetDonation(0), Weights, SearchOption.AllDirectories))
             Damage.Flip(file, 2 * ModelFolder.MiB);
 
-        await Assert.ThrowsAsync<HttpRequestException>(() => _client.GetByteArrayAsync(UrlOf(swarm[0])));
+        await Assert.ThrowsAsync<HttpRequestException>(() => _client.GetByteArrayAsync(GetUrl(swarm[0])));
         (await swarm[0].RunAsync("export", "org/n", "--to", "lmstudio", swarm.At("store"))).Failed(6, "corrupt");
 
-        Assert.Equal(0, await Swarm.SlicesHeldAsync(swarm[0]));
+        Assert.Equal(0, await Swarm.CountSlicesAsync(swarm[0]));
         Assert.False(Directory.Exists(swarm.At("store")));
     }
 
@@ -91,7 +91,7 @@ public sealed class ServedBytesTests
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
         ModelFolder.Write(swarm.At("model"), Weights, 100_000, seed: 1);
         await swarm.AddAsync(0, swarm.At("model"), Model);
-        await swarm.HasCopiesAsync(swarm[1], Model, 1);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
         await swarm.DonateAsync(1, "50MB");
         (string, string)[] headers =
         [
@@ -102,18 +102,18 @@ public sealed class ServedBytesTests
 
         await swarm[1].AskAsync("decline", "--name", Model);
         Assert.Equal(HttpStatusCode.Forbidden, await GetStatusAsync(swarm[1], ("Accept", "*/*")));
-        Assert.Equal(0, await swarm[1].ReceivedAsync());
+        Assert.Equal(0, await swarm[1].GetReceivedBytesAsync());
 
         await swarm[1].AskAsync("accept", "1");
         Assert.Equal(HttpStatusCode.OK, await GetStatusAsync(swarm[1], ("Sec-Fetch-Site", "none")));
     }
 
-    private static string UrlOf(DaemonProcess node) =>
+    private static string GetUrl(DaemonProcess node) =>
         $"http://127.0.0.1:{node.HttpPort}/{Model}/resolve/main/{Weights}";
 
     private static async Task<HttpStatusCode> GetStatusAsync(DaemonProcess node, (string Name, string Value) header)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, UrlOf(node));
+        using var request = new HttpRequestMessage(HttpMethod.Get, GetUrl(node));
         request.Headers.Add(header.Name, header.Value);
         using var response = await _client.SendAsync(request);
         return response.StatusCode;

@@ -13,7 +13,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
     private readonly Swarm _swarm = donor.Swarm;
 
     [Fact]
-    public async Task UrlOfOneFile_SelectsIt_InAddRestoreAndAdopt()
+    public async Task FileUrl_SelectsThatFile_InAddRestoreAndAdopt()
     {
         var repository = CreateRepository("url", seed: 10);
         await using var hub = await HubUnderTest.StartAsync(repository);
@@ -34,7 +34,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [Fact]
-    public async Task Add_CompletesACommit_ThatWasAdoptedInPart()
+    public async Task Add_CompletesPartiallyAdoptedCommit()
     {
         var repository = CreateRepository("part", seed: 20);
         await using var hub = await HubUnderTest.StartAsync(repository);
@@ -60,7 +60,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [Fact]
-    public async Task Add_ConfirmsACache_ThatGrewToTheWholeCommit()
+    public async Task Add_ConfirmsCacheThatBecameComplete()
     {
         var repository = CreateRepository("grown", seed: 30);
         await using var hub = await HubUnderTest.StartAsync(repository);
@@ -76,7 +76,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [Fact]
-    public async Task Adopt_KeepsALaterRevision_ThatDiffersInOneByteOfItsSettings()
+    public async Task Adopt_KeepsLaterRevisionWithOneConfigByteChanged()
     {
         var weights = File.ReadAllBytes(ModelFolder.Write(_swarm.At(), "later.bin", 500_000, seed: 40));
         foreach (var (commit, settings) in new[] { ('a', "{\"n\":1}"), ('b', "{\"n\":2}") })

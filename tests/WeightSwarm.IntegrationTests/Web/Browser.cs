@@ -32,7 +32,8 @@ internal sealed class Browser : IAsyncDisposable
     }
 
     /// <summary>Opens a tab with its own cookies; paths are relative to the given address.</summary>
-    public async Task<Tab> OpenAsync(Uri address, Look look) => await Tab.OpenAsync(_browser, address, look);
+    public async Task<Tab> OpenAsync(Uri address, DisplayProfile display) =>
+        await Tab.OpenAsync(_browser, address, display);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -43,8 +44,8 @@ internal sealed class Browser : IAsyncDisposable
 }
 
 /// <summary>Window width in pixels and colour scheme of a browser.</summary>
-internal sealed record Look(int Width, bool IsDark)
+internal sealed record DisplayProfile(int Width, bool IsDark)
 {
-    public static Look Phone { get; } = new(360, IsDark: true);
-    public static Look Desk { get; } = new(1400, IsDark: false);
+    public static DisplayProfile Phone { get; } = new(360, IsDark: true);
+    public static DisplayProfile Desktop { get; } = new(1400, IsDark: false);
 }

@@ -4,61 +4,61 @@ using WeightSwarm.Tests.Repository;
 namespace WeightSwarm.IntegrationTests.Web;
 
 /// <summary>Tests the dashboard in a real browser.</summary>
-public sealed class PagesTests(TroubledNetwork network) : IClassFixture<TroubledNetwork>
+public sealed class PagesTests(DashboardFixture network) : IClassFixture<DashboardFixture>
 {
-    private const string Owners = "";
+    private const string OwnerView = "";
 
     /// <summary>
     /// All views: a path in which a model's name stands for its info-hash, or empty for the owner's overview.
     /// </summary>
     public static TheoryData<string> Views => new()
     {
-        "/", Owners, $"/models/{TroubledNetwork.Thin}", $"/models/{TroubledNetwork.Last}",
+        "/", OwnerView, $"/models/{DashboardFixture.UnderReplicated}", $"/models/{DashboardFixture.LastCopy}",
     };
 
     [Theory, MemberData(nameof(Views))]
-    public async Task Page_OnPhoneAndDesk_ServesEverybody(string view)
+    public async Task Page_OnPhoneAndDesktop_IsAccessible(string view)
     {
-        foreach (var look in new[] { Look.Phone, Look.Desk })
+        foreach (var display in new[] { DisplayProfile.Phone, DisplayProfile.Desktop })
         {
-            await using var tab = await OpenAsync(view, look);
+            await using var tab = await OpenAsync(view, display);
             // Expand collapsed sections so that they are checked too.
             await tab.Page.EvaluateAsync(
                 "() => document.querySelectorAll('details').forEach(fold => fold.open = true)");
-            await tab.AssertWholeAsync();
+            await tab.AssertNoFaultsAsync();
             Assert.Equal(0, await tab.Page.Locator("img[onerror]").CountAsync());
-            Assert.NotEqual(0, await tab.Page.GetByText(TroubledNetwork.Hostile).CountAsync());
-            if (look == Look.Phone) continue;
+            Assert.NotEqual(0, await tab.Page.GetByText(DashboardFixture.Hostile).CountAsync());
+            if (display == DisplayProfile.Phone) continue;
 
-            var walked = await tab.WalkAsync();
-            Assert.Equal("Skip to content", walked[0]);
-            Assert.DoesNotContain(walked, name => name.StartsWith("UNSEEN", StringComparison.Ordinal));
+            var tabOrder = await tab.GetTabOrderAsync();
+            Assert.Equal("Skip to content", tabOrder[0]);
+            Assert.DoesNotContain(tabOrder, name => name.StartsWith("UNSEEN", StringComparison.Ordinal));
             var reachable = tab.Page.Locator("a[href], button, input:not([type=hidden]), summary");
-            Assert.Equal(await reachable.CountAsync(), walked.Count);
+            Assert.Equal(await reachable.CountAsync(), tabOrder.Count);
         }
     }
 
     [Fact]
-    public async Task Overview_LeadsToAModel_AndBack()
+    public async Task Overview_LinksToModelAndBack()
     {
-        await using var tab = await OpenAsync("/", Look.Phone);
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = TroubledNetwork.Last }).ClickAsync();
+        await using var tab = await OpenAsync("/", DisplayProfile.Phone);
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = DashboardFixture.LastCopy }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Level = 1 }))
-            .ToHaveTextAsync(TroubledNetwork.Last);
+            .ToHaveTextAsync(DashboardFixture.LastCopy);
         await Assertions.Expect(tab.Page.GetByText("Only one copy is left.")).ToBeVisibleAsync();
         await Assertions.Expect(tab.Page.Locator(".history"))
             .ToContainTextAsync("Steady at 1.");
         await tab.Page.Locator(".restore .copy").ClickAsync();
-        Assert.Equal($"weightswarm restore {TroubledNetwork.Last} FOLDER", await tab.CopiedAsync());
+        Assert.Equal($"weightswarm restore {DashboardFixture.LastCopy} FOLDER", await tab.ReadClipboardAsync());
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "All models" }).ClickAsync();
         await Assertions.Expect(tab.Page).ToHaveURLAsync("/");
     }
 
     [Fact]
-    public async Task Buttons_OfTheOwner_DoWhatTheySay()
+    public async Task OwnerButtons_PerformTheirActions()
     {
         await network.Node.AskAsync("donate", "5MB", network.Spare);
-        await using var tab = await OpenAsync(Owners, Look.Desk);
+        await using var tab = await OpenAsync(OwnerView, DisplayProfile.Desktop);
         var page = tab.Page;
         var buttons = await page.Locator("button:not(.copy)").AllTextContentsAsync();
         Assert.Equal(
@@ -73,7 +73,7 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
 
         await PressAsync("Invite someone");
         Assert.StartsWith("wsw1", await page.GetByLabel("The invite").InputValueAsync(), StringComparison.Ordinal);
-        await tab.AssertWholeAsync();
+        await tab.AssertNoFaultsAsync();
         await page.GetByText("Back to the overview").ClickAsync();
 
         var spare = page.Locator(".disk").Filter(new() { HasText = network.Spare });
@@ -98,7 +98,7 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
     public async Task AnotherPort_GetsNoCookie_AndItsPagesCannotUseTheEndpoint()
     {
         await using var other = await Hubs.HubUnderTest.StartAsync();
-        await using var tab = await OpenAsync(Owners, Look.Desk);
+        await using var tab = await OpenAsync(OwnerView, DisplayProfile.Desktop);
         Assert.NotEmpty(await tab.Page.Context.CookiesAsync());
         Assert.Empty(await tab.Page.Context.CookiesAsync([$"{other.Url}/", $"{other.Url}/do/pause"]));
 
@@ -111,9 +111,9 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
     }
 
     [Fact]
-    public async Task Page_FollowsWhatHappens_WithoutBeingLoadedAgain()
+    public async Task Page_UpdatesWithoutReload()
     {
-        await using var tab = await OpenAsync("/", Look.Phone);
+        await using var tab = await OpenAsync("/", DisplayProfile.Phone);
         await tab.Page.EvaluateAsync("() => document.body.dataset.stays = 'yes'");
         await network.Node.AskAsync("pause", "1h");
         var now = tab.Page.Locator(".now");
@@ -124,14 +124,14 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
     }
 
     /// <summary>Checks the manual's screenshots. Set WEIGHTSWARM_PICTURES to regenerate them.</summary>
-    [Theory, InlineData("overview", "/"), InlineData("model", $"/models/{TroubledNetwork.Thin}")]
-    public async Task Picture_InTheManual_IsThere(string picture, string view)
+    [Theory, InlineData("overview", "/"), InlineData("model", $"/models/{DashboardFixture.UnderReplicated}")]
+    public async Task ManualScreenshot_Exists(string picture, string view)
     {
         var path = RepositoryFiles.Absolute($"docs/images/{picture}.png");
         if (Environment.GetEnvironmentVariable("WEIGHTSWARM_PICTURES") is { Length: > 0 })
         {
-            await using var tab = await OpenAsync(view, new Look(1100, IsDark: false));
-            await tab.SaveAsync(path, network.Polish);
+            await using var tab = await OpenAsync(view, new DisplayProfile(1100, IsDark: false));
+            await tab.SaveScreenshotAsync(path, network.ScreenshotReplacements);
         }
         Assert.True(File.Exists(path), $"{path} is missing: run this test with WEIGHTSWARM_PICTURES=1");
         Assert.InRange(new FileInfo(path).Length, 1, 300_000);
@@ -139,9 +139,9 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
             RepositoryFiles.Text(page).Contains($"images/{picture}.png)", StringComparison.Ordinal));
     }
 
-    private Task<Tab> OpenAsync(string view, Look look)
+    private Task<Tab> OpenAsync(string view, DisplayProfile display)
     {
         foreach (var (name, hash) in network.Models) view = view.Replace(name, hash, StringComparison.Ordinal);
-        return network.OpenAsync(view, look);
+        return network.OpenAsync(view, display);
     }
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Web;
 /// <summary>A browser tab that records console errors, script errors, dialogs and requests to other hosts.</summary>
 internal sealed class Tab : IAsyncDisposable
 {
-    private readonly ConcurrentQueue<string> _complaints = new();
+    private readonly ConcurrentQueue<string> _errors = new();
     private readonly IBrowserContext _context;
 
     private Tab(IBrowserContext context, IPage page)
@@ -16,30 +16,30 @@ internal sealed class Tab : IAsyncDisposable
         // Content security policy violations are also reported on the console.
         page.Console += (_, message) =>
         {
-            if (message.Type is "error" or "warning") _complaints.Enqueue($"console: {message.Text}");
+            if (message.Type is "error" or "warning") _errors.Enqueue($"console: {message.Text}");
         };
-        page.PageError += (_, error) => _complaints.Enqueue($"script: {error}");
+        page.PageError += (_, error) => _errors.Enqueue($"script: {error}");
         page.Dialog += async (_, dialog) =>
         {
-            _complaints.Enqueue($"dialog: {dialog.Message}");
+            _errors.Enqueue($"dialog: {dialog.Message}");
             await dialog.DismissAsync();
         };
         page.Request += (_, request) =>
         {
             if (!request.Url.StartsWith("http://127.0.0.1:", StringComparison.Ordinal))
-                _complaints.Enqueue($"request to another host: {request.Url}");
+                _errors.Enqueue($"request to another host: {request.Url}");
         };
     }
 
     public IPage Page { get; }
 
-    public static async Task<Tab> OpenAsync(IBrowser browser, Uri address, Look look)
+    public static async Task<Tab> OpenAsync(IBrowser browser, Uri address, DisplayProfile display)
     {
         var context = await browser.NewContextAsync(new BrowserNewContextOptions
         {
             BaseURL = address.AbsoluteUri,
-            ViewportSize = new ViewportSize { Width = look.Width, Height = 800 },
-            ColorScheme = look.IsDark ? ColorScheme.Dark : ColorScheme.Light,
+            ViewportSize = new ViewportSize { Width = display.Width, Height = 800 },
+            ColorScheme = display.IsDark ? ColorScheme.Dark : ColorScheme.Light,
             ReducedMotion = ReducedMotion.Reduce,
             Permissions = ["clipboard-read", "clipboard-write"],
         });
@@ -47,7 +47,7 @@ internal sealed class Tab : IAsyncDisposable
     }
 
     /// <summary>Navigates to a path and asserts a successful response.</summary>
-    public async Task GoAsync(string path)
+    public async Task NavigateAsync(string path)
     {
         var response = await Page.GotoAsync(path);
         // Read the body only on failure: it may be gone if the page has redirected itself.
@@ -57,7 +57,7 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>
     /// Asserts that there were no browser errors, no horizontal overflow and no accessibility violations.
     /// </summary>
-    public async Task AssertWholeAsync()
+    public async Task AssertNoFaultsAsync()
     {
         var wide = await Page.EvaluateAsync<string[]>(
             """
@@ -69,7 +69,7 @@ internal sealed class Tab : IAsyncDisposable
         var found = await Page.RunAxe();
         string[] faults =
         [
-            .. _complaints, .. wide.Select(element => $"overflows the window: {element}"),
+            .. _errors, .. wide.Select(element => $"overflows the window: {element}"),
             .. found.Violations.SelectMany(fault => fault.Nodes.Select(node => $"{fault.Help}: {node.Html}")),
         ];
         var size = Page.ViewportSize!;
@@ -77,12 +77,12 @@ internal sealed class Tab : IAsyncDisposable
     }
 
     /// <summary>Returns the clipboard's text.</summary>
-    public Task<string> CopiedAsync() => Page.EvaluateAsync<string>("() => navigator.clipboard.readText()");
+    public Task<string> ReadClipboardAsync() => Page.EvaluateAsync<string>("() => navigator.clipboard.readText()");
 
     /// <summary>Saves a screenshot of the page, or of its top if the page is long.</summary>
     /// <param name="file">The image file to write.</param>
-    /// <param name="polish">Text replacements that hide test data from readers.</param>
-    public async Task SaveAsync(string file, Dictionary<string, string> polish)
+    /// <param name="replacements">Text replacements that hide test data from readers.</param>
+    public async Task SaveScreenshotAsync(string file, Dictionary<string, string> replacements)
     {
         await Page.EvaluateAsync(
             """
@@ -92,7 +92,7 @@ internal sealed class Tab : IAsyncDisposable
                 for (const [from, to] of Object.entries(polish))
                   texts.currentNode.data = texts.currentNode.data.replaceAll(from, to);
             }
-            """, polish);
+            """, replacements);
         await Page.SetViewportSizeAsync(Page.ViewportSize!.Width, 1400);
         await Page.ScreenshotAsync(new PageScreenshotOptions { Path = file });
     }
@@ -100,7 +100,7 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>
     /// Returns the elements' names in tab order. Those without a visible focus outline are prefixed with UNSEEN.
     /// </summary>
-    public async Task<IReadOnlyList<string>> WalkAsync()
+    public async Task<IReadOnlyList<string>> GetTabOrderAsync()
     {
         var seen = new List<string>();
         await Page.EvaluateAsync("() => document.activeElement?.blur()");

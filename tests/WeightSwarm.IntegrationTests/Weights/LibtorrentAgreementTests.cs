@@ -38,32 +38,33 @@ public sealed class LibtorrentAgreementTests : IDisposable
     public async Task Hash_Folder_HasLibtorrentsInfoHashes(string what, int pieceLength, string files)
     {
         var sizes = files.Split(' ').Select(f => (f.Split('=')[0], int.Parse(f.Split('=')[1])));
-        await Agree(what, pieceLength, sizes);
+        await AssertAgreesAsync(what, pieceLength, sizes);
     }
 
     [Fact]
     public async Task Hash_EqualFiles_HaveLibtorrentsInfoHashes()
     {
         foreach (var name in new[] { "a", "b/c", "d" }) Write(name, new byte[(5 * K) + 3]);
-        await Agree("equal files", 2 * K, []);
+        await AssertAgreesAsync("equal files", 2 * K, []);
     }
 
     [Fact]
     public async Task Hash_FiveThousandFiles_HasLibtorrentsInfoHashes() =>
-        await Agree("5,000 files", 2 * K, Enumerable.Range(0, 5000).Select(i => ($"s{i % 83}/{i}.json", i % 301)));
+        await AssertAgreesAsync(
+            "5,000 files", 2 * K, Enumerable.Range(0, 5000).Select(i => ($"s{i % 83}/{i}.json", i % 301)));
 
     [Fact]
-    public async Task Hash_FortyNestedFolders_HaveLibtorrentsInfoHashes() => await Agree(
+    public async Task Hash_FortyNestedFolders_HaveLibtorrentsInfoHashes() => await AssertAgreesAsync(
         "40 nested folders", 2 * K,
         Enumerable.Range(1, 40).Select(depth =>
             ($"{string.Join('/', Enumerable.Range(0, depth).Select(i => $"d{i}"))}/f{depth}", depth * 4099)));
 
     /// <summary>The torrent is byte-identical regardless of the files' location and creation order.</summary>
     [Fact]
-    public async Task Hash_SameFilesInAnotherOrderAndPlace_GiveTheSameTorrent()
+    public async Task Hash_IsIndependentOfFileOrderAndLocation()
     {
         (string Path, int Bytes)[] files = [.. Enumerable.Range(0, 60).Select(i => ($"d{i % 7}/{i:x}.bin", i * 2777))];
-        await Agree("in order", 2 * K, files);
+        await AssertAgreesAsync("in order", 2 * K, files);
         var torrents = new List<byte[]>();
         foreach (var (seed, workers) in new[] { (1, 1), (2, 2), (3, 5) })
         {
@@ -92,14 +93,15 @@ public sealed class LibtorrentAgreementTests : IDisposable
             var files = Enumerable.Range(0, random.Next(1, 20)).Select(i =>
                 (Path: $"{(char)random.Next('a', 'e')}{random.Next(3)}/{i}{"-. _x"[random.Next(5)]}",
                     Bytes: random.Next(0, 12 * K)));
-            await Agree($"seed {Seed}, round {round}", K << random.Next(4), files.Append(("z", 1)).ToArray());
+            await AssertAgreesAsync(
+                $"seed {Seed}, round {round}", K << random.Next(4), files.Append(("z", 1)).ToArray());
             Directory.Delete(Folder, recursive: true);
         }
     }
 
     private string Folder => Path.Combine(_root, "model");
 
-    private async Task Agree(string what, int pieceLength, IEnumerable<(string Path, int Bytes)> files)
+    private async Task AssertAgreesAsync(string what, int pieceLength, IEnumerable<(string Path, int Bytes)> files)
     {
         var random = new Random(7);
         foreach (var (path, bytes) in files)
@@ -114,14 +116,14 @@ public sealed class LibtorrentAgreementTests : IDisposable
         var hashes = $"{Convert.ToHexStringLower(ours.InfoHashV1.AsSpan())} {ours.InfoHashV2}";
 
         var theirs = Path.Combine(_root, $"{Guid.NewGuid():N}.torrent");
-        var made = await Python(Folder, "org--model", $"{pieceLength}", theirs);
-        Assert.True(hashes == made.Trim(), $"{what}: ours {hashes}, libtorrent's {made}");
+        var libtorrentHashes = await RunPythonAsync(Folder, "org--model", $"{pieceLength}", theirs);
+        Assert.True(hashes == libtorrentHashes.Trim(), $"{what}: ours {hashes}, libtorrent's {libtorrentHashes}");
         var parsed = Metainfo.Parse(File.ReadAllBytes(theirs));
         Assert.True(parsed.Metainfo is not null, $"{what}: {parsed.Reason}");
         Assert.Equal(result.Model.MetainfoBytes.ToArray(), parsed.Metainfo.ToEngineBytes());
 
         File.WriteAllBytes(theirs, result.Model.MetainfoBytes.ToArray());
-        var read = (await Python("--read", theirs)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var read = (await RunPythonAsync("--read", theirs)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(hashes, read[0]);
         Assert.Equal(ours.Files.Select(f => $"org--model/{f.Path}"), read[1..]);
     }
@@ -133,9 +135,9 @@ public sealed class LibtorrentAgreementTests : IDisposable
         File.WriteAllBytes(full, content);
     }
 
-    private static async Task<string> Python(params string[] arguments)
+    private static async Task<string> RunPythonAsync(params string[] arguments)
     {
-        var start = new ProcessStartInfo("/usr/bin/python3", [Script(), .. arguments])
+        var start = new ProcessStartInfo("/usr/bin/python3", [GetScriptPath(), .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -149,6 +151,6 @@ public sealed class LibtorrentAgreementTests : IDisposable
         return output;
     }
 
-    private static string Script([CallerFilePath] string here = "") =>
+    private static string GetScriptPath([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "make_torrent.py");
 }

@@ -14,10 +14,11 @@ public sealed class PickleAgreementTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    public async Task Scan_PicklesOfPython_NamesWhatPythonWouldImport()
+    public async Task Scan_ReportsSameImportsAsPython()
     {
         const int Seed = 20_250_103, Count = 600;
-        var expected = (await Python(_root, $"{Seed}", $"{Count}")).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        var expected = (await RunPythonAsync(_root, $"{Seed}", $"{Count}"))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split('\t')).ToDictionary(parts => parts[0], parts => parts[1]);
         Assert.Equal(Count, expected.Count);
         var facts = ModelInspector.Inspect(FolderScan.Run(_root));
@@ -27,18 +28,20 @@ public sealed class PickleAgreementTests : IDisposable
         Assert.InRange(dangers.Count, Count / 10, Count * 9 / 10);
         foreach (var (file, imports) in expected)
         {
-            var why = dangers.GetValueOrDefault(file, "");
-            Assert.True(imports.Length > 0 == why.Length > 0, $"seed {Seed}, {file}: Python [{imports}], here [{why}]");
-            if (why.Length == 0) continue;
+            var reason = dangers.GetValueOrDefault(file, "");
+            Assert.True(
+                imports.Length > 0 == reason.Length > 0, $"seed {Seed}, {file}: Python [{imports}], here [{reason}]");
+            if (reason.Length == 0) continue;
             foreach (var import in imports.Split(',').Take(5))
                 Assert.True(
-                    why.Contains(import, StringComparison.Ordinal), $"seed {Seed}, {file}: [{imports}], here [{why}]");
+                    reason.Contains(import, StringComparison.Ordinal),
+                    $"seed {Seed}, {file}: [{imports}], here [{reason}]");
         }
     }
 
-    private static async Task<string> Python(params string[] arguments)
+    private static async Task<string> RunPythonAsync(params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("/usr/bin/python3", [Script(), .. arguments])
+        using var process = Process.Start(new ProcessStartInfo("/usr/bin/python3", [GetScriptPath(), .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -50,6 +53,6 @@ public sealed class PickleAgreementTests : IDisposable
         return output;
     }
 
-    private static string Script([CallerFilePath] string here = "") =>
+    private static string GetScriptPath([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "make_pickles.py");
 }

@@ -13,7 +13,7 @@ internal sealed class Calendar : IDisposable
     /// <summary>Start options for a daemon that uses this clock.</summary>
     public DaemonStart Start => new()
     {
-        Through =
+        Wrapper =
         [
             "env", $"LD_PRELOAD={FindLibrary()}", $"FAKETIME_TIMESTAMP_FILE={_folder.At("offset")}",
             "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0",
@@ -33,7 +33,7 @@ internal sealed class Calendar : IDisposable
     {
         await Task.WhenAll(nodes.Where(node => node.IsRunning).Select(node => node.StopAsync()));
         Shift(days);
-        await Task.WhenAll(nodes.Select(node => node.StartAgainAsync()));
+        await Task.WhenAll(nodes.Select(node => node.RestartAsync()));
         await nodes[0].InviteAsync(nodes[1..]);
     }
 

@@ -5,28 +5,28 @@ namespace WeightSwarm.IntegrationTests.Years;
 public sealed class CuratorTermTests
 {
     [Fact]
-    public async Task Curator_ReSignsDuringItsTerm_AndTheFounderTakesOverAfterIt()
+    public async Task Curator_ReSignsDuringTerm_AndFounderTakesOverAfterwards()
     {
         using var calendar = new Calendar();
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1, start: calendar.Start);
         var (founder, curator) = (swarm[0], swarm[1]);
         await founder.AskAsync("network", "curator", "add", curator.Id, "--for", "365d");
-        await curator.CuratesAsync();
+        await curator.WaitUntilCuratorAsync();
         // The founder misses both entries, so it must catch up before it removes the key.
         await founder.StopAsync();
-        await swarm.AddAsync(1, ModelFolder.Make(swarm.At("kept"), seed: 1, shards: 1, 1000), "org/kept");
-        await swarm.AddAsync(1, ModelFolder.Make(swarm.At("gone"), seed: 2, shards: 1, 1000), "org/gone");
+        await swarm.AddAsync(1, ModelFolder.Create(swarm.At("kept"), seed: 1, shards: 1, 1000), "org/kept");
+        await swarm.AddAsync(1, ModelFolder.Create(swarm.At("gone"), seed: 2, shards: 1, 1000), "org/gone");
         await curator.AskAsync("withdraw", "org/gone");
         var addedAt = await curator.ListAsync("added_at");
         await swarm.AddNodesAsync(1, calendar.Start);
 
         await calendar.RestartOnAsync(201, curator, swarm[2]);
-        await curator.LogsAsync("Re-signed 2 catalogue records");
+        await curator.WaitForLogAsync("Re-signed 2 catalogue records");
         Assert.Equal(addedAt, await curator.ListAsync("added_at"));
 
         await calendar.RestartOnAsync(366, curator, swarm[2]);
         Assert.True((await ListCuratorsAsync(curator))[1].GetProperty("expired").GetBoolean());
-        await founder.StartAgainAsync();
+        await founder.RestartAsync();
         await curator.InviteAsync(founder);
         await swarm.UntilAsync(
             async () => (await ListCuratorsAsync(curator)).GetArrayLength() == 1

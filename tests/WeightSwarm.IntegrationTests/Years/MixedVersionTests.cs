@@ -17,7 +17,7 @@ public sealed class MixedVersionTests
         var (founder, current, old) = (swarm[0], swarm[1], swarm[2]);
         await founder.InviteAsync(old);
         var original = await ReplicateAsync(swarm);
-        Assert.Contains("old-version", await swarm.DiagnosticsAsync(2));
+        Assert.Contains("old-version", await swarm.GetProblemsAsync(2));
 
         await founder.AskAsync("network", "set", "--copies", "2");
         await swarm.UntilAsync(
@@ -31,14 +31,14 @@ public sealed class MixedVersionTests
 
         await founder.StopAsync();
         await calendar.RestartOnAsync(500, current, old);
-        await swarm.CountsAsync(current, Model, 2);
+        await swarm.WaitForCopyCountAsync(current, Model, 2);
         await old.AssertRestoresAsync(Model, original);
         (await ReleasedProgram.RunAsync(Release, current, "restore", Model, swarm.At("by-old-cli"))).Succeeded();
         ModelFolder.AssertSame(original, swarm.At("by-old-cli"));
     }
 
     [Fact]
-    public async Task OldDaemons_WhoseCatalogueLapsed_OffendNobody_AndRecoverWhenTheFounderUpgrades()
+    public async Task OldDaemons_WithExpiredCatalogue_AreNotPenalised_AndRecoverAfterFounderUpgrades()
     {
         using var calendar = new Calendar();
         await using var swarm = await Swarm.StartAsync(
@@ -49,14 +49,14 @@ public sealed class MixedVersionTests
         var original = await ReplicateAsync(swarm);
 
         await calendar.RestartOnAsync(401, current, founder, old);
-        await swarm.CountsAsync(current, Model, 1);
+        await swarm.WaitForCopyCountAsync(current, Model, 1);
         await current.AssertRestoresAsync(Model, original);
         Assert.NotEqual(0, (await old.RunAsync("show", Model)).ExitCode);
 
         await founder.StopAsync();
-        await founder.StartAgainAsync(calendar.Start);
+        await founder.RestartAsync(calendar.Start);
         await founder.InviteAsync(current, old);
-        await swarm.CountsAsync(old, Model, 2);
+        await swarm.WaitForCopyCountAsync(old, Model, 2);
         await old.AssertRestoresAsync(Model, original);
         foreach (var node in swarm.Nodes)
         {
@@ -71,7 +71,7 @@ public sealed class MixedVersionTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task PrivateNetwork_AdmitsBothVersions_WhicheverFoundedIt(int oldNode)
+    public async Task PrivateNetwork_AdmitsBothVersions_WhicheverCreatedIt(int oldNode)
     {
         await using var swarm = new Swarm();
         foreach (var node in new[] { 0, 1, 2 })
@@ -89,11 +89,11 @@ public sealed class MixedVersionTests
 
     private static async Task<string> ReplicateAsync(Swarm swarm)
     {
-        var original = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
+        var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await swarm.DonateAsync(1, "50MB");
         await swarm.DonateAsync(2, "50MB");
         await swarm.AddAsync(0, original, Model);
-        foreach (var node in swarm.Nodes) await swarm.CountsAsync(node, Model, 3);
+        foreach (var node in swarm.Nodes) await swarm.WaitForCopyCountAsync(node, Model, 3);
         return original;
     }
 }

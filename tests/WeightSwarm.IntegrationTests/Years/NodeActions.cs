@@ -24,19 +24,19 @@ internal static class NodeActions
     ];
 
     /// <summary>Waits until a node lists a model with all of its slices held.</summary>
-    public static Task HoldsAsync(this Swarm swarm, DaemonProcess node, string name) => swarm.UntilAsync(
+    public static Task WaitUntilHeldAsync(this Swarm swarm, DaemonProcess node, string name) => swarm.UntilAsync(
         async () => await node.RunAsync("ls") is { ExitCode: 0 } listed && listed.Json.GetProperty("models")
             .EnumerateArray().Any(model => model.GetProperty("name").GetString() == name && IsComplete(model)),
         $"{node.Id} to hold {name}", name);
 
     /// <summary>Waits until a node, which may not have the charter yet, counts the given number of copies.</summary>
-    public static async Task CountsAsync(this Swarm swarm, DaemonProcess node, string name, int copies)
+    public static async Task WaitForCopyCountAsync(this Swarm swarm, DaemonProcess node, string name, int copies)
     {
         await swarm.UntilAsync(
             async () => await node.RunAsync("health", name) is { ExitCode: 0 or 10 } health
                 && health.Json.GetProperty("models").GetArrayLength() > 0,
             $"{node.Id} to know {name}");
-        await swarm.HasCopiesAsync(node, name, copies);
+        await swarm.WaitForCopiesAsync(node, name, copies);
     }
 
     /// <summary>Restores a model and compares it with the original, byte for byte.</summary>

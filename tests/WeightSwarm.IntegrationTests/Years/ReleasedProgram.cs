@@ -17,5 +17,5 @@ internal static class ReleasedProgram
 
     /// <summary>Runs a release's command line against a daemon, with --json.</summary>
     public static Task<RunResult> RunAsync(string commit, DaemonProcess node, params string[] command) =>
-        RunResult.OfAsync(Find(commit), ["--state", node.State, "--json", .. command]);
+        RunResult.RunAsync(Find(commit), ["--state", node.State, "--json", .. command]);
 }

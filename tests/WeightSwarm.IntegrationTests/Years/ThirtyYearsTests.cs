@@ -12,11 +12,11 @@ public sealed class ThirtyYearsTests
     {
         using var calendar = new Calendar();
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 3, start: calendar.Start);
-        var original = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
+        var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await swarm.DonateAsync(1, "50MB");
         await swarm.DonateAsync(2, "50MB");
         await swarm.AddAsync(0, original, Model);
-        await swarm.HasCopiesAsync(swarm[0], Model, 3);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 3);
         var addedAt = await swarm[0].ListAsync("added_at");
 
         // Year 1: the founder and its key are gone, and nobody can sign the catalogue again.
@@ -30,22 +30,22 @@ public sealed class ThirtyYearsTests
 
         // Everyone is offline for two years.
         await calendar.RestartOnAsync(14 * Year, swarm[3], swarm[4]);
-        await swarm.CountsAsync(swarm[3], Model, 2);
+        await swarm.WaitForCopyCountAsync(swarm[3], Model, 2);
 
         // Year 20: one member creates a successor network, and the other joins without downloading anything.
         await calendar.RestartOnAsync(20 * Year, swarm[3], swarm[4]);
-        await swarm.CountsAsync(swarm[3], Model, 2);
+        await swarm.WaitForCopyCountAsync(swarm[3], Model, 2);
         await swarm[3].AskAsync("network", "create", "successor", "--from-current", "--yes");
         await swarm[4].AskAsync("network", "join", await swarm[3].GetInviteAsync(), "--yes");
-        await swarm.CountsAsync(swarm[3], Model, 2);
-        Assert.Equal(0, await swarm[4].ReceivedAsync());
+        await swarm.WaitForCopyCountAsync(swarm[3], Model, 2);
+        Assert.Equal(0, await swarm[4].GetReceivedBytesAsync());
 
         // Year 30: the new founder re-signs, and a newcomer restores.
         await calendar.RestartOnAsync(30 * Year, swarm[3], swarm[4]);
-        await swarm[3].LogsAsync("Re-signed 2 catalogue records");
+        await swarm[3].WaitForLogAsync("Re-signed 2 catalogue records");
         await swarm.AddNodesAsync(1, calendar.Start);
         await swarm[4].InviteAsync(swarm[5]);
-        await swarm.CountsAsync(swarm[5], Model, 2);
+        await swarm.WaitForCopyCountAsync(swarm[5], Model, 2);
         await swarm[5].AssertRestoresAsync(Model, original);
         Assert.Equal(addedAt, await swarm[5].ListAsync("added_at"));
         var startedAt = (await swarm[5].AskAsync("status")).GetProperty("started_at").GetDateTimeOffset();
@@ -57,11 +57,11 @@ public sealed class ThirtyYearsTests
             await node.KillAsync();
             Directory.Delete(node.State, recursive: true);
         }
-        string[] disks = [swarm.DonationOf(3), swarm.DonationOf(4)];
+        string[] disks = [swarm.GetDonation(3), swarm.GetDonation(4)];
         var shards = Directory.GetFiles(original, "*.bin", SearchOption.AllDirectories);
         foreach (var (disk, shard) in disks.Zip(shards))
             File.Delete(Directory.GetFiles(disk, Path.GetFileName(shard), SearchOption.AllDirectories).Single());
-        (await RunResult.OfAsync(
+        (await RunResult.RunAsync(
             ProgramUnderTest.Path,
             ["--state", swarm.At("none"), "restore", Model, swarm.At("restored"), "--from", .. disks])).Succeeded();
         ModelFolder.AssertSame(original, swarm.At("restored"));
@@ -73,7 +73,7 @@ public sealed class ThirtyYearsTests
         await swarm.AddNodesAsync(1, calendar.Start);
         await swarm[old].InviteAsync(swarm.Nodes[^1]);
         await swarm.DonateAsync(swarm.Nodes.Count - 1, "50MB");
-        await swarm.HoldsAsync(swarm.Nodes[^1], Model);
+        await swarm.WaitUntilHeldAsync(swarm.Nodes[^1], Model);
         await DestroyAsync(swarm, old);
     }
 
@@ -81,6 +81,6 @@ public sealed class ThirtyYearsTests
     {
         await swarm[node].KillAsync();
         Directory.Delete(swarm[node].State, recursive: true);
-        if (Directory.Exists(swarm.DonationOf(node))) Directory.Delete(swarm.DonationOf(node), recursive: true);
+        if (Directory.Exists(swarm.GetDonation(node))) Directory.Delete(swarm.GetDonation(node), recursive: true);
     }
 }

@@ -24,7 +24,7 @@ public sealed class UpgradeTests
             ["org/commit active", "org/gone withdrawn", "org/own active", "org/theirs active"],
             await node.ListAsync("state"));
         Assert.Contains("org/theirs 2026-12-25T13:33:31.811Z", await node.ListAsync("added_at"));
-        await HoldsAllAsync(node);
+        await WaitUntilAllHeldAsync(node);
         foreach (var name in new[] { "commit", "gone", "own", "theirs" })
             await node.AssertRestoresAsync($"org/{name}", work.At(name));
 
@@ -46,7 +46,7 @@ public sealed class UpgradeTests
         ReleasedState.OverwriteDeletedRows(state, charterIsLost);
         await using var node = await DaemonProcess.StartAsync(state, calendar.Start);
 
-        await HoldsAllAsync(node);
+        await WaitUntilAllHeldAsync(node);
         await node.AssertRestoresAsync("org/own", work.At("own"));
         await node.AssertRestoresAsync("recovered/a488396eef5a", work.At("commit"));
         if (charterIsLost)
@@ -65,7 +65,7 @@ public sealed class UpgradeTests
     private static Calendar CreateCalendar(int ageInDays) =>
         new((_writtenAt - TimeProvider.System.GetUtcNow()).Days + ageInDays);
 
-    private static Task HoldsAllAsync(DaemonProcess node) => Eventually.True(
+    private static Task WaitUntilAllHeldAsync(DaemonProcess node) => Eventually.True(
         async () => await node.RunAsync("ls") is { ExitCode: 0 } listed
             && listed.Json.GetProperty("models").EnumerateArray().Count(NodeActions.IsComplete) == 4,
         TimeSpan.FromSeconds(60), () => $"not all four models are held\n{node.LogTail}");

@@ -9,35 +9,35 @@ public sealed class WrongClockTests
     [InlineData(3650, false)]
     [InlineData(365, true)]
     [InlineData(-20_000, false)]
-    public async Task Founder_ThatRanWithAWrongClock_Recovers_WithWhatItAddedMeanwhile(int days, bool restarts)
+    public async Task Founder_AfterWrongClock_RecoversAndKeepsAddedModels(int days, bool restarts)
     {
         using var calendar = new Calendar(days);
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         var (founder, peer) = (swarm[0], swarm[1]);
-        var before = ModelFolder.Make(swarm.At("before"), seed: 1, shards: 1, ModelFolder.MiB);
-        var during = ModelFolder.Make(swarm.At("during"), seed: 2, shards: 1, ModelFolder.MiB);
+        var before = ModelFolder.Create(swarm.At("before"), seed: 1, shards: 1, ModelFolder.MiB);
+        var during = ModelFolder.Create(swarm.At("during"), seed: 2, shards: 1, ModelFolder.MiB);
         await swarm.AddAsync(0, before, "org/before");
-        await swarm.CountsAsync(peer, "org/before", 1);
+        await swarm.WaitForCopyCountAsync(peer, "org/before", 1);
 
         await founder.StopAsync();
-        await founder.StartAgainAsync(calendar.Start);
+        await founder.RestartAsync(calendar.Start);
         await swarm.UntilAsync(
-            async () => (await swarm.DiagnosticsAsync(0)).Contains("clock-wrong"), "the clock-wrong problem");
+            async () => (await swarm.GetProblemsAsync(0)).Contains("clock-wrong"), "the clock-wrong problem");
         await swarm.AddAsync(0, during, "org/during");
         Assert.Equal(["org/before active", "org/during active"], await founder.ListAsync("state"));
 
         if (restarts) await calendar.RestartOnAsync(0, founder);
         else calendar.Shift(0);
-        await swarm.CountsAsync(peer, "org/during", 1);
-        await swarm.CountsAsync(peer, "org/before", 1);
+        await swarm.WaitForCopyCountAsync(peer, "org/during", 1);
+        await swarm.WaitForCopyCountAsync(peer, "org/before", 1);
         await peer.AssertRestoresAsync("org/during", during);
-        Assert.DoesNotContain(await swarm.DiagnosticsAsync(0), name => name is "clock-wrong" or "key-shared");
+        Assert.DoesNotContain(await swarm.GetProblemsAsync(0), name => name is "clock-wrong" or "key-shared");
     }
 
     [Theory]
     [InlineData(0, -14)]
     [InlineData(365, 0)]
-    public async Task RevisionAddedLast_IsMain_WhateverTheClockSaid(int firstDay, int secondDay)
+    public async Task LastAddedRevision_IsMain_RegardlessOfClock(int firstDay, int secondDay)
     {
         using var calendar = new Calendar(firstDay);
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: calendar.Start);
@@ -50,26 +50,26 @@ public sealed class WrongClockTests
         await calendar.RestartOnAsync(0, swarm[0]);
         await swarm.AddNodesAsync(1);
         await swarm[0].InviteAsync(swarm[1]);
-        await swarm.CountsAsync(swarm[1], $"org/model@{first}", 1);
-        await swarm.CountsAsync(swarm[1], $"org/model@{second}", 1);
+        await swarm.WaitForCopyCountAsync(swarm[1], $"org/model@{first}", 1);
+        await swarm.WaitForCopyCountAsync(swarm[1], $"org/model@{second}", 1);
         Assert.Equal(second, await GetMainAsync(swarm[1]));
 
         Task AddRevisionAsync(string commit, int seed) => swarm.AddAsync(
-            0, ModelFolder.Make(swarm.At(commit), seed, shards: 1, 1000), "org/model", "--revision", commit);
+            0, ModelFolder.Create(swarm.At(commit), seed, shards: 1, 1000), "org/model", "--revision", commit);
     }
 
     [Fact]
-    public async Task FirstReport_AfterItsOwnLeasesEnded_CountsTheNodesCopy()
+    public async Task FirstHealthReport_AfterOwnLeasesExpired_CountsLocalCopy()
     {
         using var calendar = new Calendar();
         await using var swarm = new Swarm();
         await swarm.AddNodesAsync(1, calendar.Start);
         await swarm[0].AskAsync("network", "create", "default-pace");
-        await swarm.AddAsync(0, ModelFolder.Make(swarm.At("model"), seed: 1, shards: 1, 1000), "org/model");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, 1000), "org/model");
 
         await calendar.RestartOnAsync(4, swarm[0]);
 
-        var health = await Swarm.HealthAsync(swarm[0], "org/model");
+        var health = await Swarm.GetHealthAsync(swarm[0], "org/model");
         Assert.Equal(1, health.GetProperty("copies").GetProperty("counted").GetInt32());
     }
 

@@ -13,26 +13,26 @@ internal sealed class ChurnCatalogue
     private readonly ulong[] _digests;
     private readonly SortedDictionary<Hash256, int> _numbers = [];
 
-    public ChurnCatalogue(ChurnSetting setting)
+    public ChurnCatalogue(ChurnSettings setting)
     {
         SlicesPerModel = setting.SlicesPerModel;
         var models = (setting.Slices + SlicesPerModel - 1) / SlicesPerModel;
-        Entries = [.. Enumerable.Range(0, models).Select(m => Model(m, SlicesPerModel))];
+        Entries = [.. Enumerable.Range(0, models).Select(m => CreateEntry(m, SlicesPerModel))];
         for (var model = 0; model < models; model++) _numbers[Entries[model].ModelId] = model;
         _digests = [.. Enumerable.Range(0, setting.Slices).Select(s =>
-            Rendezvous.ComputeOrderDigest(Salt, Rendezvous.GetGroupKey(EntryOf(s), s % SlicesPerModel)))];
+            Rendezvous.ComputeOrderDigest(Salt, Rendezvous.GetGroupKey(GetEntry(s), s % SlicesPerModel)))];
     }
 
     public int SlicesPerModel { get; }
     public Entry[] Entries { get; }
 
-    public Entry EntryOf(int slice) => Entries[slice / SlicesPerModel];
+    public Entry GetEntry(int slice) => Entries[slice / SlicesPerModel];
 
-    public int NumberOf(Hash256 model) => _numbers[model];
+    public int GetModelNumber(Hash256 model) => _numbers[model];
 
-    public ulong OrderDigest(int slice) => _digests[slice];
+    public ulong GetOrderDigest(int slice) => _digests[slice];
 
-    private static Entry Model(int number, int slices)
+    private static Entry CreateEntry(int number, int slices)
     {
         var name = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(name, number);
@@ -48,7 +48,7 @@ internal sealed class ChurnCatalogue
             PieceLength = 1 << 20,
             Pieces = slices << 10,
             PiecesPerSlice = 1 << 10,
-            Bytes = slices * ChurnSetting.SliceBytes,
+            Bytes = slices * ChurnSettings.SliceBytes,
             Files = 1,
             Licence = "MIT",
             SliceLeaves = [.. Enumerable.Repeat(1 << 16, slices)],
@@ -64,21 +64,22 @@ internal static class ChurnPlacement
 {
     public static void Fill(ChurnWorld world)
     {
-        var first = new FrontOfOrder(world.Setting.Policy.Copies);
+        var first = new TopCandidates(world.Setting.Policy.Copies);
         for (var slice = 0; slice < world.Slices.Length; slice++)
         {
-            var digest = world.Catalogue.OrderDigest(slice);
+            var digest = world.Catalogue.GetOrderDigest(slice);
             // The slices of a group are placed together, so the same nodes are online for all of them.
             var moment = new SplitMix64(digest);
             first.Clear();
             foreach (var node in world.Nodes)
-                if (moment.NextBelow(100) < (node.Habit.IsAlwaysOn ? 98 : 48)
-                    && node.FreeBytes >= ChurnSetting.SliceBytes)
-                    first.Add(Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.ShownBytes)),
+                if (moment.NextBelow(100) < (node.Uptime.IsAlwaysOn ? 98 : 48)
+                    && node.FreeBytes >= ChurnSettings.SliceBytes)
+                    first.Add(
+                        Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.PublishedFreeBytes)),
                         node.Number);
             foreach (var number in first.Nodes)
             {
-                world.Nodes[number].FreeBytes -= ChurnSetting.SliceBytes;
+                world.Nodes[number].FreeBytes -= ChurnSettings.SliceBytes;
                 world.AddCopy(world.Nodes[number], slice);
             }
         }
@@ -86,7 +87,7 @@ internal static class ChurnPlacement
 }
 
 /// <summary>The candidates with the smallest scores, in order.</summary>
-internal sealed class FrontOfOrder(int length)
+internal sealed class TopCandidates(int length)
 {
     private readonly ulong[] _scores = new ulong[length];
     private readonly int[] _nodes = new int[length];

@@ -4,19 +4,19 @@ namespace WeightSwarm.Simulation.Churn;
 internal sealed class ChurnFigures
 {
     private readonly long[] _copies = new long[64];
-    private readonly List<long> _started = [];
+    private readonly List<long> _startsPerDay = [];
     private long _copiesSeen, _slicesSeen;
 
-    public ChurnStays Stays { get; } = new();
+    public ReplicaDurations ReplicaDurations { get; } = new();
     public long Lost { get; set; }
     /// <summary>Lost slices whose holders all failed at the same moment.</summary>
-    public long LostAtOnce { get; set; }
+    public long LostSimultaneously { get; set; }
     public long DestroyedBytes { get; set; }
     public long RepairedBytes { get; set; }
     public long WastedBytes { get; set; }
-    public long Begun { get; private set; }
-    public long Done { get; set; }
-    public long GivenUp { get; set; }
+    public long FetchesStarted { get; private set; }
+    public long FetchesCompleted { get; set; }
+    public long FetchesCancelled { get; set; }
     public long Trimmed { get; set; }
     public long TrimsWithdrawn { get; set; }
     public long UnreachableMs { get; set; }
@@ -25,18 +25,18 @@ internal sealed class ChurnFigures
     public List<(long AtMs, int Share)> Fill { get; } = [];
     /// <summary>When every slice was fully replicated again after the incident; null if not yet.</summary>
     public long? HealedMs { get; set; }
-    public long? SurplusAfterStory { get; set; }
+    public long? SurplusAfterIncident { get; set; }
 
-    public void Started(long nowMs)
+    public void RecordFetchStart(long nowMs)
     {
-        Begun++;
-        var day = (int)(nowMs / ChurnSetting.Day);
-        while (_started.Count <= day) _started.Add(0);
-        _started[day]++;
+        FetchesStarted++;
+        var day = (int)(nowMs / ChurnSettings.Day);
+        while (_startsPerDay.Count <= day) _startsPerDay.Add(0);
+        _startsPerDay[day]++;
     }
 
     /// <summary>Samples the number of existing replicas of every slice. Called once a day.</summary>
-    public void Count(IEnumerable<ChurnSlice> slices)
+    public void SampleCopies(IEnumerable<ChurnSlice> slices)
     {
         foreach (var slice in slices)
         {
@@ -48,7 +48,7 @@ internal sealed class ChurnFigures
 
     public long MeanCopiesHundredths => _slicesSeen == 0 ? 0 : 100 * _copiesSeen / _slicesSeen;
 
-    public int CopiesAt(int percent)
+    public int GetCopiesPercentile(int percent)
     {
         var left = (_slicesSeen * percent + 99) / 100;
         for (var copies = 0; copies < _copies.Length; copies++)
@@ -58,13 +58,13 @@ internal sealed class ChurnFigures
     }
 
     /// <summary>Returns the peak and median number of fetches started per day.</summary>
-    public (long Peak, long Median) PerDay()
+    public (long Peak, long Median) GetFetchesPerDay()
     {
-        var days = _started.Order().ToList();
+        var days = _startsPerDay.Order().ToList();
         return days.Count == 0 ? (0, 0) : (days[^1], days[days.Count / 2]);
     }
 
-    public static long At(List<long> values, int percent)
+    public static long GetPercentile(List<long> values, int percent)
     {
         if (values.Count == 0) return -1;
         var sorted = values.Order().ToList();

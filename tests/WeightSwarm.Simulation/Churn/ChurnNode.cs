@@ -10,21 +10,21 @@ namespace WeightSwarm.Simulation.Churn;
 /// <summary>A simulated machine: its true state, and how other nodes see it.</summary>
 internal sealed class ChurnNode
 {
-    public ChurnNode(int number, ulong seed, Habit habit, long donatedBytes)
+    public ChurnNode(int number, ulong seed, UptimePattern uptime, long donatedBytes)
     {
-        (Number, Habit, DonatedBytes, FreeBytes) = (number, habit, donatedBytes, donatedBytes);
+        (Number, Uptime, DonatedBytes, FreeBytes) = (number, uptime, donatedBytes, donatedBytes);
         Span<byte> name = stackalloc byte[12];
         BinaryPrimitives.WriteUInt64BigEndian(name, seed);
         BinaryPrimitives.WriteInt32BigEndian(name[8..], number);
         Id = new NodeId(Hash256.Compute(name));
         Digest = Rendezvous.ComputeNodeDigest(Id);
-        PassPhaseMs = (long)(Digest % (ulong)ChurnSetting.Minute);
+        PassPhaseMs = (long)(Digest % (ulong)ChurnSettings.Minute);
     }
 
     public int Number { get; }
     public NodeId Id { get; }
     public ulong Digest { get; }
-    public Habit Habit { get; }
+    public UptimePattern Uptime { get; }
     public long DonatedBytes { get; }
 
     /// <summary>Whether the machine is running.</summary>
@@ -37,17 +37,17 @@ internal sealed class ChurnNode
     public long OnSinceMs { get; set; }
     public long OffSinceMs { get; set; }
     /// <summary>Incremented whenever the node goes offline or returns, which invalidates earlier timers.</summary>
-    public int Spell { get; set; }
+    public int Generation { get; set; }
     /// <summary>Presence as seen by other nodes; <see cref="Presence.Lost"/> once its lease has expired.</summary>
-    public Presence Standing { get; set; } = Presence.Lost;
+    public Presence ObservedPresence { get; set; } = Presence.Lost;
     /// <summary>Whether it is part of a correlated failure: no longer online, but still recent.</summary>
-    public bool IsStruck { get; set; }
+    public bool IsInCorrelatedFailure { get; set; }
     public bool IsForgotten { get; set; } = true;
 
     /// <summary>Free space, less the slices being fetched.</summary>
     public long FreeBytes { get; set; }
     /// <summary>Free space reported with its last lease.</summary>
-    public long SaidFreeBytes { get; set; }
+    public long ReportedFreeBytes { get; set; }
     /// <summary>The slices on its disk.</summary>
     public List<int> Held { get; } = [];
     public List<Transfer> Fetching { get; } = [];
@@ -58,23 +58,23 @@ internal sealed class ChurnNode
     public long NextPassMs { get; set; } = long.MaxValue;
     public long LastPassMs { get; set; } = long.MinValue / 2;
     /// <summary>Open deficits for which it ranks near the front, with the time to re-evaluate each.</summary>
-    public Dictionary<int, long> Near { get; } = [];
+    public Dictionary<int, long> NearDeficits { get; } = [];
     /// <summary>Whether it has reached its claim limit, except for last replicas.</summary>
     public bool IsBusy { get; set; }
     /// <summary>Whether it has reached the claim limit for last replicas too.</summary>
     public bool IsFull { get; set; }
 
     /// <summary>Free space as published in its node record.</summary>
-    public long ShownBytes => SizeQuantiser.Quantise(Math.Max(0, FreeBytes));
+    public long PublishedFreeBytes => SizeQuantiser.Quantise(Math.Max(0, FreeBytes));
 
-    public bool IsPresent => Standing == Presence.Present;
+    public bool IsPresent => ObservedPresence == Presence.Present;
 }
 
 /// <summary>A slice being fetched by a node.</summary>
 internal sealed class Transfer
 {
     public required int Slice { get; init; }
-    public required int Taker { get; init; }
+    public required int Fetcher { get; init; }
     public ulong Score { get; init; }
     /// <summary>Since when the replica has been needed at this urgency and could be fetched.</summary>
     public long WantedSinceMs { get; init; }
@@ -95,7 +95,7 @@ internal sealed class ChurnSlice
     public int Recent { get; set; }
     public int Online { get; set; }
     /// <summary>Number of recent holders that are part of a correlated failure.</summary>
-    public int Struck { get; set; }
+    public int InCorrelatedFailure { get; set; }
     /// <summary>Number of holders that are not suspected of being offline.</summary>
     public int Present { get; set; }
     /// <summary>Number of replicas on machines that are really running.</summary>

@@ -12,36 +12,36 @@ internal abstract class ChurnPolicy(ChurnWorld world)
     public virtual int StepPercent => 10;
 
     /// <summary>Returns how long an offline node's replicas still count.</summary>
-    public virtual long GraceMs(ChurnNode node) => World.Timings.GraceMs;
+    public virtual long GetGraceMs(ChurnNode node) => World.Timings.GraceMs;
 
     /// <summary>Called when a slice's replica count may have changed.</summary>
-    public abstract void SliceChanged(int slice);
+    public abstract void OnSliceChanged(int slice);
 
     /// <summary>Called when a node comes online and its records are known.</summary>
-    public virtual void NodeCame(ChurnNode node, bool isNew)
+    public virtual void OnNodeOnline(ChurnNode node, bool isNew)
     {
     }
 
     /// <summary>Called when a node is noticed to be offline.</summary>
-    public virtual void NodeMissed(ChurnNode node)
+    public virtual void OnNodeOffline(ChurnNode node)
     {
     }
 
     /// <summary>Whether a fetch should continue.</summary>
-    public virtual bool StillWanted(Transfer transfer) => true;
+    public virtual bool IsStillWanted(Transfer transfer) => true;
 
     /// <summary>Called when a fetch succeeds or fails while the fetching node is running.</summary>
-    public virtual void Fetched(Transfer transfer)
+    public virtual void OnFetchEnded(Transfer transfer)
     {
     }
 
     /// <summary>Called when the circuit breaker opens or closes.</summary>
-    public virtual void StormChanged()
+    public virtual void OnCircuitBreakerChanged()
     {
     }
 
     /// <summary>Handles an event that the policy scheduled.</summary>
-    public virtual void Happen(ChurnHappening happening)
+    public virtual void OnEvent(ScheduledEvent scheduled)
     {
     }
 }

@@ -12,10 +12,10 @@ internal static class ChurnTable
         output.WriteLine($"{"median (most) of " + columns.Max(c => c.Count()) + " seeds",-38}" +
             string.Concat(columns.Select(c => $"{c.Key["churn ".Length..],24}")));
         foreach (var figure in results.SelectMany(r => r.Figures.Keys).Distinct().Order(StringComparer.Ordinal))
-            output.WriteLine($"{figure,-38}{string.Concat(columns.Select(c => $"{Cell(c, figure),24}"))}");
+            output.WriteLine($"{figure,-38}{string.Concat(columns.Select(c => $"{FormatCell(c, figure),24}"))}");
     }
 
-    private static string Cell(IEnumerable<RunResult> runs, string figure)
+    private static string FormatCell(IEnumerable<RunResult> runs, string figure)
     {
         var values = runs.Select(r => r.Figures[figure]).Order().ToList();
         var median = values[values.Count / 2];

@@ -9,27 +9,27 @@ namespace WeightSwarm.Simulation.Churn;
 internal sealed class ChurnTransfers(ChurnWorld world)
 {
     /// <summary>Starts a fetch and claims the slice.</summary>
-    public void Fetch(ChurnNode taker, int slice, ulong score, Urgency urgency, long wantedSinceMs)
+    public void Fetch(ChurnNode fetcher, int slice, ulong score, Urgency urgency, long wantedSinceMs)
     {
         var transfer = new Transfer
         {
             Slice = slice,
-            Taker = taker.Number,
+            Fetcher = fetcher.Number,
             Score = score,
             Urgency = urgency,
             WantedSinceMs = wantedSinceMs,
             ProgressAtMs = world.NowMs,
         };
-        taker.Fetching.Add(transfer);
-        taker.FreeBytes -= ChurnSetting.SliceBytes;
+        fetcher.Fetching.Add(transfer);
+        fetcher.FreeBytes -= ChurnSettings.SliceBytes;
         world.Slices[slice].Claims.Add(transfer);
-        world.Figures.Started(world.NowMs);
-        world.At(world.NowMs + 2 * ChurnSetting.Second, ChurnEvent.Chunk, slice, 0, transfer);
-        world.Policy.SliceChanged(slice);
+        world.Figures.RecordFetchStart(world.NowMs);
+        world.Schedule(world.NowMs + 2 * ChurnSettings.Second, ChurnEventKind.TransferStep, slice, 0, transfer);
+        world.Policy.OnSliceChanged(slice);
     }
 
     /// <summary>Handles the end of a step, or a retry to find a source.</summary>
-    public void Chunk(Transfer transfer)
+    public void OnStep(Transfer transfer)
     {
         if (transfer.Ended) return;
         Receive(transfer);
@@ -38,12 +38,12 @@ internal sealed class ChurnTransfers(ChurnWorld world)
             Complete(transfer);
             return;
         }
-        if (!world.Policy.StillWanted(transfer) || world.NowMs - transfer.ProgressAtMs > world.Setting.TimeoutMs)
+        if (!world.Policy.IsStillWanted(transfer) || world.NowMs - transfer.ProgressAtMs > world.Setting.TimeoutMs)
         {
-            GiveUp(transfer);
+            Cancel(transfer);
             return;
         }
-        Ask(transfer);
+        RequestStep(transfer);
     }
 
     private void Receive(Transfer transfer)
@@ -56,10 +56,10 @@ internal sealed class ChurnTransfers(ChurnWorld world)
         // A source that went offline during the step may not have sent it.
         if (!source.On || !source.Held.Contains(transfer.Slice)) return;
         transfer.Percent += world.Policy.StepPercent;
-        world.Figures.RepairedBytes += ChurnSetting.SliceBytes * world.Policy.StepPercent / 100;
+        world.Figures.RepairedBytes += ChurnSettings.SliceBytes * world.Policy.StepPercent / 100;
     }
 
-    private void Ask(Transfer transfer)
+    private void RequestStep(Transfer transfer)
     {
         ChurnNode? best = null;
         foreach (var holder in world.Slices[transfer.Slice].Holders)
@@ -67,62 +67,62 @@ internal sealed class ChurnTransfers(ChurnWorld world)
                 best = world.Nodes[holder];
         if (best is null)
         {
-            Wait(transfer);
+            WaitForSource(transfer);
             return;
         }
         transfer.Source = best.Number;
         best.Uploads++;
-        var bits = ChurnSetting.SliceBytes * 8 * world.Policy.StepPercent / 100;
-        var took = bits * best.Uploads / (world.Setting.UpBitsPerSecond / 1_000);
-        world.At(world.NowMs + took, ChurnEvent.Chunk, transfer.Slice, 0, transfer);
+        var bits = ChurnSettings.SliceBytes * 8 * world.Policy.StepPercent / 100;
+        var durationMs = bits * best.Uploads / (world.Setting.UpBitsPerSecond / 1_000);
+        world.Schedule(world.NowMs + durationMs, ChurnEventKind.TransferStep, transfer.Slice, 0, transfer);
     }
 
     /// <summary>Waits for a holder to come online, also waking up when other nodes time out the claim.</summary>
-    private void Wait(Transfer transfer)
+    private void WaitForSource(Transfer transfer)
     {
-        world.Policy.SliceChanged(transfer.Slice);
-        var next = world.NowMs + ChurnSetting.Minute;
+        world.Policy.OnSliceChanged(transfer.Slice);
+        var next = world.NowMs + ChurnSettings.Minute;
         foreach (var timeout in (ReadOnlySpan<long>)[world.Timings.U0.ClaimTtlMs, world.Timings.U1.ClaimTtlMs])
             if (transfer.ProgressAtMs + timeout >= world.NowMs)
                 next = Math.Min(next, transfer.ProgressAtMs + timeout + 1);
-        world.At(next, ChurnEvent.Chunk, transfer.Slice, 0, transfer);
+        world.Schedule(next, ChurnEventKind.TransferStep, transfer.Slice, 0, transfer);
     }
 
     private void Complete(Transfer transfer)
     {
-        var taker = world.Nodes[transfer.Taker];
+        var fetcher = world.Nodes[transfer.Fetcher];
         End(transfer);
         world.Slices[transfer.Slice].Claims.Remove(transfer);
-        taker.Fetching.Remove(transfer);
-        world.AddCopy(taker, transfer.Slice);
-        world.Figures.Done++;
+        fetcher.Fetching.Remove(transfer);
+        world.AddCopy(fetcher, transfer.Slice);
+        world.Figures.FetchesCompleted++;
         world.Figures.Repairs[(int)transfer.Urgency].Add(world.NowMs - transfer.WantedSinceMs);
-        world.Policy.SliceChanged(transfer.Slice);
-        world.Policy.Fetched(transfer);
+        world.Policy.OnSliceChanged(transfer.Slice);
+        world.Policy.OnFetchEnded(transfer);
     }
 
-    private void GiveUp(Transfer transfer)
+    private void Cancel(Transfer transfer)
     {
-        Break(transfer);
-        Drop(transfer);
-        world.Policy.Fetched(transfer);
+        Interrupt(transfer);
+        WithdrawClaim(transfer);
+        world.Policy.OnFetchEnded(transfer);
     }
 
     /// <summary>Stops a transfer. Its claim remains until the node withdraws it or is noticed to be offline.</summary>
-    public void Break(Transfer transfer)
+    public void Interrupt(Transfer transfer)
     {
         if (transfer.Ended) return;
         End(transfer);
-        world.Figures.GivenUp++;
-        world.Figures.WastedBytes += ChurnSetting.SliceBytes * transfer.Percent / 100;
-        world.Nodes[transfer.Taker].FreeBytes += ChurnSetting.SliceBytes;
+        world.Figures.FetchesCancelled++;
+        world.Figures.WastedBytes += ChurnSettings.SliceBytes * transfer.Percent / 100;
+        world.Nodes[transfer.Fetcher].FreeBytes += ChurnSettings.SliceBytes;
     }
 
     /// <summary>Withdraws a transfer's claim.</summary>
-    public void Drop(Transfer transfer)
+    public void WithdrawClaim(Transfer transfer)
     {
-        world.Nodes[transfer.Taker].Fetching.Remove(transfer);
-        if (world.Slices[transfer.Slice].Claims.Remove(transfer)) world.Policy.SliceChanged(transfer.Slice);
+        world.Nodes[transfer.Fetcher].Fetching.Remove(transfer);
+        if (world.Slices[transfer.Slice].Claims.Remove(transfer)) world.Policy.OnSliceChanged(transfer.Slice);
     }
 
     private void End(Transfer transfer)

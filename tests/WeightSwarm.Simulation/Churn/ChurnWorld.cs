@@ -18,26 +18,26 @@ internal sealed class ChurnWorld
 {
     private readonly ulong _seed;
     private readonly ChurnQueue _queue = new();
-    private readonly ChurnBlows _blows;
-    private ulong _born;
-    private long _seenLately;
+    private readonly CorrelatedFailureTracker _correlatedFailures;
+    private ulong _nodesCreated;
+    private long _recentNodes;
 
-    public ChurnWorld(ChurnSetting setting, ulong seed, Func<ChurnWorld, ChurnPolicy> policy)
+    public ChurnWorld(ChurnSettings setting, ulong seed, Func<ChurnWorld, ChurnPolicy> policy)
     {
         (Setting, _seed, Random) = (setting, seed, new SplitMix64(SplitMix64.Mix(seed)));
         Slices = [.. Enumerable.Range(0, setting.Slices).Select(_ => new ChurnSlice())];
         Catalogue = new ChurnCatalogue(setting);
         Breaker = new OutageBreaker(Timings);
-        (_blows, Transfers) = (new ChurnBlows(this), new ChurnTransfers(this));
+        (_correlatedFailures, Transfers) = (new CorrelatedFailureTracker(this), new ChurnTransfers(this));
         Policy = policy(this);
         for (var slot = 0; slot < setting.Nodes; slot++) Join(slot);
         ChurnPlacement.Fill(this);
-        foreach (var node in Nodes) Begin(node);
-        _queue.At(ChurnSetting.Hour, ChurnEvent.Hour, 0);
-        if (setting.HitPercent > 0) _queue.At(setting.StoryMs, ChurnEvent.Story, 0);
+        foreach (var node in Nodes) Start(node);
+        _queue.Schedule(ChurnSettings.Hour, ChurnEventKind.Hour, 0);
+        if (setting.HitPercent > 0) _queue.Schedule(setting.IncidentMs, ChurnEventKind.Incident, 0);
     }
 
-    public ChurnSetting Setting { get; }
+    public ChurnSettings Setting { get; }
     public SplitMix64 Random { get; }
     public ChurnCatalogue Catalogue { get; }
     public List<ChurnNode> Nodes { get; } = [];
@@ -46,7 +46,7 @@ internal sealed class ChurnWorld
     public ChurnTransfers Transfers { get; }
     public ChurnFigures Figures { get; } = new();
     public OutageBreaker Breaker { get; }
-    public bool StormBreakerOpen { get; private set; }
+    public bool IsCircuitBreakerOpen { get; private set; }
     public Timings Timings => Setting.Policy.Timings;
     public long NowMs { get; private set; }
     public long Events => _queue.Count;
@@ -54,113 +54,113 @@ internal sealed class ChurnWorld
     /// <summary>Nodes that are not suspected of being offline.</summary>
     public List<int> Present { get; } = [];
 
-    public void At(long ms, ChurnEvent what, int which, int spell = 0, object? thing = null) =>
-        _queue.At(ms, what, which, spell, thing);
+    public void Schedule(long ms, ChurnEventKind kind, int subject, int generation = 0, object? payload = null) =>
+        _queue.Schedule(ms, kind, subject, generation, payload);
 
     public void Run() => RunTo(Setting.EndMs);
 
     public void RunTo(long endMs)
     {
-        while (_queue.TryNext(out var next, out var at))
+        while (_queue.TryDequeue(out var next, out var at))
         {
             if (at > endMs)
             {
-                _queue.At(at, next.What, next.Which, next.Spell, next.Thing);
+                _queue.Schedule(at, next.Kind, next.Subject, next.Generation, next.Payload);
                 break;
             }
             NowMs = at;
-            Happen(next);
+            Dispatch(next);
         }
         NowMs = endMs;
-        foreach (var slice in Slices) NoteReach(slice);
+        foreach (var slice in Slices) RecordUnreachableTime(slice);
     }
 
-    private void Happen(ChurnHappening next)
+    private void Dispatch(ScheduledEvent next)
     {
-        switch (next.What)
+        switch (next.Kind)
         {
-            case ChurnEvent.On: TurnOn(Nodes[next.Which]); break;
-            case ChurnEvent.Off: TurnOff(Nodes[next.Which]); break;
-            case ChurnEvent.Death: Die(Nodes[next.Which], replaced: true); break;
-            case ChurnEvent.Notice: if (IsCurrent(next)) Miss(Nodes[next.Which]); break;
-            case ChurnEvent.Border: if (IsCurrent(next)) Age(Nodes[next.Which]); break;
-            case ChurnEvent.Lease: if (IsCurrent(next)) Forget(Nodes[next.Which]); break;
-            case ChurnEvent.Chunk: Transfers.Chunk((Transfer)next.Thing!); break;
-            case ChurnEvent.Hour: AnHour(); break;
-            case ChurnEvent.Story: Strike(); break;
-            case ChurnEvent.StoryEnds: Relent(); break;
-            default: Policy.Happen(next); break;
+            case ChurnEventKind.On: TurnOn(Nodes[next.Subject]); break;
+            case ChurnEventKind.Off: TurnOff(Nodes[next.Subject]); break;
+            case ChurnEventKind.Death: Die(Nodes[next.Subject], replaced: true); break;
+            case ChurnEventKind.AbsenceNoticed: if (IsCurrent(next)) MarkOffline(Nodes[next.Subject]); break;
+            case ChurnEventKind.PresenceThreshold: if (IsCurrent(next)) UpdatePresence(Nodes[next.Subject]); break;
+            case ChurnEventKind.LeaseExpired: if (IsCurrent(next)) Forget(Nodes[next.Subject]); break;
+            case ChurnEventKind.TransferStep: Transfers.OnStep((Transfer)next.Payload!); break;
+            case ChurnEventKind.Hour: OnHour(); break;
+            case ChurnEventKind.Incident: StartIncident(); break;
+            case ChurnEventKind.IncidentEnds: EndOutage(); break;
+            default: Policy.OnEvent(next); break;
         }
     }
 
-    private bool IsCurrent(ChurnHappening next) => Nodes[next.Which].Spell == next.Spell;
+    private bool IsCurrent(ScheduledEvent next) => Nodes[next.Subject].Generation == next.Generation;
 
     private ChurnNode Join(int slot)
     {
         // Seeded by slot and generation, so that every policy gets the same machines.
-        var seed = SplitMix64.Mix(_seed ^ SplitMix64.Mix((ulong)slot + (_born++ << 32)));
-        var node = new ChurnNode(Nodes.Count, _seed, new Habit(seed, Setting, NowMs), Setting.DonatedBytes);
+        var seed = SplitMix64.Mix(_seed ^ SplitMix64.Mix((ulong)slot + (_nodesCreated++ << 32)));
+        var node = new ChurnNode(Nodes.Count, _seed, new UptimePattern(seed, Setting, NowMs), Setting.DonatedBytes);
         Nodes.Add(node);
         return node;
     }
 
-    private void Begin(ChurnNode node)
+    private void Start(ChurnNode node)
     {
-        var (on, off) = node.Habit.Next(NowMs);
+        var (on, off) = node.Uptime.NextUptime(NowMs);
         // The initial replicas are already placed. A node that starts offline went offline in the preceding hours.
         if (node.Held.Count > 0 || on <= NowMs) TurnOn(node);
         if (on > NowMs)
         {
             node.WouldBeOn = false;
-            if (node.On) SwitchOff(node, NowMs - (long)(node.Digest % (12 * ChurnSetting.Hour)));
-            _queue.At(on, ChurnEvent.On, node.Number);
+            if (node.On) SwitchOff(node, NowMs - (long)(node.Digest % (12 * ChurnSettings.Hour)));
+            _queue.Schedule(on, ChurnEventKind.On, node.Number);
         }
-        _queue.At(off, ChurnEvent.Off, node.Number);
-        _queue.At(node.Habit.DiesMs, ChurnEvent.Death, node.Number);
+        _queue.Schedule(off, ChurnEventKind.Off, node.Number);
+        _queue.Schedule(node.Uptime.DiesMs, ChurnEventKind.Death, node.Number);
     }
 
-    private void AnHour()
+    private void OnHour()
     {
-        _queue.At(NowMs + ChurnSetting.Hour, ChurnEvent.Hour, 0);
-        var open = Breaker.Observe((int)_seenLately, 0, 0, Now).Open;
-        if (open != StormBreakerOpen)
+        _queue.Schedule(NowMs + ChurnSettings.Hour, ChurnEventKind.Hour, 0);
+        var open = Breaker.Observe((int)_recentNodes, 0, 0, Now).Open;
+        if (open != IsCircuitBreakerOpen)
         {
-            StormBreakerOpen = open;
-            Policy.StormChanged();
+            IsCircuitBreakerOpen = open;
+            Policy.OnCircuitBreakerChanged();
         }
-        var hour = NowMs / ChurnSetting.Hour;
+        var hour = NowMs / ChurnSettings.Hour;
         foreach (var number in Present)
             if ((hour + number) % 24 == 0)
-                Nodes[number].SaidFreeBytes = Nodes[number].FreeBytes;
-        if (hour % 24 == 0) Figures.Count(Slices);
-        if (NowMs > Setting.StoryMs && Setting.HitPercent > 0) NoteHealing();
+                Nodes[number].ReportedFreeBytes = Nodes[number].FreeBytes;
+        if (hour % 24 == 0) Figures.SampleCopies(Slices);
+        if (NowMs > Setting.IncidentMs && Setting.HitPercent > 0) RecordHealing();
     }
 
-    private void NoteHealing()
+    private void RecordHealing()
     {
-        if (NowMs - Setting.StoryMs == 16 * ChurnSetting.Day + 15 * ChurnSetting.Hour)
-            Figures.SurplusAfterStory = Slices.Max(s => s.Alive);
+        if (NowMs - Setting.IncidentMs == 16 * ChurnSettings.Day + 15 * ChurnSettings.Hour)
+            Figures.SurplusAfterIncident = Slices.Max(s => s.Alive);
         // Uses the rule's count of durable replicas, in which departed nodes count during their grace period.
-        if (Figures.HealedMs is null && NowMs - Setting.StoryMs > Timings.LeaseTtlMs &&
+        if (Figures.HealedMs is null && NowMs - Setting.IncidentMs > Timings.LeaseTtlMs &&
             Slices.All(s => s.IsLost || s.Durable >= Setting.Policy.Copies))
-            Figures.HealedMs = NowMs - Setting.StoryMs;
+            Figures.HealedMs = NowMs - Setting.IncidentMs;
     }
 
-    private void Strike()
+    private void StartIncident()
     {
         var before = Figures.Lost;
         foreach (var node in Nodes.ToList())
         {
             if (node.Dead || (int)(SplitMix64.Mix(node.Digest ^ _seed) % 100) >= Setting.HitPercent) continue;
-            if (Setting.Story == ChurnStory.Lose30) Die(node, replaced: false);
+            if (Setting.Scenario == ChurnScenario.Lose30) Die(node, replaced: false);
             else if (node.On) SwitchOff(node);
-            node.IsKeptOff = Setting.Story == ChurnStory.Outage;
+            node.IsKeptOff = Setting.Scenario == ChurnScenario.Outage;
         }
-        if (Setting.Story == ChurnStory.Lose30) Figures.LostAtOnce = Figures.Lost - before;
-        else _queue.At(NowMs + 48 * ChurnSetting.Hour, ChurnEvent.StoryEnds, 0);
+        if (Setting.Scenario == ChurnScenario.Lose30) Figures.LostSimultaneously = Figures.Lost - before;
+        else _queue.Schedule(NowMs + 48 * ChurnSettings.Hour, ChurnEventKind.IncidentEnds, 0);
     }
 
-    private void Relent()
+    private void EndOutage()
     {
         foreach (var node in Nodes)
         {
@@ -181,32 +181,32 @@ internal sealed class ChurnWorld
         if (node.Dead) return;
         node.WouldBeOn = false;
         if (node.On) SwitchOff(node);
-        var (on, off) = node.Habit.Next(NowMs);
-        _queue.At(on, ChurnEvent.On, node.Number);
-        _queue.At(off, ChurnEvent.Off, node.Number);
+        var (on, off) = node.Uptime.NextUptime(NowMs);
+        _queue.Schedule(on, ChurnEventKind.On, node.Number);
+        _queue.Schedule(off, ChurnEventKind.Off, node.Number);
     }
 
     private void SwitchOn(ChurnNode node)
     {
-        var was = node.IsForgotten ? Presence.Lost : node.Standing;
-        (node.On, node.OnSinceMs, node.SaidFreeBytes) = (true, NowMs, node.FreeBytes);
-        node.Spell++;
-        if (was > Presence.Recent) _seenLately++;
+        var was = node.IsForgotten ? Presence.Lost : node.ObservedPresence;
+        (node.On, node.OnSinceMs, node.ReportedFreeBytes) = (true, NowMs, node.FreeBytes);
+        node.Generation++;
+        if (was > Presence.Recent) _recentNodes++;
         if (was > Presence.Present) Present.Add(node.Number);
         var wasForgotten = node.IsForgotten;
-        (node.Standing, node.IsForgotten) = (Presence.Present, false);
+        (node.ObservedPresence, node.IsForgotten) = (Presence.Present, false);
         // After an absence too short to be noticed, interrupted fetches still have claims; they start afresh.
-        foreach (var transfer in node.Fetching.ToList()) Transfers.Drop(transfer);
+        foreach (var transfer in node.Fetching.ToList()) Transfers.WithdrawClaim(transfer);
         foreach (var number in node.Held)
         {
             var slice = Slices[number];
             if (wasForgotten) slice.Holders.Add(node.Number);
-            Reached(slice, +1);
-            Shift(slice, was, Presence.Present);
-            Policy.SliceChanged(number);
+            AdjustReachable(slice, +1);
+            ShiftCounts(slice, was, Presence.Present);
+            Policy.OnSliceChanged(number);
         }
-        _blows.Look(node);
-        Policy.NodeCame(node, wasForgotten);
+        _correlatedFailures.OnPresenceChanged(node);
+        Policy.OnNodeOnline(node, wasForgotten);
     }
 
     private void SwitchOff(ChurnNode node) => SwitchOff(node, NowMs);
@@ -214,15 +214,17 @@ internal sealed class ChurnWorld
     private void SwitchOff(ChurnNode node, long sinceMs)
     {
         (node.On, node.OffSinceMs) = (false, sinceMs);
-        var spell = ++node.Spell;
-        foreach (var transfer in node.Fetching.ToList()) Transfers.Break(transfer);
-        foreach (var number in node.Held) Reached(Slices[number], -1);
-        var said = Math.Min(
+        var generation = ++node.Generation;
+        foreach (var transfer in node.Fetching.ToList()) Transfers.Interrupt(transfer);
+        foreach (var number in node.Held) AdjustReachable(Slices[number], -1);
+        var lastLeaseMs = Math.Min(
             sinceMs, node.OnSinceMs + (sinceMs - node.OnSinceMs) / Timings.LeaseRenewMs * Timings.LeaseRenewMs);
-        _queue.At(Math.Max(NowMs, sinceMs + Setting.NoticeMs), ChurnEvent.Notice, node.Number, spell);
-        foreach (var border in (ReadOnlySpan<long>)[Timings.OnlineMs, Timings.RecentMs, Policy.GraceMs(node)])
-            _queue.At(Math.Max(NowMs, sinceMs + border + 1), ChurnEvent.Border, node.Number, spell);
-        _queue.At(said + Timings.LeaseTtlMs, ChurnEvent.Lease, node.Number, spell);
+        _queue.Schedule(
+            Math.Max(NowMs, sinceMs + Setting.NoticeMs), ChurnEventKind.AbsenceNoticed, node.Number, generation);
+        foreach (var threshold in (ReadOnlySpan<long>)[Timings.OnlineMs, Timings.RecentMs, Policy.GetGraceMs(node)])
+            _queue.Schedule(
+                Math.Max(NowMs, sinceMs + threshold + 1), ChurnEventKind.PresenceThreshold, node.Number, generation);
+        _queue.Schedule(lastLeaseMs + Timings.LeaseTtlMs, ChurnEventKind.LeaseExpired, node.Number, generation);
     }
 
     private void Die(ChurnNode node, bool replaced)
@@ -230,97 +232,97 @@ internal sealed class ChurnWorld
         if (node.Dead) return;
         if (node.On) SwitchOff(node);
         node.Dead = true;
-        Figures.DestroyedBytes += node.Held.Count * ChurnSetting.SliceBytes;
+        Figures.DestroyedBytes += node.Held.Count * ChurnSettings.SliceBytes;
         foreach (var number in node.Held)
         {
             var slice = Slices[number];
-            NoteReach(slice);
-            Live(slice, -1);
+            RecordUnreachableTime(slice);
+            AdjustAlive(slice, -1);
             if (slice.Alive > 0 || slice.IsLost) continue;
             slice.IsLost = true;
             Figures.Lost++;
         }
         if (node.IsForgotten) node.Held.Clear();
-        if (replaced) Begin(Join(node.Number % Setting.Nodes));
+        if (replaced) Start(Join(node.Number % Setting.Nodes));
     }
 
     /// <summary>
     /// Marks a node as offline once its monitors agree. Nodes that depend on it or its claims now know.
     /// </summary>
-    private void Miss(ChurnNode node)
+    private void MarkOffline(ChurnNode node)
     {
         Present.Remove(node.Number);
-        SetStanding(node, NodeIndex.GetPresence(Setting.NoticeMs, Timings));
-        foreach (var transfer in node.Fetching.ToList()) Transfers.Drop(transfer);
+        SetPresence(node, NodeIndex.GetPresence(Setting.NoticeMs, Timings));
+        foreach (var transfer in node.Fetching.ToList()) Transfers.WithdrawClaim(transfer);
         node.IsBusy = node.IsFull = false;
-        Policy.NodeMissed(node);
+        Policy.OnNodeOffline(node);
     }
 
-    private void Age(ChurnNode node)
+    private void UpdatePresence(ChurnNode node)
     {
         var absent = NowMs - node.OffSinceMs;
-        var standing = NodeIndex.GetPresence(absent, Timings);
-        SetStanding(node, standing < Presence.OverGrace && absent > Policy.GraceMs(node)
-            ? Presence.OverGrace : standing);
+        var presence = NodeIndex.GetPresence(absent, Timings);
+        SetPresence(node, presence < Presence.OverGrace && absent > Policy.GetGraceMs(node)
+            ? Presence.OverGrace : presence);
     }
 
-    private void SetStanding(ChurnNode node, Presence standing)
+    private void SetPresence(ChurnNode node, Presence presence)
     {
-        var was = node.Standing;
-        if (standing <= was) return;
-        node.Standing = standing;
-        if (was <= Presence.Recent && standing > Presence.Recent) _seenLately--;
+        var was = node.ObservedPresence;
+        if (presence <= was) return;
+        node.ObservedPresence = presence;
+        if (was <= Presence.Recent && presence > Presence.Recent) _recentNodes--;
         foreach (var number in node.Held)
         {
-            Shift(Slices[number], was, standing);
-            Policy.SliceChanged(number);
+            ShiftCounts(Slices[number], was, presence);
+            Policy.OnSliceChanged(number);
         }
-        _blows.Look(node);
+        _correlatedFailures.OnPresenceChanged(node);
     }
 
     /// <summary>Drops a node's records when its lease expires.</summary>
     private void Forget(ChurnNode node)
     {
-        SetStanding(node, Presence.Lost);
+        SetPresence(node, Presence.Lost);
         node.IsForgotten = true;
         foreach (var number in node.Held)
         {
             Slices[number].Holders.Remove(node.Number);
-            Policy.SliceChanged(number);
+            Policy.OnSliceChanged(number);
         }
         if (node.Dead) node.Held.Clear();
     }
 
     /// <summary>Moves one replica from one presence level to another in the slice's counts.</summary>
-    private static void Shift(ChurnSlice slice, Presence from, Presence to)
+    private static void ShiftCounts(ChurnSlice slice, Presence from, Presence to)
     {
-        slice.Present += Step(from, to, Presence.Present);
-        slice.Online += Step(from, to, Presence.Online);
-        slice.Recent += Step(from, to, Presence.Recent);
-        slice.Durable += Step(from, to, Presence.Grace);
+        slice.Present += GetCountDelta(from, to, Presence.Present);
+        slice.Online += GetCountDelta(from, to, Presence.Online);
+        slice.Recent += GetCountDelta(from, to, Presence.Recent);
+        slice.Durable += GetCountDelta(from, to, Presence.Grace);
     }
 
-    private static int Step(Presence from, Presence to, Presence border) =>
-        (to <= border ? 1 : 0) - (from <= border ? 1 : 0);
+    private static int GetCountDelta(Presence from, Presence to, Presence threshold) =>
+        (to <= threshold ? 1 : 0) - (from <= threshold ? 1 : 0);
 
-    private void Reached(ChurnSlice slice, int by)
+    private void AdjustReachable(ChurnSlice slice, int delta)
     {
-        NoteReach(slice);
-        slice.ReallyOn += by;
+        RecordUnreachableTime(slice);
+        slice.ReallyOn += delta;
         if (slice.ReallyOn == 0) slice.UnreachableSinceMs = NowMs;
     }
 
-    private void NoteReach(ChurnSlice slice)
+    private void RecordUnreachableTime(ChurnSlice slice)
     {
         if (slice.ReallyOn > 0 || slice.UnreachableSinceMs < 0) return;
         if (!slice.IsLost) Figures.UnreachableMs += NowMs - slice.UnreachableSinceMs;
         slice.UnreachableSinceMs = NowMs;
     }
 
-    private void Live(ChurnSlice slice, int by)
+    private void AdjustAlive(ChurnSlice slice, int delta)
     {
-        Figures.Stays.Add(slice.Alive, NowMs - slice.AliveSinceMs, by);
-        (slice.Alive, slice.AliveSinceMs) = (slice.Alive + by, NowMs);
+        Figures.ReplicaDurations.Add(slice.Alive, NowMs - slice.AliveSinceMs, delta);
+        (slice.Alive, slice.AliveSinceMs) = (slice.Alive + delta, NowMs);
     }
 
     /// <summary>Adds a replica to a node.</summary>
@@ -328,11 +330,11 @@ internal sealed class ChurnWorld
     {
         var slice = Slices[number];
         node.Held.Add(number);
-        Live(slice, +1);
+        AdjustAlive(slice, +1);
         if (!node.IsForgotten) slice.Holders.Add(node.Number);
         if (!node.On) return;
-        Reached(slice, +1);
-        Shift(slice, Presence.Lost, node.Standing);
+        AdjustReachable(slice, +1);
+        ShiftCounts(slice, Presence.Lost, node.ObservedPresence);
     }
 
     /// <summary>Removes a replica that an online node has released.</summary>
@@ -340,12 +342,12 @@ internal sealed class ChurnWorld
     {
         var slice = Slices[number];
         node.Held.Remove(number);
-        Live(slice, -1);
+        AdjustAlive(slice, -1);
         slice.Holders.Remove(node.Number);
-        node.FreeBytes += ChurnSetting.SliceBytes;
-        Reached(slice, -1);
-        Shift(slice, node.Standing, Presence.Lost);
+        node.FreeBytes += ChurnSettings.SliceBytes;
+        AdjustReachable(slice, -1);
+        ShiftCounts(slice, node.ObservedPresence, Presence.Lost);
         Figures.Trimmed++;
-        Policy.SliceChanged(number);
+        Policy.OnSliceChanged(number);
     }
 }

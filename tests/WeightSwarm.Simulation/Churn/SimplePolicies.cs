@@ -10,56 +10,56 @@ namespace WeightSwarm.Simulation.Churn;
 /// </summary>
 internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
 {
-    private readonly SortedSet<int> _looking = [];
-    private readonly FrontOfOrder _front = new(64);
+    private readonly SortedSet<int> _scheduled = [];
+    private readonly TopCandidates _front = new(64);
 
     public override string Name => "at once";
     public override int StepPercent => 50;
 
-    public override void SliceChanged(int slice)
+    public override void OnSliceChanged(int slice)
     {
         var state = World.Slices[slice];
-        if (state.IsLost || Copies(state) >= Target && state.Present <= Target) return;
-        if (_looking.Add(slice)) World.At(World.NowMs, ChurnEvent.Look, slice);
+        if (state.IsLost || CountCopies(state) >= Target && state.Present <= Target) return;
+        if (_scheduled.Add(slice)) World.Schedule(World.NowMs, ChurnEventKind.Evaluate, slice);
     }
 
-    private static int Copies(ChurnSlice slice) => slice.Online + slice.Claims.Count;
+    private static int CountCopies(ChurnSlice slice) => slice.Online + slice.Claims.Count;
 
-    public override void Happen(ChurnHappening happening)
+    public override void OnEvent(ScheduledEvent scheduled)
     {
-        var number = happening.Which;
-        _looking.Remove(number);
+        var number = scheduled.Subject;
+        _scheduled.Remove(number);
         var slice = World.Slices[number];
-        var digest = World.Catalogue.OrderDigest(number);
+        var digest = World.Catalogue.GetOrderDigest(number);
         while (slice.Present > Target && slice.Holders.Exists(h => World.Nodes[h].On)) DeleteOne(slice, number);
         if (slice.Holders.Count > 0) Fill(slice, number, digest);
-        if (Copies(slice) < Target && !slice.IsLost && _looking.Add(number))
-            World.At(World.NowMs + ChurnSetting.Hour, ChurnEvent.Look, number);
+        if (CountCopies(slice) < Target && !slice.IsLost && _scheduled.Add(number))
+            World.Schedule(World.NowMs + ChurnSettings.Hour, ChurnEventKind.Evaluate, number);
     }
 
     private void DeleteOne(ChurnSlice slice, int number)
     {
         // Delete the replica on the node that came back last.
         var last = slice.Holders.Where(h => World.Nodes[h].On).MaxBy(h => World.Nodes[h].OnSinceMs);
-        _looking.Add(number);
+        _scheduled.Add(number);
         World.RemoveCopy(World.Nodes[last], number);
-        _looking.Remove(number);
+        _scheduled.Remove(number);
     }
 
     private void Fill(ChurnSlice slice, int number, ulong digest)
     {
-        if (Copies(slice) >= Target) return;
+        if (CountCopies(slice) >= Target) return;
         _front.Clear();
         foreach (var candidate in World.Present)
         {
             var node = World.Nodes[candidate];
-            if (!node.On || node.FreeBytes < ChurnSetting.SliceBytes || node.Fetching.Count >= 4) continue;
-            if (!slice.Holders.Contains(candidate) && !slice.Claims.Exists(c => c.Taker == candidate))
+            if (!node.On || node.FreeBytes < ChurnSettings.SliceBytes || node.Fetching.Count >= 4) continue;
+            if (!slice.Holders.Contains(candidate) && !slice.Claims.Exists(c => c.Fetcher == candidate))
                 _front.Add(Rendezvous.ComputeScore(digest, node.Digest, 1), candidate);
         }
         foreach (var candidate in _front.Nodes.ToArray())
         {
-            if (Copies(slice) >= Target) break;
+            if (CountCopies(slice) >= Target) break;
             World.Transfers.Fetch(World.Nodes[candidate], number, 0, Urgency.U2, World.NowMs);
         }
     }
@@ -73,36 +73,38 @@ internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
 internal sealed class FreeSpacePolicy(ChurnWorld world) : ChurnPolicy(world)
 {
     /// <summary>Number of nodes with the most free space to consider; no other node can rank itself first.</summary>
-    private const int Front = 64;
-    private readonly SortedSet<int> _looking = [];
+    private const int MaxCandidates = 64;
+    private readonly SortedSet<int> _scheduled = [];
 
     public override string Name => "by free space";
     public override int StepPercent => 50;
 
-    public override void SliceChanged(int slice)
+    public override void OnSliceChanged(int slice)
     {
         if (World.Slices[slice].IsLost || World.Slices[slice].Durable >= Target) return;
-        if (_looking.Add(slice)) World.At(World.NowMs + World.Timings.PlanMs, ChurnEvent.Look, slice);
+        if (_scheduled.Add(slice)) World.Schedule(World.NowMs + World.Timings.PlanMs, ChurnEventKind.Evaluate, slice);
     }
 
-    public override void Happen(ChurnHappening happening)
+    public override void OnEvent(ScheduledEvent scheduled)
     {
-        var number = happening.Which;
-        _looking.Remove(number);
+        var number = scheduled.Subject;
+        _scheduled.Remove(number);
         var slice = World.Slices[number];
         var need = Target - slice.Durable;
         if (need <= 0 || slice.IsLost || slice.Holders.Count == 0) return;
-        var most = World.Present.Select(n => World.Nodes[n])
-            .Where(n => n.On && n.FreeBytes >= ChurnSetting.SliceBytes && !slice.Holders.Contains(n.Number))
-            .OrderByDescending(n => Math.Max(n.FreeBytes, n.SaidFreeBytes)).ThenBy(n => n.Number).Take(Front).ToList();
-        var takers = most.Where(n => most.Count(other => other != n && Believed(n, other) > n.FreeBytes) < need);
-        foreach (var taker in takers.ToList())
-            if (taker.Fetching.Count < 4 && !slice.Claims.Exists(c => c.Taker == taker.Number))
-                World.Transfers.Fetch(taker, number, 0, Urgency.U2, World.NowMs);
+        var candidates = World.Present.Select(n => World.Nodes[n])
+            .Where(n => n.On && n.FreeBytes >= ChurnSettings.SliceBytes && !slice.Holders.Contains(n.Number))
+            .OrderByDescending(n => Math.Max(n.FreeBytes, n.ReportedFreeBytes)).ThenBy(n => n.Number)
+            .Take(MaxCandidates).ToList();
+        var fetchers = candidates.Where(
+            n => candidates.Count(other => other != n && GetBelievedFreeBytes(n, other) > n.FreeBytes) < need);
+        foreach (var fetcher in fetchers.ToList())
+            if (fetcher.Fetching.Count < 4 && !slice.Claims.Exists(c => c.Fetcher == fetcher.Number))
+                World.Transfers.Fetch(fetcher, number, 0, Urgency.U2, World.NowMs);
         // Level-triggered like the daemon's policy: if a fetch fails, another node eventually takes over.
-        if (_looking.Add(number)) World.At(World.NowMs + ChurnSetting.Hour, ChurnEvent.Look, number);
+        if (_scheduled.Add(number)) World.Schedule(World.NowMs + ChurnSettings.Hour, ChurnEventKind.Evaluate, number);
     }
 
-    private static long Believed(ChurnNode viewer, ChurnNode other) =>
-        (SplitMix64.Mix(viewer.Digest ^ other.Digest) & 1) == 0 ? other.FreeBytes : other.SaidFreeBytes;
+    private static long GetBelievedFreeBytes(ChurnNode viewer, ChurnNode other) =>
+        (SplitMix64.Mix(viewer.Digest ^ other.Digest) & 1) == 0 ? other.FreeBytes : other.ReportedFreeBytes;
 }

@@ -10,9 +10,9 @@ internal static class DurabilityRun
     /// Maximum factor between counted losses and the Markov chain's prediction from measured repair times. See
     /// docs/internals/durability.md.
     /// </summary>
-    public const double MaxOff = 2;
+    public const double MaxErrorFactor = 2;
 
-    private static readonly DurabilitySetting[] _settings =
+    private static readonly DurabilitySettings[] _settings =
     [
         new(2, 30, 90, 4_000, 300), new(2, 60, 180, 4_000, 300), new(3, 10, 60, 4_000, 300),
         new(3, 20, 120, 4_000, 300), new(4, 10, 60, 4_000, 300), new(5, 10, 60, 4_000, 300),
@@ -23,31 +23,34 @@ internal static class DurabilityRun
     {
         if (RunOptions.Parse(args, out _) is not { } options)
         {
-            errors.WriteLine(Help.Of("durability"));
+            errors.WriteLine(Help.GetText("durability"));
             return 2;
         }
         output.WriteLine("slices lost, of 4,000 among 300 nodes; ratio: counted / predicted");
         output.WriteLine("  N  life  days     predicted         counted     ratio   with the days measured   ratio");
-        var isOff = false;
+        var hasFailed = false;
         foreach (var setting in _settings)
         {
             var result = DurabilityTrial.Run(setting, options.FirstSeed, options.LastSeed, options.Jobs);
-            output.WriteLine(Line(setting, result));
-            output.WriteLine(Days(setting, result));
+            output.WriteLine(FormatResult(setting, result));
+            output.WriteLine(FormatRepairDays(setting, result));
             output.Flush();
-            isOff |= !result.IsNear || result.Counted > MaxOff * result.ByTable;
+            hasFailed |= !result.MatchesPrediction || result.Counted > MaxErrorFactor * result.PredictedFromTable;
         }
-        return isOff ? 1 : 0;
+        return hasFailed ? 1 : 0;
     }
 
-    private static string Line(DurabilitySetting setting, DurabilityResult result) => string.Create(
+    private static string FormatResult(DurabilitySettings setting, DurabilityResult result) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{setting.Copies,3}{setting.LifeDays,6}{setting.Days,6}{result.ByTable,14:0.0}{result.Counted,10:0.0} ± " +
-        $"{result.PlusMinus,-5:0.0}{result.Counted / result.ByTable,7:0.00}{result.ByStays,25:0.0}" +
-        $"{result.Counted / result.ByStays,8:0.00}");
+        $"{setting.Copies,3}{setting.LifeDays,6}{setting.Days,6}{result.PredictedFromTable,14:0.0}" +
+        $"{result.Counted,10:0.0} ± " +
+        $"{result.PlusMinus,-5:0.0}{result.Counted / result.PredictedFromTable,7:0.00}" +
+        $"{result.PredictedFromMeasured,25:0.0}" +
+        $"{result.Counted / result.PredictedFromMeasured,8:0.00}");
 
-    private static string Days(DurabilitySetting setting, DurabilityResult result) =>
+    private static string FormatRepairDays(DurabilitySettings setting, DurabilityResult result) =>
         "     days to one more, table and measured: " + string.Join("; ", Enumerable.Range(1, setting.Copies)
             .Select(k => string.Create(CultureInfo.InvariantCulture,
-                $"at {k} {RepairTimes.GetMeanDays(setting.Copies, k):0.##} {result.Stays.MeanDays(k):0.00}")));
+                $"at {k} {RepairTimes.GetMeanDays(setting.Copies, k):0.##} " +
+                $"{result.ReplicaDurations.GetMeanRepairDays(k):0.00}")));
 }

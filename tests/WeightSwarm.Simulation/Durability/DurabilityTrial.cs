@@ -9,32 +9,35 @@ namespace WeightSwarm.Simulation.Durability;
 /// <param name="Days">Length of a run in days.</param>
 /// <param name="Slices">Number of slices, each placed independently.</param>
 /// <param name="Nodes">Number of nodes at any time.</param>
-internal sealed record DurabilitySetting(int Copies, int LifeDays, int Days, int Slices, int Nodes)
+internal sealed record DurabilitySettings(int Copies, int LifeDays, int Days, int Slices, int Nodes)
 {
-    public ChurnSetting Churn => new()
+    public ChurnSettings Churn => new()
     {
         Nodes = Nodes,
         Slices = Slices,
         SlicesPerModel = 1,
         Days = Days,
         LifeDays = LifeDays,
-        Policy = new Policy(Copies, Timings.Real, DomainRule.Node, ChurnSetting.SliceBytes),
+        Policy = new Policy(Copies, Timings.Real, DomainRule.Node, ChurnSettings.SliceBytes),
     };
 }
 
 /// <summary>Counted and predicted slice losses.</summary>
 /// <param name="Counted">Mean over the seeds.</param>
 /// <param name="PlusMinus">Half-width of the 95 % confidence interval of that mean.</param>
-/// <param name="ByTable">The prediction that health reports, based on <see cref="RepairTimes"/>.</param>
-/// <param name="ByStays">The prediction based on measured repair times, including surplus replicas.</param>
-/// <param name="Stays">The measured repair times.</param>
+/// <param name="PredictedFromTable">The prediction that health reports, based on <see cref="RepairTimes"/>.</param>
+/// <param name="PredictedFromMeasured">The prediction based on measured repair times, including surplus
+/// replicas.</param>
+/// <param name="ReplicaDurations">The measured repair times.</param>
 internal sealed record DurabilityResult(
-    double Counted, double PlusMinus, double ByTable, double ByStays, ChurnStays Stays)
+    double Counted, double PlusMinus, double PredictedFromTable, double PredictedFromMeasured,
+    ReplicaDurations ReplicaDurations)
 {
     /// <summary>
     /// Whether the count matches the prediction within the factor given in docs/internals/durability.md.
     /// </summary>
-    public bool IsNear => Counted / ByStays is >= 1 / DurabilityRun.MaxOff and <= DurabilityRun.MaxOff;
+    public bool MatchesPrediction =>
+        Counted / PredictedFromMeasured is >= 1 / DurabilityRun.MaxErrorFactor and <= DurabilityRun.MaxErrorFactor;
 }
 
 /// <summary>
@@ -51,27 +54,27 @@ internal static class DurabilityTrial
         2.09,
     ];
 
-    public static DurabilityResult Run(DurabilitySetting setting, ulong firstSeed, ulong lastSeed, int jobs)
+    public static DurabilityResult Run(DurabilitySettings setting, ulong firstSeed, ulong lastSeed, int jobs)
     {
         var seeds = Enumerable.Range(0, (int)(lastSeed - firstSeed) + 1).Select(i => firstSeed + (ulong)i);
         var runs = seeds.AsParallel().AsOrdered().WithDegreeOfParallelism(jobs).Select(seed =>
         {
-            var world = new ChurnWorld(setting.Churn, seed, w => new OwnPolicy(w));
+            var world = new ChurnWorld(setting.Churn, seed, w => new DaemonPolicy(w));
             world.Run();
             return world.Figures;
         }).ToList();
-        var stays = new ChurnStays();
-        foreach (var run in runs) stays.Add(run.Stays);
+        var durations = new ReplicaDurations();
+        foreach (var run in runs) durations.Add(run.ReplicaDurations);
         var mean = runs.Average(r => (double)r.Lost);
         var spread = runs.Count < 2 ? double.PositiveInfinity
             : Math.Sqrt(runs.Sum(r => (r.Lost - mean) * (r.Lost - mean)) / (runs.Count - 1) / runs.Count);
         return new DurabilityResult(
             mean, spread * (runs.Count < 2 ? 1 : runs.Count - 2 < _t.Length ? _t[runs.Count - 2] : 2),
-            Predicted(setting, k => RepairTimes.GetMeanDays(setting.Copies, k), setting.Copies),
-            Predicted(setting, stays.MeanDays, ChurnStays.Most), stays);
+            PredictLosses(setting, k => RepairTimes.GetMeanDays(setting.Copies, k), setting.Copies),
+            PredictLosses(setting, durations.GetMeanRepairDays, ReplicaDurations.MaxCopies), durations);
     }
 
-    private static double Predicted(DurabilitySetting setting, Func<int, double> repairDays, int most) =>
-        setting.Slices * new BirthDeathChain(setting.LifeDays, repairDays, most)
+    private static double PredictLosses(DurabilitySettings setting, Func<int, double> repairDays, int maxCopies) =>
+        setting.Slices * new BirthDeathChain(setting.LifeDays, repairDays, maxCopies)
             .ComputeLossWithin(setting.Copies, setting.Days);
 }

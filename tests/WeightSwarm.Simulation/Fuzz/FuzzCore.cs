@@ -11,7 +11,7 @@ namespace WeightSwarm.Simulation.Fuzz;
 /// <summary>Feeds mutated frames to a complete core, reconnecting whenever the peer is dropped.</summary>
 internal sealed class FuzzCore(FuzzRecords records)
 {
-    private const int InputsOfACore = 5_000, InputsOfATick = 50;
+    private const int InputsPerCore = 5_000, InputsPerTick = 50;
 
     private SwarmCore? _core;
     private Instant _now = FuzzRecords.Now;
@@ -19,9 +19,9 @@ internal sealed class FuzzCore(FuzzRecords records)
     private int _peer, _inputs;
 
     /// <summary>Creates a sample frame of every kind.</summary>
-    public List<byte[]> Frames()
+    public List<byte[]> CreateFrames()
     {
-        var envelopes = records.Envelopes();
+        var envelopes = records.CreateEnvelopes();
         var push = new V1.Push();
         push.Envelopes.AddRange(envelopes.Select(e => ByteString.CopyFrom(e)));
         var id = ByteString.CopyFrom(new byte[Hash256.Size]);
@@ -29,7 +29,7 @@ internal sealed class FuzzCore(FuzzRecords records)
         index.Add(new IndexItem(1, Hash256.Compute([1])));
         V1.Frame[] frames =
         [
-            Hello(), new() { Push = push }, new() { Push = new V1.Push { Envelopes = { push.Envelopes[1] } } },
+            CreateHello(), new() { Push = push }, new() { Push = new V1.Push { Envelopes = { push.Envelopes[1] } } },
             new() { IHave = new V1.IHave { Ids = { 1, 2, 3 } } }, new() { Graft = new V1.Graft { Ids = { 1, 2 } } },
             new() { Prune = new V1.Prune() }, new() { Ping = new V1.Ping { Nonce = 1 } },
             new() { Pong = new V1.Pong { Nonce = 1, UnixMs = 2 } },
@@ -46,7 +46,7 @@ internal sealed class FuzzCore(FuzzRecords records)
     /// <summary>Parses a frame and passes it to the core. Returns false if it is malformed.</summary>
     public bool Read(byte[] bytes)
     {
-        if (_inputs++ % InputsOfACore == 0) Begin();
+        if (_inputs++ % InputsPerCore == 0) ResetCore();
         V1.Frame frame;
         try
         {
@@ -58,19 +58,20 @@ internal sealed class FuzzCore(FuzzRecords records)
         }
         if (!_core!.Peers.Any()) Connect();
         _core.Handle(new CoreInput.FrameArrived(new SessionId(_session), frame), _now);
-        if (_inputs % InputsOfATick != 0) return true;
+        if (_inputs % InputsPerTick != 0) return true;
         _now = _now.Plus(500);
         _core.Handle(new CoreInput.Tick(), _now);
         return true;
     }
 
-    private void Begin()
+    private void ResetCore()
     {
         _core = new SwarmCore(
             new CoreDependencies(
-                FuzzRecords.Network, new SimKey(78, 0), new GullibleVerifier(), new SimDisk(1L << 40), 1, new byte[32]),
+                FuzzRecords.Network, new SimKey(78, 0), new AcceptAllVerifier(), new SimDisk(1L << 40), 1,
+                new byte[32]),
             _now);
-        foreach (var envelope in records.Envelopes().Take(2))
+        foreach (var envelope in records.CreateEnvelopes().Take(2))
             _core.Handle(new CoreInput.RecordsRestored([envelope]), _now);
     }
 
@@ -80,12 +81,12 @@ internal sealed class FuzzCore(FuzzRecords records)
         var remote = new IPEndPoint(new IPAddress([10, 0, (byte)(_peer >> 8), (byte)_peer]), 7000);
         _core!.Handle(
             new CoreInput.SessionOpened(new SessionId(_session), new SimKey(79, ++_peer).Id, false, remote), _now);
-        _core.Handle(new CoreInput.FrameArrived(new SessionId(_session), Hello()), _now);
+        _core.Handle(new CoreInput.FrameArrived(new SessionId(_session), CreateHello()), _now);
         var link = new V1.Frame { Neighbour = new V1.Neighbour { Active = true } };
         _core.Handle(new CoreInput.FrameArrived(new SessionId(_session), link), _now);
     }
 
-    private static V1.Frame Hello() => new()
+    private static V1.Frame CreateHello() => new()
     {
         Hello = new V1.Hello
         {

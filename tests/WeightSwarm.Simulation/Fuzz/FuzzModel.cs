@@ -14,10 +14,10 @@ internal sealed class FuzzModel
     {
         byte[] small = new byte[100], large = new byte[PieceBytes + 50];
         large.AsSpan().Fill(7);
-        byte[] layer = [.. LeafOf(large.AsSpan(0, PieceBytes)), .. LeafOf(large.AsSpan(PieceBytes))];
+        byte[] layer = [.. HashLeaf(large.AsSpan(0, PieceBytes)), .. HashLeaf(large.AsSpan(PieceBytes))];
         HashedFile[] files =
         [
-            new("a", small.Length, MerkleTree.ComputeSmallFileRoot(LeafOf(small)), default),
+            new("a", small.Length, MerkleTree.ComputeSmallFileRoot(HashLeaf(small)), default),
             new("b/c", large.Length, MerkleTree.ComputeLargeFileRoot(layer, PieceBytes), layer),
         ];
         var result = MetainfoBuilder.Build("model", PieceBytes, files, new byte[60], out var torrent);
@@ -25,7 +25,7 @@ internal sealed class FuzzModel
         Torrent = torrent;
         Manifest = Manifest.Create(Metainfo, [Hash256.Compute(small), Hash256.Compute(large)]);
         Leaves = SliceLeafMap.Create(Metainfo, Metainfo.Pieces);
-        Entry = EntryOf();
+        Entry = CreateEntry();
         Challenge = new PossessionChallenge(new Nonce(default), Metainfo.InfoHashV2, 0, 1);
         var place = LeafDraw.Select(Leaves, Challenge.Nonce, Challenge.Model, 0, 1)[0];
         byte[][] pieces = [small, large[..PieceBytes], large[PieceBytes..]];
@@ -40,7 +40,7 @@ internal sealed class FuzzModel
     public PossessionChallenge Challenge { get; }
     public LeafProof Proof { get; }
 
-    private Entry EntryOf() => new()
+    private Entry CreateEntry() => new()
     {
         ModelId = Metainfo.InfoHashV2,
         Model = "org/model",
@@ -58,5 +58,5 @@ internal sealed class FuzzModel
         SliceLeaves = [3],
     };
 
-    private static byte[] LeafOf(ReadOnlySpan<byte> block) => MerkleTree.HashLeaf(block).ToArray();
+    private static byte[] HashLeaf(ReadOnlySpan<byte> block) => MerkleTree.HashLeaf(block).ToArray();
 }

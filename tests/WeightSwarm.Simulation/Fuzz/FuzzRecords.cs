@@ -15,37 +15,37 @@ internal sealed class FuzzRecords(FuzzModel model)
     public static Instant Now { get; } = new(86_400_000, SimWorld.EpochUnixMs);
 
     /// <summary>Creates a sample subject and body for each kind.</summary>
-    public IEnumerable<(RecordKind Kind, byte[] Subject, IMessage Body)> Bodies()
+    public IEnumerable<(RecordKind Kind, byte[] Subject, IMessage Body)> CreateBodies()
     {
-        var about = model.Entry.ModelId.ToArray();
+        var modelSubject = model.Entry.ModelId.ToArray();
         var slice = RecordBodies.CreateSliceSubject(model.Entry.ModelId, 0);
         var node = new V1.Node { DonatedBytes = 1 << 30, FreeBytes = 1 << 30, Operator = "o", Site = "s" };
         node.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, 9, 1), GossipPort = 7000 });
         var rules = Policy.Default with { Timings = Timings.Drill, Domains = DomainRule.Node };
         yield return (RecordKind.Charter, [], RecordBodies.MapCharter("x", rules));
-        yield return (RecordKind.Entry, about, RecordBodies.MapEntry(model.Entry));
+        yield return (RecordKind.Entry, modelSubject, RecordBodies.MapEntry(model.Entry));
         yield return (RecordKind.Node, [], node);
-        yield return (RecordKind.Holding, about, new V1.Holding { Verified = ByteString.CopyFrom(1) });
+        yield return (RecordKind.Holding, modelSubject, new V1.Holding { Verified = ByteString.CopyFrom(1) });
         yield return (RecordKind.Claim, slice, new V1.Claim { Score = 1, ProgressPercent = 5 });
         yield return (RecordKind.ReleaseIntent, slice, new V1.ReleaseIntent { TicketMs = 1, Reason = "r" });
-        yield return (RecordKind.Observation, about, new V1.Observation { Down = true, SinceMs = 1 });
+        yield return (RecordKind.Observation, modelSubject, new V1.Observation { Down = true, SinceMs = 1 });
         yield return (RecordKind.Renewal, [], Renewals.Write([1, 1UL << 63]));
         yield return (RecordKind.AuditReport, [], new V1.AuditReport
         {
             Passes = { new V1.AuditPass { Copy = 1, Slices = ByteString.CopyFrom(1), Ago = 2 } },
         });
-        yield return (RecordKind.Proposal, about, RecordBodies.MapProposal(model.Entry, "note"));
+        yield return (RecordKind.Proposal, modelSubject, RecordBodies.MapProposal(model.Entry, "note"));
         yield return (
             RecordKind.Refusal, RecordBodies.CreateRefusalSubject(model.Entry.ModelId, Founder.Id),
             new V1.Refusal { Model = model.Entry.Model, Reason = "r" });
         yield return (
-            RecordKind.OriginReport, about,
+            RecordKind.OriginReport, modelSubject,
             new V1.OriginReport { State = V1.OriginState.Moved, Detail = "org/new", SinceMs = 1, LookedMs = 2 });
-        yield return ((RecordKind)99, about, new V1.Observation { Down = true, SinceMs = 1 });
+        yield return ((RecordKind)99, modelSubject, new V1.Observation { Down = true, SinceMs = 1 });
     }
 
     /// <summary>Creates an envelope of each kind, signed by the founder.</summary>
-    public List<byte[]> Envelopes() => [.. Bodies().Select(b => EnvelopeCodec.Write(
+    public List<byte[]> CreateEnvelopes() => [.. CreateBodies().Select(b => EnvelopeCodec.Write(
         Founder, Network, b.Kind, b.Subject, b.Body, 1, Now.UnixMs, 20_000).Bytes.ToArray())];
 
     /// <summary>
@@ -76,7 +76,7 @@ internal sealed class FuzzRecords(FuzzModel model)
     /// <summary>
     /// Creates a parser that wraps a body in a valid envelope, so that mutations affect only the body.
     /// </summary>
-    public static Func<byte[], bool> BodyOf(RecordKind kind, byte[] subject) => body => Read(new V1.Envelope
+    public static Func<byte[], bool> CreateBodyParser(RecordKind kind, byte[] subject) => body => Read(new V1.Envelope
     {
         Author = ByteString.CopyFrom(Founder.PublicKey),
         Kind = (uint)kind,

@@ -37,9 +37,9 @@ internal static class FuzzRun
             errors.WriteLine($"invalid option \"{options[i]} {value}\"");
             return 2;
         }
-        var targets = FuzzTargets.Make().Where(t => only.Length == 0 || t.Name == only).ToList();
+        var targets = FuzzTargets.Create().Where(t => only.Length == 0 || t.Name == only).ToList();
         if (targets.Count > 0) return RunAll(targets, inputs, seed, output);
-        var names = string.Join(", ", FuzzTargets.Make().Select(t => t.Name));
+        var names = string.Join(", ", FuzzTargets.Create().Select(t => t.Name));
         errors.WriteLine($"unknown target \"{only}\"; the targets are {names}");
         return 2;
     }
@@ -48,7 +48,7 @@ internal static class FuzzRun
     /// Fuzzes one target until the first exception, hang or excessive allocation. An input counts as a hang after the
     /// given timeout, by default one minute.
     /// </summary>
-    public static FuzzResult Of(FuzzTarget target, long inputs, ulong seed, TimeSpan? hangTimeout = null)
+    public static FuzzResult RunTarget(FuzzTarget target, long inputs, ulong seed, TimeSpan? hangTimeout = null)
     {
         FuzzResult? result = null;
         Tuple<long, byte[]>? current = null;
@@ -78,7 +78,7 @@ internal static class FuzzRun
         {
             var bytes = mutator.Mutate(target.Samples, target.Tokens);
             starting(Tuple.Create(done, bytes));
-            var (allocated, began) = (GC.GetAllocatedBytesForCurrentThread(), watch.ElapsedMilliseconds);
+            var (allocated, startedMs) = (GC.GetAllocatedBytesForCurrentThread(), watch.ElapsedMilliseconds);
             try
             {
                 if (target.Read(bytes)) accepted++;
@@ -90,7 +90,7 @@ internal static class FuzzRun
             worstBytes = Math.Max(worstBytes, GC.GetAllocatedBytesForCurrentThread() - allocated);
             if (worstBytes >= target.MaxAllocatedBytes)
                 crash ??= Describe(target, seed, done, bytes, $"allocated {worstBytes} bytes");
-            var tookMs = watch.ElapsedMilliseconds - began;
+            var tookMs = watch.ElapsedMilliseconds - startedMs;
             worstMs = Math.Max(worstMs, tookMs);
             if (tookMs > MaxMilliseconds) crash ??= Describe(target, seed, done, bytes, $"took {tookMs} ms");
         }
@@ -104,7 +104,7 @@ internal static class FuzzRun
         var crashed = false;
         foreach (var target in targets)
         {
-            var result = Of(target, Math.Max(1, inputs / targets.Count), seed);
+            var result = RunTarget(target, Math.Max(1, inputs / targets.Count), seed);
             total += result.Inputs;
             crashed |= result.Crash is not null;
             output.WriteLine(

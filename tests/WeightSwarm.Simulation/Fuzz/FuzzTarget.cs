@@ -14,7 +14,7 @@ internal sealed record FuzzTarget(string Name, IReadOnlyList<byte[]> Samples, Fu
 }
 
 /// <summary>Accepts every signature, so that fuzzing reaches the code behind the check.</summary>
-internal sealed class GullibleVerifier : Core.Common.Identity.ISignatureVerifier
+internal sealed class AcceptAllVerifier : Core.Common.Identity.ISignatureVerifier
 {
     public bool Verify(ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) => true;
 }

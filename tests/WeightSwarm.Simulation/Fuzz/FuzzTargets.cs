@@ -15,52 +15,53 @@ namespace WeightSwarm.Simulation.Fuzz;
 internal static class FuzzTargets
 {
     /// <summary>Creates fresh targets. A target may keep state between inputs.</summary>
-    public static IReadOnlyList<FuzzTarget> Make()
+    public static IReadOnlyList<FuzzTarget> Create()
     {
         var model = new FuzzModel();
         var records = new FuzzRecords(model);
         var core = new FuzzCore(records);
         return
         [
-            new FuzzTarget("frame", core.Frames(), core.Read),
-            new FuzzTarget("envelope", records.Envelopes(), FuzzRecords.Read),
-            .. records.Bodies().Where(b => Enum.IsDefined(b.Kind)).Select(b => new FuzzTarget(
-                $"body-{b.Kind}", [b.Body.ToByteArray()], FuzzRecords.BodyOf(b.Kind, b.Subject))),
-            new FuzzTarget("invite", Invites(), InviteText),
-            new FuzzTarget("invite-bytes", [.. Invites().Select(InviteBytes)], SealedInvite),
+            new FuzzTarget("frame", core.CreateFrames(), core.Read),
+            new FuzzTarget("envelope", records.CreateEnvelopes(), FuzzRecords.Read),
+            .. records.CreateBodies().Where(b => Enum.IsDefined(b.Kind)).Select(b => new FuzzTarget(
+                $"body-{b.Kind}", [b.Body.ToByteArray()], FuzzRecords.CreateBodyParser(b.Kind, b.Subject))),
+            new FuzzTarget("invite", CreateInvites(), ParseInviteText),
+            new FuzzTarget("invite-bytes", [.. CreateInvites().Select(GetInvitePayload)], ParseInvitePayload),
             new FuzzTarget("bencode", [model.Torrent], b =>
                 BencodeDocument.Parse(b, BencodeLimits.Default, out _) is not null),
             new FuzzTarget("torrent", [model.Torrent], b => Metainfo.Parse(b).Metainfo is not null),
             new FuzzTarget("manifest", [model.Manifest.ToBytes().ToArray()], b =>
                 Manifest.Parse(b).Manifest is not null),
-            Ranges(),
-            Answers(model),
+            CreateRangesTarget(),
+            CreateAnswerTarget(model),
             new FuzzTarget("challenge", [model.Challenge.ToMessage().ToByteArray()], b =>
                 TryParse(V1.Challenge.Parser, b) is { } challenge && PossessionChallenge.Read(challenge) is not null),
         ];
     }
 
-    private static List<byte[]> Invites()
+    private static List<byte[]> CreateInvites()
     {
         IPEndPoint[] addresses = [new(IPAddress.Parse("203.0.113.7"), 9), new(IPAddress.Parse("2001:db8::1"), 65535)];
         return [.. Enumerable.Range(0, 3).Select(count => Encoding.ASCII.GetBytes(
             new Invite(FuzzRecords.Network, [.. addresses.Take(count)]).ToString()))];
     }
 
-    private static bool InviteText(byte[] bytes) => Invite.Parse(Encoding.Latin1.GetString(bytes), out _) is not null;
+    private static bool ParseInviteText(byte[] bytes) =>
+        Invite.Parse(Encoding.Latin1.GetString(bytes), out _) is not null;
 
     /// <summary>Returns an invite's payload: the bytes after "wsw1", without the checksum.</summary>
-    private static byte[] InviteBytes(byte[] text)
+    private static byte[] GetInvitePayload(byte[] text)
     {
         if (!Base32.TryDecode(Encoding.ASCII.GetString(text).AsSpan(4), out var bytes))
             throw new InvalidOperationException("not an invite");
         return bytes[..^4];
     }
 
-    private static bool SealedInvite(byte[] bytes) =>
+    private static bool ParseInvitePayload(byte[] bytes) =>
         Invite.Parse("wsw1" + Base32.Encode([.. bytes, .. Hash256.Compute(bytes).ToArray()[..4]]), out _) is not null;
 
-    private static FuzzTarget Ranges()
+    private static FuzzTarget CreateRangesTarget()
     {
         RecordIndex mine = new(), theirs = new();
         for (var i = 0; i < 300; i++)
@@ -80,9 +81,9 @@ internal static class FuzzTargets
         });
     }
 
-    private static FuzzTarget Answers(FuzzModel model)
+    private static FuzzTarget CreateAnswerTarget(FuzzModel model)
     {
-        var (key, verifier) = (new SimKey(80, 0), new GullibleVerifier());
+        var (key, verifier) = (new SimKey(80, 0), new AcceptAllVerifier());
         var answer = PossessionAnswer.Create(
             key, FuzzRecords.Network, model.Challenge, V1.AnswerState.Held, [model.Proof], 0);
         return new FuzzTarget("answer", [answer.ToByteArray()], bytes =>

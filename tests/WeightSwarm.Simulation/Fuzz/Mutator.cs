@@ -13,21 +13,21 @@ internal sealed class Mutator(SplitMix64 random)
     {
         List<byte> bytes = [.. Pick(samples)];
         for (var times = 1 + random.NextBelow(4); times > 0; times--)
-            if (tokens.Count > 0 && Below(2) == 0)
-                bytes.InsertRange(Below(bytes.Count + 1), Encoding.UTF8.GetBytes(tokens[Below(tokens.Count)]));
+            if (tokens.Count > 0 && NextBelow(2) == 0)
+                bytes.InsertRange(NextBelow(bytes.Count + 1), Encoding.UTF8.GetBytes(tokens[NextBelow(tokens.Count)]));
             else Change(bytes, Pick(samples));
         if (bytes.Count > MaxBytes) bytes.RemoveRange(MaxBytes, bytes.Count - MaxBytes);
         return [.. bytes];
     }
 
-    private byte[] Pick(IReadOnlyList<byte[]> samples) => samples[Below(samples.Count)];
+    private byte[] Pick(IReadOnlyList<byte[]> samples) => samples[NextBelow(samples.Count)];
 
-    private int Below(int bound) => (int)random.NextBelow(Math.Max(1, bound));
+    private int NextBelow(int bound) => (int)random.NextBelow(Math.Max(1, bound));
 
     private void Change(List<byte> bytes, byte[] other)
     {
-        var at = Below(bytes.Count);
-        var length = Math.Min(1 + Below(40), bytes.Count - at);
+        var at = NextBelow(bytes.Count);
+        var length = Math.Min(1 + NextBelow(40), bytes.Count - at);
         if (bytes.Count == 0)
         {
             bytes.Add((byte)random.Next());
@@ -35,36 +35,36 @@ internal sealed class Mutator(SplitMix64 random)
         }
         switch (random.NextBelow(10))
         {
-            case 0: bytes[at] ^= (byte)(1 << Below(8)); break;
+            case 0: bytes[at] ^= (byte)(1 << NextBelow(8)); break;
             case 1: bytes[at] = (byte)random.Next(); break;
             case 2: bytes.Insert(at, (byte)random.Next()); break;
             case 3: bytes.RemoveRange(at, length); break;
             case 4: bytes.RemoveRange(at, bytes.Count - at); break;
             case 5: bytes.InsertRange(at, bytes.GetRange(at, length)); break;
             case 6: Splice(bytes, at, other); break;
-            case 7: Fill(bytes, at, (byte)(Below(3) switch { 0 => 0xFF, 1 => 0, _ => 0x7F })); break;
-            case 8: bytes.InsertRange(at, Varint()); break;
-            default: bytes[at] = (byte)"0123456789:deil/.-"[Below(18)]; break;
+            case 7: Fill(bytes, at, (byte)(NextBelow(3) switch { 0 => 0xFF, 1 => 0, _ => 0x7F })); break;
+            case 8: bytes.InsertRange(at, NextVarint()); break;
+            default: bytes[at] = (byte)"0123456789:deil/.-"[NextBelow(18)]; break;
         }
     }
 
     private void Splice(List<byte> bytes, int at, byte[] other)
     {
-        var from = Below(other.Length);
-        var part = other.AsSpan(from, Math.Min(1 + Below(60), other.Length - from));
+        var from = NextBelow(other.Length);
+        var part = other.AsSpan(from, Math.Min(1 + NextBelow(60), other.Length - from));
         bytes.RemoveRange(at, Math.Min(part.Length, bytes.Count - at));
         bytes.InsertRange(at, part.ToArray());
     }
 
     private void Fill(List<byte> bytes, int at, byte value)
     {
-        for (var i = at; i < Math.Min(at + (1 << Below(5)), bytes.Count); i++) bytes[i] = value;
+        for (var i = at; i < Math.Min(at + (1 << NextBelow(5)), bytes.Count); i++) bytes[i] = value;
     }
 
     /// <summary>Returns a protobuf varint near a power of two, which produces huge lengths and tags.</summary>
-    private byte[] Varint()
+    private byte[] NextVarint()
     {
-        var value = (1UL << Below(64)) + (ulong)random.NextBelow(3) - 1;
+        var value = (1UL << NextBelow(64)) + (ulong)random.NextBelow(3) - 1;
         List<byte> bytes = [];
         for (; value >= 0x80; value >>= 7) bytes.Add((byte)(value | 0x80));
         bytes.Add((byte)value);

@@ -11,46 +11,46 @@ namespace WeightSwarm.Simulation.Hostile;
 /// </summary>
 internal sealed class GarbageFrames(SimWorld world, ulong seed)
 {
-    private const int RecordsPerPush = 40, IdsPerPromise = 500;
+    private const int RecordsPerPush = 40, IdsPerAnnouncement = 500;
 
     private readonly SplitMix64 _random = new(seed);
 
     /// <summary>One generator for each kind.</summary>
     public IReadOnlyList<Func<Frame>> All =>
-        [Forged, FromTheFuture, FalsePromise, Pings];
+        [CreateForged, CreateFutureDated, CreateFalseAnnouncement, CreatePing];
 
     /// <summary>Creates a push of records with invalid signatures.</summary>
-    public Frame Forged() => Records(0);
+    public Frame CreateForged() => CreatePush(0);
 
-    private Frame FromTheFuture() => Records(1L << 40);
+    private Frame CreateFutureDated() => CreatePush(1L << 40);
 
-    private Frame Pings() => new() { Ping = new Ping { Nonce = _random.Next() } };
+    private Frame CreatePing() => new() { Ping = new Ping { Nonce = _random.Next() } };
 
-    private Frame FalsePromise()
+    private Frame CreateFalseAnnouncement()
     {
         var have = new IHave();
-        for (var i = 0; i < IdsPerPromise; i++) have.Ids.Add(_random.Next());
+        for (var i = 0; i < IdsPerAnnouncement; i++) have.Ids.Add(_random.Next());
         return new Frame { IHave = have };
     }
 
-    private Frame Records(long aheadMs)
+    private Frame CreatePush(long aheadMs)
     {
         var now = (ulong)(SimWorld.EpochUnixMs + world.NowMs + aheadMs);
         var push = new Push();
         for (var i = 0; i < RecordsPerPush; i++)
             push.Envelopes.Add(new Envelope
             {
-                Author = Noise(91),
+                Author = NextRandomBytes(91),
                 Kind = (uint)RecordKind.Holding,
                 Seq = now,
                 IssuedMs = now,
                 TtlS = 30,
-                Signature = Noise(70),
+                Signature = NextRandomBytes(70),
             }.ToByteString());
         return new Frame { Push = push };
     }
 
-    private ByteString Noise(int bytes)
+    private ByteString NextRandomBytes(int bytes)
     {
         var noise = new byte[bytes];
         _random.Fill(noise);

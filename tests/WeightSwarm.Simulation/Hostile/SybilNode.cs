@@ -20,7 +20,7 @@ internal sealed class SybilNode : IHostile
     private readonly SimWorld _world;
     private readonly SimKey _key;
     private readonly SortedDictionary<SessionId, bool> _open = [];
-    private readonly SortedDictionary<RecordKey, Core.Protocol.Records.Record> _said = [];
+    private readonly SortedDictionary<RecordKey, Core.Protocol.Records.Record> _published = [];
     private ulong _seq;
 
     public SybilNode(SimWorld world, int number)
@@ -34,27 +34,27 @@ internal sealed class SybilNode : IHostile
     private long UnixMs => SimWorld.EpochUnixMs + _world.NowMs;
 
     /// <summary>Connects to an honest node.</summary>
-    public void Dial(int honest) => _world.Net.Dial(Number, _world.Net.AddressOf(honest), null);
+    public void Dial(int honest) => _world.Net.Dial(Number, _world.Net.GetAddress(honest), null);
 
     /// <summary>Signs a record and pushes it on all current and future streams.</summary>
-    public void Say(RecordKind kind, byte[] subject, IMessage body, long ttlMs)
+    public void Publish(RecordKind kind, byte[] subject, IMessage body, long ttlMs)
     {
         _seq = Math.Max(_seq + 1, (ulong)UnixMs);
         var record = EnvelopeCodec.Write(_key, _world.Network, kind, subject, body, _seq, UnixMs, ttlMs);
-        _said[record.Key] = record;
+        _published[record.Key] = record;
         foreach (var session in _open.Keys) Push(session, [record]);
     }
 
     /// <summary>Renews its node record and holdings.</summary>
-    public void SayAgain()
+    public void RenewRecords()
     {
-        SayNode();
-        foreach (var old in _said.Values.Where(r => r.Kind == RecordKind.Holding).ToList())
-            Say(old.Kind, old.Subject.ToArray(), RecordBodies.ReadHolding(old), _world.Timings.LeaseTtlMs);
+        PublishNode();
+        foreach (var old in _published.Values.Where(r => r.Kind == RecordKind.Holding).ToList())
+            Publish(old.Kind, old.Subject.ToArray(), RecordBodies.ReadHolding(old), _world.Timings.LeaseTtlMs);
     }
 
     /// <summary>Publishes a node record with ample free space.</summary>
-    public void SayNode() => Say(RecordKind.Node, [], new V1.Node
+    public void PublishNode() => Publish(RecordKind.Node, [], new V1.Node
     {
         DonatedBytes = 1UL << 40,
         FreeBytes = 1UL << 40,
@@ -64,7 +64,7 @@ internal sealed class SybilNode : IHostile
         {
             new Endpoint
             {
-                Ip = ByteString.CopyFrom(_world.Net.AddressOf(Number).Address.GetAddressBytes()),
+                Ip = ByteString.CopyFrom(_world.Net.GetAddress(Number).Address.GetAddressBytes()),
                 GossipPort = GossipPort,
                 TorrentPort = 7001,
             },
@@ -72,21 +72,21 @@ internal sealed class SybilNode : IHostile
     }, _world.Timings.LeaseTtlMs);
 
     /// <summary>Publishes a holding for the whole model, which it really stores until it vanishes.</summary>
-    public void SayHolding(Core.Content.Models.Entry entry)
+    public void PublishHolding(Core.Content.Models.Entry entry)
     {
         var disk = _world.Nodes[Number].Disk;
         disk.QuotaBytes = 1L << 50;
         for (var slice = 0; slice < entry.Slices; slice++)
             if (!disk.Has(entry.ModelId, slice))
                 disk.Intact.Add((entry.ModelId, slice), 1);
-        Say(RecordKind.Holding, entry.ModelId.ToArray(),
+        Publish(RecordKind.Holding, entry.ModelId.ToArray(),
             new Holding { Verified = ByteString.CopyFrom(SliceSet.All(entry.Slices).ToBitmap()) },
             _world.Timings.LeaseTtlMs);
     }
 
     /// <summary>Publishes a claim with a score that outranks all others.</summary>
-    public void SayClaim(Core.Content.Models.Entry entry, int slice, int percent, SliceProgressMap? parts = null) =>
-        Say(
+    public void PublishClaim(Core.Content.Models.Entry entry, int slice, int percent, SliceProgressMap? parts = null) =>
+        Publish(
         RecordKind.Claim, RecordBodies.CreateSliceSubject(entry.ModelId, slice), new Claim
         {
             Score = (ulong)Number,
@@ -96,17 +96,17 @@ internal sealed class SybilNode : IHostile
         }, _world.Timings.U2.ClaimTtlMs);
 
     /// <summary>Reports a node as down, regardless of its real state.</summary>
-    public void SayDown(Core.Common.Identity.NodeId subject) => Say(
+    public void ReportDown(Core.Common.Identity.NodeId subject) => Publish(
         RecordKind.Observation, subject.Hash.ToArray(), new Observation { Down = true, SinceMs = (ulong)UnixMs },
         24 * 3_600_000);
 
-    public void Happened(CoreInput input)
+    public void OnConnectionEvent(CoreInput input)
     {
-        if (input is CoreInput.SessionOpened opened) Greet(opened);
+        if (input is CoreInput.SessionOpened opened) Handshake(opened);
         else if (input is CoreInput.SessionClosed closed) _open.Remove(closed.Session);
     }
 
-    public void Arrived(SessionId session, Frame frame)
+    public void OnFrame(SessionId session, Frame frame)
     {
         if (frame.KindCase == Frame.KindOneofCase.Ping)
             Send(session, new Frame { Pong = new Pong { Nonce = frame.Ping.Nonce, UnixMs = (ulong)UnixMs } });
@@ -116,7 +116,7 @@ internal sealed class SybilNode : IHostile
             _open.Remove(session);
     }
 
-    private void Greet(CoreInput.SessionOpened opened)
+    private void Handshake(CoreInput.SessionOpened opened)
     {
         _open[opened.Session] = false;
         Send(opened.Session, new Frame
@@ -131,7 +131,7 @@ internal sealed class SybilNode : IHostile
             },
         });
         if (opened.Outbound) Link(opened.Session);
-        Push(opened.Session, _said.Values);
+        Push(opened.Session, _published.Values);
     }
 
     private void Link(SessionId session)

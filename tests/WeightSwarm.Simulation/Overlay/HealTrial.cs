@@ -17,30 +17,30 @@ internal static class HealTrial
     {
         var world = new OverlayWorld(seed, nodes);
         var newest = Enumerable.Range(0, nodes > 2_000 ? 200 : Math.Min(nodes, MaxAuthors))
-            .Select(world.NodeRecord).ToArray();
-        world.GiveAll(newest);
+            .Select(world.CreateNodeRecord).ToArray();
+        world.Preload(newest);
         world.StartAll(nodes <= 256 ? nodes : 48, monitors: 8);
         world.RunFor(7 * Minute);
         var half = world.Random.Pick(nodes, nodes / 2).ToHashSet();
         var cutMs = nodes <= 2_000 ? 24 * Hour : 2 * Hour;
         for (var author = 0; author < newest.Length; author++)
         {
-            var speaker = author;
+            var publisher = author;
             world.In(world.Random.NextBelow(cutMs - Minute), () =>
             {
-                newest[speaker] = world.NodeRecord(speaker);
-                world.Nodes[speaker].Publish(newest[speaker]);
+                newest[publisher] = world.CreateNodeRecord(publisher);
+                world.Nodes[publisher].Publish(newest[publisher]);
             });
         }
-        world.Cut(node => half.Contains(node) ? 1 : 0);
+        world.Partition(node => half.Contains(node) ? 1 : 0);
         world.RunFor(cutMs);
-        var (records, bytes) = Lacking(world, newest);
+        var (records, bytes) = CountMissing(world, newest);
         progress?.WriteLine($"partitioned for {cutMs / Hour} h: {world.Events} events, {records} records missing");
         if (records < nodes * (long)newest.Length / 4)
             throw new ScenarioFailedException($"only {records} records are missing, so the partition had no effect");
         world.Net.ClearCounts();
-        world.Cut(null);
-        var healedMs = world.RunUntil(15 * Minute, Second, () => Lacking(world, newest).Records == 0);
+        world.Partition(null);
+        var healedMs = world.RunUntil(15 * Minute, Second, () => CountMissing(world, newest).Records == 0);
         figures["offences"] = world.Nodes.Sum(n => n.Violations);
         figures["hours of the cut"] = cutMs / Hour;
         figures["records that each lacks at the end of the cut"] = records / nodes;
@@ -51,7 +51,7 @@ internal static class HealTrial
     }
 
     /// <summary>Counts the missing records and their bytes over all nodes.</summary>
-    private static (long Records, long Bytes) Lacking(OverlayWorld world, Record[] newest)
+    private static (long Records, long Bytes) CountMissing(OverlayWorld world, Record[] newest)
     {
         long records = 0, bytes = 0;
         foreach (var node in world.Nodes)

@@ -12,7 +12,7 @@ namespace WeightSwarm.Simulation.Overlay;
 internal static class JoinTrial
 {
     private const long Second = 1_000, Minute = 60 * Second, Day = 86_400 * Second;
-    private const int Veterans = 6, HoldingsOfOne = 2;
+    private const int SyncedNodes = 6, HoldingsPerNode = 2;
 
     /// <param name="seed">The random seed.</param>
     /// <param name="members">Number of members.</param>
@@ -24,14 +24,15 @@ internal static class JoinTrial
         ulong seed, int members, bool renewed, SortedDictionary<string, long> figures, TextWriter? progress,
         int? buckets = null)
     {
-        var world = new OverlayWorld(seed, Veterans + 1);
-        var newcomer = world.Nodes[Veterans];
-        var charter = world.Charter();
-        var records = Enumerable.Range(Veterans + 1, members)
-            .SelectMany(m => renewed ? RenewedOf(world, seed, m, buckets) : RecordsOf(world, seed, m, Day, buckets))
+        var world = new OverlayWorld(seed, SyncedNodes + 1);
+        var newcomer = world.Nodes[SyncedNodes];
+        var charter = world.CreateCharter();
+        var records = Enumerable.Range(SyncedNodes + 1, members)
+            .SelectMany(m => renewed ? CreateRenewedRecords(world, seed, m, buckets)
+                : CreateRecords(world, seed, m, Day, buckets))
             .Where(r => buckets is null || Bucket.Compute(r, Bucket.MaxBits) < buckets).ToList();
-        var addresses = Enumerable.Range(0, Veterans).Select(OverlayNet.AddressOf).ToList();
-        foreach (var node in world.Nodes.Take(Veterans))
+        var addresses = Enumerable.Range(0, SyncedNodes).Select(OverlayNet.GetAddress).ToList();
+        foreach (var node in world.Nodes.Take(SyncedNodes))
         {
             node.Records.Offer(charter, world.Now);
             foreach (var record in records) node.Records.Offer(record, world.Now);
@@ -46,13 +47,13 @@ internal static class JoinTrial
         figures["records"] = everything;
         figures["bytes of the records"] = records.Sum(r => (long)r.Bytes.Length);
         figures["ms until it knows them"] = ms;
-        figures["bytes received until then"] = world.Net.SentTo[Veterans];
-        figures["bytes sent until then"] = world.Net.SentBy[Veterans];
+        figures["bytes received until then"] = world.Net.SentTo[SyncedNodes];
+        figures["bytes sent until then"] = world.Net.SentBy[SyncedNodes];
     }
 
-    private static IEnumerable<Record> RenewedOf(OverlayWorld world, ulong seed, int member, int? buckets)
+    private static IEnumerable<Record> CreateRenewedRecords(OverlayWorld world, ulong seed, int member, int? buckets)
     {
-        var kept = RecordsOf(world, seed, member, 30 * Day, buckets).ToList();
+        var kept = CreateRecords(world, seed, member, 30 * Day, buckets).ToList();
         var issuedMs = world.Now.UnixMs - world.Random.NextBelow(Day);
         var renewal = EnvelopeCodec.Write(
             new WideKey(seed, member), world.Network, RecordKind.Renewal, [],
@@ -60,16 +61,17 @@ internal static class JoinTrial
         return [renewal, .. kept];
     }
 
-    private static IEnumerable<Record> RecordsOf(
+    private static IEnumerable<Record> CreateRecords(
         OverlayWorld world, ulong seed, int member, long withinMs, int? buckets)
     {
         var key = new WideKey(seed, member);
         var issuedMs = world.Now.UnixMs - world.Random.NextBelow(withinMs);
-        var holdings = Enumerable.Range(member, HoldingsOfOne)
-            .Select(model => Samples.Holding(world.Network, key, model, (ulong)issuedMs, issuedMs)).ToList();
+        var holdings = Enumerable.Range(member, HoldingsPerNode)
+            .Select(model => SampleRecords.CreateHolding(world.Network, key, model, (ulong)issuedMs, issuedMs))
+            .ToList();
         var named = buckets is null ? [] : holdings.Select(h => Bucket.Compute(h, Bucket.MaxBits))
             .Append(Bucket.GetAssigned(NodeId.FromPublicKey(key.PublicKey))).Distinct().Order().Select(b => (uint)b);
         return holdings.Prepend(
-            Samples.NodeRecord(world.Network, key, member, (ulong)issuedMs, issuedMs, named));
+            SampleRecords.CreateNodeRecord(world.Network, key, member, (ulong)issuedMs, issuedMs, named));
     }
 }

@@ -11,38 +11,39 @@ namespace WeightSwarm.Simulation.Overlay;
 internal static class LeaseTrial
 {
     private const long Second = 1_000, Minute = 60 * Second, Day = 86_400 * Second;
-    private const int HoldingsOfOne = 12;
+    private const int HoldingsPerNode = 12;
     private const string Quiet = "quiet";
 
     public static void Run(ulong seed, int nodes, SortedDictionary<string, long> figures, TextWriter? progress)
     {
         var quiet = RunDay(seed, nodes, Quiet, static (_, _) => [], figures, progress);
-        foreach (var (way, speak) in new (string, Func<Member, long, IEnumerable<Record>>)[]
+        foreach (var (mode, createRecords) in new (string, Func<Member, long, IEnumerable<Record>>)[]
         {
-            ("anew", static (member, unixMs) => member.Again(unixMs)),
-            ("renewed", static (member, unixMs) => [member.Renewal(unixMs)]),
+            ("anew", static (member, unixMs) => member.RewriteRecords(unixMs)),
+            ("renewed", static (member, unixMs) => [member.CreateRenewal(unixMs)]),
         })
-            figures[$"{way}: bytes per node and day"] = RunDay(seed, nodes, way, speak, figures, progress) - quiet;
+            figures[$"{mode}: bytes per node and day"] =
+                RunDay(seed, nodes, mode, createRecords, figures, progress) - quiet;
     }
 
     /// <summary>Simulates one day and returns the mean bytes sent per node.</summary>
     private static long RunDay(
-        ulong seed, int nodes, string way, Func<Member, long, IEnumerable<Record>> speak,
+        ulong seed, int nodes, string mode, Func<Member, long, IEnumerable<Record>> createRecords,
         SortedDictionary<string, long> figures, TextWriter? progress)
     {
         var world = new OverlayWorld(seed, nodes);
         var members = Enumerable.Range(0, nodes).Select(n => new Member(world, n)).ToArray();
         // The initial leases outlast the measured day.
-        world.GiveAll([.. members.SelectMany(m => m.Again(world.Now.UnixMs))]);
+        world.Preload([.. members.SelectMany(m => m.RewriteRecords(world.Now.UnixMs))]);
         world.StartAll(nodes <= 256 ? nodes : 48, monitors: 8);
         world.RunFor(7 * Minute);
         var away = (int)world.Random.NextBelow(nodes);
         world.Net.ClearCounts();
-        world.Cut(node => node == away ? 1 : 0);
+        world.Partition(node => node == away ? 1 : 0);
         foreach (var member in members.Where(m => m.Number != away))
             world.In(world.Random.NextBelow(Day - Minute), () =>
             {
-                foreach (var record in speak(member, world.Now.UnixMs))
+                foreach (var record in createRecords(member, world.Now.UnixMs))
                 {
                     member.Newest[record.Key] = record;
                     world.Nodes[member.Number].Publish(record);
@@ -50,25 +51,25 @@ internal static class LeaseTrial
             });
         world.RunFor(Day);
         var bytes = world.Net.SentBy.Sum() / nodes;
-        progress?.WriteLine($"{way}: {world.Events} events");
-        if (way != Quiet) CatchUp(world, away, members, way, figures);
+        progress?.WriteLine($"{mode}: {world.Events} events");
+        if (mode != Quiet) CatchUp(world, away, members, mode, figures);
         figures["offences"] = figures.GetValueOrDefault("offences") + world.Nodes.Sum(n => n.Violations);
         return bytes;
     }
 
     private static void CatchUp(
-        OverlayWorld world, int away, Member[] members, string way, SortedDictionary<string, long> figures)
+        OverlayWorld world, int away, Member[] members, string mode, SortedDictionary<string, long> figures)
     {
         var newest = members.SelectMany(m => m.Newest.Values).ToList();
-        var (lacking, node) = (newest.Where(r => world.Nodes[away].Records.Find(r.Id) is null).ToList(),
+        var (missing, node) = (newest.Where(r => world.Nodes[away].Records.Find(r.Id) is null).ToList(),
             world.Nodes[away]);
         world.Net.ClearCounts();
-        world.Cut(null);
-        figures[$"{way}: records lacking after a day away"] = lacking.Count;
-        figures[$"{way}: bytes of those"] = lacking.Sum(r => (long)r.Bytes.Length);
-        figures[$"{way}: ms until it has them"] = world.RunUntil(
-            15 * Minute, 10, () => lacking.TrueForAll(r => node.Records.Find(r.Id) is not null));
-        figures[$"{way}: bytes that it was sent until then"] = world.Net.SentTo[away];
+        world.Partition(null);
+        figures[$"{mode}: records lacking after a day away"] = missing.Count;
+        figures[$"{mode}: bytes of those"] = missing.Sum(r => (long)r.Bytes.Length);
+        figures[$"{mode}: ms until it has them"] = world.RunUntil(
+            15 * Minute, 10, () => missing.TrueForAll(r => node.Records.Find(r.Id) is not null));
+        figures[$"{mode}: bytes that it was sent until then"] = world.Net.SentTo[away];
     }
 
     /// <summary>A node and its published records.</summary>
@@ -78,17 +79,17 @@ internal static class LeaseTrial
 
         public SortedDictionary<RecordKey, Record> Newest { get; } = [];
 
-        public List<Record> Again(long unixMs)
+        public List<Record> RewriteRecords(long unixMs)
         {
             var (key, network) = (world.Nodes[number].Key, world.Network);
-            List<Record> records = [Samples.NodeRecord(network, key, number, (ulong)unixMs, unixMs)];
-            for (var model = 0; model < HoldingsOfOne; model++)
-                records.Add(Samples.Holding(network, key, number + model, (ulong)unixMs, unixMs));
+            List<Record> records = [SampleRecords.CreateNodeRecord(network, key, number, (ulong)unixMs, unixMs)];
+            for (var model = 0; model < HoldingsPerNode; model++)
+                records.Add(SampleRecords.CreateHolding(network, key, number + model, (ulong)unixMs, unixMs));
             foreach (var record in records) Newest[record.Key] = record;
             return records;
         }
 
-        public Record Renewal(long unixMs) => EnvelopeCodec.Write(
+        public Record CreateRenewal(long unixMs) => EnvelopeCodec.Write(
             world.Nodes[number].Key, world.Network, RecordKind.Renewal, [],
             Renewals.Write(Newest.Values.Where(r => Renewals.MayRenew(r.Kind)).Select(r => r.Id.Prefix)),
             (ulong)unixMs, unixMs, Timings.Real.LeaseTtlMs);

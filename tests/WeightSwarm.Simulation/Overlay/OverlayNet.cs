@@ -30,8 +30,8 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
         public bool[] Open { get; } = [true, true];
         public long[] LastArrivalMs { get; } = new long[2];
         public uint Carried { get; set; }
-        public int End(int side) => side == 0 ? dialler : acceptor;
-        public int SideOf(int node) => node == dialler ? 0 : 1;
+        public int GetNode(int side) => side == 0 ? dialler : acceptor;
+        public int GetSide(int node) => node == dialler ? 0 : 1;
     }
 
     /// <summary>Frames by kind since the counts were cleared.</summary>
@@ -51,10 +51,10 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
     /// <summary>
     /// Returns a node's address. Each node has its own network group up to 50,000 nodes; above that, two share one.
     /// </summary>
-    public static IPEndPoint AddressOf(int node) =>
+    public static IPEndPoint GetAddress(int node) =>
         new(new IPAddress([(byte)(20 + node % 200), (byte)(node / 200 % 250), (byte)(node / 50_000), 1]), 7000);
 
-    public static int NodeAt(IPEndPoint address)
+    public static int GetNodeNumber(IPEndPoint address)
     {
         Span<byte> bytes = stackalloc byte[16];
         return address.Address.TryWriteBytes(bytes, out var length) && length == 4
@@ -72,13 +72,13 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
 
     public void Dial(int from, IPEndPoint address)
     {
-        var to = NodeAt(address);
-        var answers = to >= 0 && to < world.Nodes.Length && world.Reaches(from, to) && !world.Nodes[to].Dead;
-        world.In(answers ? 4 * LatencyMs(from, to) : world.Timings.DialRetryMs, () =>
+        var to = GetNodeNumber(address);
+        var isReachable = to >= 0 && to < world.Nodes.Length && world.CanReach(from, to) && !world.Nodes[to].Dead;
+        world.In(isReachable ? 4 * GetLatencyMs(from, to) : world.Timings.DialRetryMs, () =>
         {
             if (!world.Nodes[from].Up) return;
-            if (answers && world.Nodes[to].Up && world.Reaches(from, to)) Open(from, to, address);
-            else world.Nodes[from].DialFailed(address);
+            if (isReachable && world.Nodes[to].Up && world.CanReach(from, to)) Open(from, to, address);
+            else world.Nodes[from].OnDialFailed(address);
         });
     }
 
@@ -91,25 +91,25 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
         if (frame.KindCase == Frame.KindOneofCase.IHave) AnnouncedIds += frame.IHave.Ids.Count;
         if (frame.KindCase == Frame.KindOneofCase.Push) PushedRecords += frame.Push.Envelopes.Count;
         if (!_links.TryGetValue(id.Value, out var link)) return;
-        var to = 1 - link.SideOf(from);
-        SentTo[link.End(to)] += size;
-        if (!link.Open[1 - to] || !world.Reaches(from, link.End(to))) return;
+        var to = 1 - link.GetSide(from);
+        SentTo[link.GetNode(to)] += size;
+        if (!link.Open[1 - to] || !world.CanReach(from, link.GetNode(to))) return;
         if (!_spare.TryPop(out var arrival)) arrival = new Arrival(this);
         (arrival.Link, arrival.To, arrival.Frame) = (link, to, frame);
-        world.At(ArrivalMs(link, to), arrival);
+        world.At(GetArrivalMs(link, to), arrival);
     }
 
     public void Close(int from, SessionId id)
     {
-        if (_links.TryGetValue(id.Value, out var link)) Close(link, link.SideOf(from));
+        if (_links.TryGetValue(id.Value, out var link)) Close(link, link.GetSide(from));
     }
 
     private void Close(Link link, int side)
     {
         link.Open[side] = false;
         var other = 1 - side;
-        if (!link.Open[other] || !world.Reaches(link.End(side), link.End(other))) Sweep(link);
-        else TellClosed(link, other);
+        if (!link.Open[other] || !world.CanReach(link.GetNode(side), link.GetNode(other))) RemoveIfClosed(link);
+        else NotifyClosed(link, other);
     }
 
     /// <summary>Removes hosts without notifying their peers.</summary>
@@ -117,7 +117,7 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
     {
         foreach (var link in _links.Values)
             for (var side = 0; side < 2; side++)
-                if (nodes.Contains(link.End(side)))
+                if (nodes.Contains(link.GetNode(side)))
                     link.Open[side] = false;
     }
 
@@ -125,16 +125,16 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
     {
         var id = ++_lastLink;
         _links.Add(id, new Link(id, from, to));
-        world.Nodes[to].Opened(new SessionId(id), world.Nodes[from], outbound: false, AddressOf(from));
-        world.Nodes[from].Opened(new SessionId(id), world.Nodes[to], outbound: true, address);
+        world.Nodes[to].OnOpened(new SessionId(id), world.Nodes[from], outbound: false, GetAddress(from));
+        world.Nodes[from].OnOpened(new SessionId(id), world.Nodes[to], outbound: true, address);
     }
 
-    private void TellClosed(Link link, int side) => world.In(ArrivalMs(link, side) - world.NowMs, () =>
+    private void NotifyClosed(Link link, int side) => world.In(GetArrivalMs(link, side) - world.NowMs, () =>
     {
         if (!link.Open[side]) return;
         link.Open[side] = false;
-        world.Nodes[link.End(side)].Closed(new SessionId(link.Id));
-        Sweep(link);
+        world.Nodes[link.GetNode(side)].OnClosed(new SessionId(link.Id));
+        RemoveIfClosed(link);
     });
 
     private void Arrive(Arrival arrival)
@@ -142,33 +142,33 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
         var (link, to, frame) = (arrival.Link!, arrival.To, arrival.Frame!);
         (arrival.Link, arrival.Frame) = (null, null);
         _spare.Push(arrival);
-        var node = world.Nodes[link.End(to)];
-        if (!node.Up || !world.Reaches(link.End(1 - to), link.End(to))) return;
-        if (link.Open[to]) node.Arrive(new SessionId(link.Id), frame);
+        var node = world.Nodes[link.GetNode(to)];
+        if (!node.Up || !world.CanReach(link.GetNode(1 - to), link.GetNode(to))) return;
+        if (link.Open[to]) node.OnFrame(new SessionId(link.Id), frame);
         // A host that does not know the stream replies with a reset.
-        else if (link.Open[1 - to]) TellClosed(link, 1 - to);
+        else if (link.Open[1 - to]) NotifyClosed(link, 1 - to);
     }
 
-    private long ArrivalMs(Link link, int to)
+    private long GetArrivalMs(Link link, int to)
     {
-        var latency = LatencyMs(link.End(0), link.End(1));
+        var latency = GetLatencyMs(link.GetNode(0), link.GetNode(1));
         var draw = SplitMix64.Mix(_seed ^ (ulong)link.Id << 24 ^ link.Carried++);
         var at = world.NowMs + latency + (long)(draw % (ulong)(latency / 4 + 1));
         return link.LastArrivalMs[to] = Math.Max(at, link.LastArrivalMs[to]);
     }
 
-    private void Sweep(Link link)
+    private void RemoveIfClosed(Link link)
     {
         if (!link.Open[0] && !link.Open[1]) _links.Remove(link.Id);
     }
 
-    private long LatencyMs(int a, int b)
+    private long GetLatencyMs(int a, int b)
     {
         var (low, high) = a < b ? (a, b) : (b, a);
         return _latenciesMs[SplitMix64.Mix(_seed ^ ((ulong)low << 32 | (uint)high)) % (ulong)_latenciesMs.Length];
     }
 
-    private sealed class Arrival(OverlayNet net) : Due
+    private sealed class Arrival(OverlayNet net) : SimEvent
     {
         public Link? Link { get; set; }
         public Frame? Frame { get; set; }

@@ -19,7 +19,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
 {
     private readonly Outbox _outbox = new();
     private GossipState? _gossip;
-    private Moment? _tick, _broadcast;
+    private DeadlineTimer? _tick, _broadcast;
     private long _wakeMs, _firstTickMs;
 
     public int Number => number;
@@ -30,7 +30,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
     /// <summary>The nodes that monitor this one. It keeps a stream to each.</summary>
     public IReadOnlyList<NodeId> Monitors { get; set; } = [];
     /// <summary>Its monitors and the nodes that it monitors.</summary>
-    public HashSet<NodeId> Ties { get; } = [];
+    public HashSet<NodeId> MonitoringLinks { get; } = [];
     /// <summary>Number of protocol violations that it has recorded for its peers.</summary>
     public long Violations => _gossip?.Admission.Violations.Values.Sum() ?? 0;
     public IEnumerable<PeerSession> Peers => _gossip?.Peers ?? [];
@@ -43,7 +43,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
 
     bool IMembers.IsOnProbation(NodeId node) => false;
 
-    bool IMembers.HasMonitoringLink(NodeId peer) => Ties.Contains(peer);
+    bool IMembers.HasMonitoringLink(NodeId peer) => MonitoringLinks.Contains(peer);
 
     /// <summary>Starts the node with its current records and the addresses of some members.</summary>
     public void Start(IEnumerable<Record> members, IEnumerable<IPEndPoint> invited)
@@ -52,20 +52,20 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
         var secret = new byte[32];
         random.Fill(secret);
         _firstTickMs = world.NowMs + random.NextBelow(world.Timings.TickMs);
-        (_tick, _broadcast) = (new Moment(2 * number, Tick), new Moment(2 * number + 1, Broadcast));
+        (_tick, _broadcast) = (new DeadlineTimer(2 * number, Tick), new DeadlineTimer(2 * number + 1, Broadcast));
         _gossip = new GossipState(new GossipDependencies(Key.Id, Records, _outbox, random, secret, this,
             new LivenessState(Key.Id, startedMs: 0), new ClockMonitor(), new SilenceTimeout()))
         { Handshake = { GossipPort = 7000 } };
         foreach (var member in members) _gossip.Addresses.Learn(member, null, world.Now);
         foreach (var address in invited) _gossip.Addresses.AddInvited(address, world.Now);
-        After(wakes: true);
+        FlushAndReschedule(wakes: true);
     }
 
     public void Crash()
     {
         Dead = true;
-        _tick?.Forget();
-        _broadcast?.Forget();
+        _tick?.Cancel();
+        _broadcast?.Cancel();
     }
 
     /// <summary>Publishes one of the node's own records.</summary>
@@ -73,37 +73,37 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
     {
         Records.Offer(record, world.Now);
         _gossip!.Publish(record, world.Now);
-        After(wakes: false);
+        FlushAndReschedule(wakes: false);
     }
 
-    public void Opened(SessionId session, OverlayNode peer, bool outbound, IPEndPoint remote)
+    public void OnOpened(SessionId session, OverlayNode peer, bool outbound, IPEndPoint remote)
     {
         _gossip!.OnOpened(new CoreInput.SessionOpened(session, peer.Key.Id, outbound, remote), world.Now);
-        After(wakes: true);
+        FlushAndReschedule(wakes: true);
     }
 
-    public void Closed(SessionId session)
+    public void OnClosed(SessionId session)
     {
         if (!Up) return;
         _gossip!.OnClosed(session);
-        After(wakes: true);
+        FlushAndReschedule(wakes: true);
     }
 
-    public void DialFailed(IPEndPoint address)
+    public void OnDialFailed(IPEndPoint address)
     {
         _gossip!.Addresses.OnDialFailed(address, world.Now);
-        After(wakes: true);
+        FlushAndReschedule(wakes: true);
     }
 
-    public void Arrive(SessionId session, Frame frame)
+    public void OnFrame(SessionId session, Frame frame)
     {
         var streams = _gossip!.SessionCount;
         foreach (var (record, source) in _gossip.OnFrame(session, frame, world.Now))
         {
             if (record.Kind == RecordKind.Node) _gossip.Addresses.Learn(record, source, world.Now);
-            world.Accepted(this, record);
+            world.OnAccepted(this, record);
         }
-        After(wakes: _gossip.SessionCount != streams || frame.KindCase
+        FlushAndReschedule(wakes: _gossip.SessionCount != streams || frame.KindCase
             is Frame.KindOneofCase.Hello or Frame.KindOneofCase.Neighbour or Frame.KindOneofCase.Close
             or Frame.KindOneofCase.Push);
     }
@@ -114,41 +114,42 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
         Records.Expire(world.Now);
         _gossip!.Tick(world.Now);
         _wakeMs = Math.Max(_gossip.GetNextDueMs(world.Now), world.Now.MonotonicMs + 1);
-        After(wakes: false);
+        FlushAndReschedule(wakes: false);
     }
 
     private void Broadcast()
     {
         if (!Up) return;
         _gossip!.UpdateBroadcast(world.Now);
-        After(wakes: false);
+        FlushAndReschedule(wakes: false);
     }
 
-    private void After(bool wakes)
+    private void FlushAndReschedule(bool wakes)
     {
         if (wakes) _wakeMs = world.Now.MonotonicMs;
-        foreach (var output in _outbox.Drain()) Carry(output);
+        foreach (var output in _outbox.Drain()) Execute(output);
         if (_gossip!.NextBroadcastMs is var broadcastMs && broadcastMs != long.MaxValue)
-            _broadcast!.PlanAt(world, OverlayWorld.TrueMs(broadcastMs));
+            _broadcast!.ScheduleAt(world, OverlayWorld.ToWorldMs(broadcastMs));
         if (_wakeMs == long.MaxValue) return;
-        var earliest = Math.Max(world.NowMs + 1, OverlayWorld.TrueMs(_wakeMs));
+        var earliest = Math.Max(world.NowMs + 1, OverlayWorld.ToWorldMs(_wakeMs));
         var ticks = Math.Max(0, earliest - _firstTickMs + world.Timings.TickMs - 1) / world.Timings.TickMs;
-        _tick!.PlanAt(world, _firstTickMs + ticks * world.Timings.TickMs);
+        _tick!.ScheduleAt(world, _firstTickMs + ticks * world.Timings.TickMs);
     }
 
-    private void Carry(CoreOutput output)
+    private void Execute(CoreOutput output)
     {
         switch (output)
         {
             case CoreOutput.Send send: world.Net.Send(number, send.Session, send.Frame); break;
             case CoreOutput.Dial dial: world.Net.Dial(number, dial.Address); break;
             case CoreOutput.Close close: world.Net.Close(number, close.Session); break;
-            case CoreOutput.DialBack knock:
+            case CoreOutput.DialBack dialBack:
                 world.In(300, () =>
                 {
                     if (!Up) return;
-                    _gossip!.Reachability.OnDialBackEnded(new CoreInput.DialBackEnded(knock.Session, Succeeded: true));
-                    After(wakes: false);
+                    _gossip!.Reachability.OnDialBackEnded(
+                        new CoreInput.DialBackEnded(dialBack.Session, Succeeded: true));
+                    FlushAndReschedule(wakes: false);
                 });
                 break;
             case CoreOutput.Ban ban:
@@ -157,11 +158,11 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
     }
 
     /// <summary>A timer that keeps only its earliest deadline; superseded alarms do nothing.</summary>
-    private sealed class Moment(int rank, Action ring)
+    private sealed class DeadlineTimer(int rank, Action callback)
     {
         private long _atMs = long.MaxValue;
 
-        public void PlanAt(OverlayWorld world, long atMs)
+        public void ScheduleAt(OverlayWorld world, long atMs)
         {
             atMs = Math.Max(atMs, world.NowMs + 1);
             if (atMs >= _atMs) return;
@@ -169,20 +170,20 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
             world.At(atMs, new Alarm(this, rank, atMs));
         }
 
-        public void Forget() => _atMs = long.MaxValue;
+        public void Cancel() => _atMs = long.MaxValue;
 
-        private sealed class Alarm(Moment moment, int rank, long atMs) : Due
+        private sealed class Alarm(DeadlineTimer timer, int rank, long atMs) : SimEvent
         {
             public override int Rank => rank;
 
             public override void Run()
             {
-                if (moment._atMs != atMs) return;
-                moment._atMs = long.MaxValue;
-                moment.Ring();
+                if (timer._atMs != atMs) return;
+                timer._atMs = long.MaxValue;
+                timer.Fire();
             }
         }
 
-        private void Ring() => ring();
+        private void Fire() => callback();
     }
 }

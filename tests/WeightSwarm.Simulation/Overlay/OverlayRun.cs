@@ -9,19 +9,19 @@ namespace WeightSwarm.Simulation.Overlay;
 internal static class OverlayRun
 {
     /// <summary>Names of the trials that can be run individually.</summary>
-    public static IEnumerable<string> PartNames => Parts(0).Select(part => part.Part);
+    public static IEnumerable<string> TrialNames => GetTrials(0).Select(part => part.Part);
 
     public static int Run(string[] args, TextWriter output, TextWriter errors)
     {
         if (OverlayOptions.Parse(args) is not { } options)
         {
-            errors.WriteLine(Help.Of("overlay"));
+            errors.WriteLine(Help.GetText("overlay"));
             return 2;
         }
         List<RunResult> results = [];
         for (var seed = options.FirstSeed; seed <= options.LastSeed; seed++)
         {
-            foreach (var (part, run) in Parts(options.Nodes))
+            foreach (var (part, run) in GetTrials(options.Nodes))
             {
                 if (options.Only is { } only && only != part) continue;
                 var result = Measure($"overlay-{part}", seed, options.Nodes, figures => run(seed, figures, errors));
@@ -34,7 +34,7 @@ internal static class OverlayRun
         return results.Any(r => r.Failure is not null) ? 1 : 0;
     }
 
-    private static IEnumerable<(string Part, Action<ulong, SortedDictionary<string, long>, TextWriter> Run)> Parts(
+    private static IEnumerable<(string Part, Action<ulong, SortedDictionary<string, long>, TextWriter> Run)> GetTrials(
         int nodes) =>
     [
         ("spread", (seed, figures, progress) => SpreadTrial.Run(seed, nodes, 30, figures, progress)),
@@ -65,7 +65,7 @@ internal static class OverlayRun
             failure = broken.Message;
         }
         return new RunResult(name, seed, nodes, failure, new string('0', 64), 0, watch.ElapsedMilliseconds,
-            (long)(Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds, 0, Runner.PeakMiB(), figures);
+            (long)(Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds, 0, Runner.GetPeakMiB(), figures);
     }
 }
 
@@ -80,9 +80,9 @@ internal sealed record OverlayOptions(ulong FirstSeed, ulong LastSeed, int Nodes
             var value = args[i + 1];
             if (args[i] == "--nodes" && int.TryParse(value, CultureInfo.InvariantCulture, out var nodes) &&
                 nodes is >= 10 and <= 1_000_000) options = options with { Nodes = nodes };
-            else if (args[i] == "--seeds" && RunOptions.TrySeeds(value, out var first, out var last))
+            else if (args[i] == "--seeds" && RunOptions.TryParseSeeds(value, out var first, out var last))
                 options = options with { FirstSeed = first, LastSeed = last };
-            else if (args[i] == "--only" && OverlayRun.PartNames.Contains(value))
+            else if (args[i] == "--only" && OverlayRun.TrialNames.Contains(value))
                 options = options with { Only = value };
             else if (args[i] == "--json" && value.Length > 0) options = options with { JsonFile = value };
             else return null;

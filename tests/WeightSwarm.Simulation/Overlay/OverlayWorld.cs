@@ -42,11 +42,11 @@ internal sealed class OverlayWorld
     public Instant Now => new(BootMs + NowMs, SimWorld.EpochUnixMs + NowMs);
     public long Events { get; private set; }
     /// <summary>Called for each new record that a node receives from a peer.</summary>
-    public Action<OverlayNode, Record>? Heard { get; set; }
+    public Action<OverlayNode, Record>? RecordReceived { get; set; }
 
-    public static long TrueMs(long monotonicMs) => monotonicMs <= BootMs ? 0 : monotonicMs - BootMs;
+    public static long ToWorldMs(long monotonicMs) => monotonicMs <= BootMs ? 0 : monotonicMs - BootMs;
 
-    public void At(long ms, Due due) => _schedule.At(ms, due);
+    public void At(long ms, SimEvent due) => _schedule.At(ms, due);
 
     public void In(long ms, Action action) => _schedule.In(ms, action);
 
@@ -58,9 +58,9 @@ internal sealed class OverlayWorld
     /// <summary>
     /// Runs until the condition holds, checking at the given interval. Returns the ms elapsed, or -1 on timeout.
     /// </summary>
-    public long RunUntil(long withinMs, long everyMs, Func<bool> condition)
+    public long RunUntil(long withinMs, long intervalMs, Func<bool> condition)
     {
-        for (var start = NowMs; ; RunFor(everyMs))
+        for (var start = NowMs; ; RunFor(intervalMs))
         {
             if (condition()) return NowMs - start;
             if (NowMs - start >= withinMs) return -1;
@@ -75,20 +75,20 @@ internal sealed class OverlayWorld
     }
 
     /// <summary>Partitions the network by side; null heals it.</summary>
-    public void Cut(Func<int, int>? sideOf) => _sideOf = sideOf;
+    public void Partition(Func<int, int>? sideOf) => _sideOf = sideOf;
 
-    public bool Reaches(int a, int b) => _sideOf is null || _sideOf(a) == _sideOf(b);
+    public bool CanReach(int a, int b) => _sideOf is null || _sideOf(a) == _sideOf(b);
 
-    public void Accepted(OverlayNode node, Record record) => Heard?.Invoke(node, record);
+    public void OnAccepted(OverlayNode node, Record record) => RecordReceived?.Invoke(node, record);
 
     /// <summary>Creates a new node record of realistic size.</summary>
-    public Record NodeRecord(int node)
+    public Record CreateNodeRecord(int node)
     {
         _seqs[node] = Math.Max(_seqs[node] + 1, (ulong)Now.UnixMs);
-        return Samples.NodeRecord(Network, Nodes[node].Key, node, _seqs[node], Now.UnixMs);
+        return SampleRecords.CreateNodeRecord(Network, Nodes[node].Key, node, _seqs[node], Now.UnixMs);
     }
 
-    public Record Charter()
+    public Record CreateCharter()
     {
         var charter = new Charter("simulation", [], Policy.Default);
         return EnvelopeCodec.Write(Founder, Network, RecordKind.Charter, [], RecordBodies.MapCharter(charter), 1,
@@ -101,9 +101,9 @@ internal sealed class OverlayWorld
     /// </summary>
     public void StartAll(int sample, int monitors)
     {
-        var charter = Charter();
+        var charter = CreateCharter();
         var members = new Record[Nodes.Length];
-        for (var i = 0; i < Nodes.Length; i++) members[i] = NodeRecord(i);
+        for (var i = 0; i < Nodes.Length; i++) members[i] = CreateNodeRecord(i);
         foreach (var node in Nodes)
         {
             node.Records.Offer(charter, Now);
@@ -112,8 +112,8 @@ internal sealed class OverlayWorld
             node.Monitors = [.. watching.Select(n => Nodes[n].Key.Id)];
             foreach (var monitor in watching)
             {
-                node.Ties.Add(Nodes[monitor].Key.Id);
-                Nodes[monitor].Ties.Add(node.Key.Id);
+                node.MonitoringLinks.Add(Nodes[monitor].Key.Id);
+                Nodes[monitor].MonitoringLinks.Add(node.Key.Id);
             }
             var others = known.Union(watching).Where(n => n != node.Number).Select(n => members[n]).ToList();
             In(Random.NextBelow(30_000), () => node.Start(others, []));
@@ -121,7 +121,7 @@ internal sealed class OverlayWorld
     }
 
     /// <summary>Adds the records to every node's set directly.</summary>
-    public void GiveAll(IReadOnlyList<Record> records)
+    public void Preload(IReadOnlyList<Record> records)
     {
         foreach (var node in Nodes)
             foreach (var record in records)
@@ -129,7 +129,7 @@ internal sealed class OverlayWorld
     }
 
     /// <summary>Picks a random running node.</summary>
-    public OverlayNode Any()
+    public OverlayNode PickRunningNode()
     {
         while (true)
             if (Nodes[(int)Random.NextBelow(Nodes.Length)] is { Up: true } node)

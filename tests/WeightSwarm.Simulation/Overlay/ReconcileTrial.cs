@@ -21,7 +21,7 @@ internal static class ReconcileTrial
             var (ours, theirs) = (new RecordIndex(), new RecordIndex());
             for (var i = 0; i < records; i++)
             {
-                var item = Item(random, Today - (uint)random.NextBelow(days));
+                var item = CreateItem(random, Today - (uint)random.NextBelow(days));
                 ours.Add(item);
                 theirs.Add(item);
             }
@@ -31,19 +31,19 @@ internal static class ReconcileTrial
             foreach (var goal in new[] { 100, 1_000, Math.Max(2_000, records / 10) })
             {
                 // Records published on the day that the other side was offline.
-                for (; missed < goal; missed++) ours.Add(Item(random, Today + 1));
-                Say(figures, $"{name}: a day with {goal} missed", Compare(ours, theirs), goal);
+                for (; missed < goal; missed++) ours.Add(CreateItem(random, Today + 1));
+                AddFigures(figures, $"{name}: a day with {goal} missed", Compare(ours, theirs), goal);
             }
-            for (var i = 0; i < 100; i++) theirs.Add(Item(random, Today - (uint)random.NextBelow(days)));
+            for (var i = 0; i < 100; i++) theirs.Add(CreateItem(random, Today - (uint)random.NextBelow(days)));
             // Simulates a few lost renewals scattered among many.
             var scattered = new RecordIndex();
             for (long at = 0; at < theirs.Count; at++) scattered.Add(theirs.GetAt(at));
             for (var i = 0; i < 100; i++) scattered.Remove(theirs.GetAt(random.NextBelow(theirs.Count)));
-            Say(figures, $"{name}: 100 missed anywhere", Compare(theirs, scattered), 100);
+            AddFigures(figures, $"{name}: 100 missed anywhere", Compare(theirs, scattered), 100);
         }
     }
 
-    private static void Say(
+    private static void AddFigures(
         SortedDictionary<string, long> figures, string name, (long Bytes, int Messages) cost, int missed)
     {
         figures[$"{name}, bytes"] = cost.Bytes;
@@ -51,7 +51,7 @@ internal static class ReconcileTrial
         figures[$"{name}, messages"] = cost.Messages;
     }
 
-    private static IndexItem Item(SplitMix64 random, uint day)
+    private static IndexItem CreateItem(SplitMix64 random, uint day)
     {
         var id = new byte[32];
         random.Fill(id);
@@ -72,8 +72,8 @@ internal static class ReconcileTrial
         // Run as many sessions as needed.
         for (ulong session = 1; ; session++)
         {
-            var (more, some) = Exchange(initiator, responder, session);
-            (bytes, messages) = (bytes + more, messages + some);
+            var (sessionBytes, sessionMessages) = Exchange(initiator, responder, session);
+            (bytes, messages) = (bytes + sessionBytes, messages + sessionMessages);
             if (!initiator.IsOpen) return (bytes, messages);
         }
     }

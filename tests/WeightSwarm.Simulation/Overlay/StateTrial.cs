@@ -19,15 +19,15 @@ namespace WeightSwarm.Simulation.Overlay;
 internal static class StateTrial
 {
     private const long Minute = 60_000, Day = 1_440 * Minute;
-    private const int HoldingsOfOne = 2, MembersPerModel = 10, Slices = 64, Buckets = 17, ShardedFrom = 20_000;
+    private const int HoldingsPerNode = 2, MembersPerModel = 10, Slices = 64, Buckets = 17, MinShardedNodes = 20_000;
     private const long SliceBytes = 1L << 30;
 
     public static void Run(ulong seed, int nodes, SortedDictionary<string, long> figures)
     {
         // Warm up, so that memory allocated on first use is not counted.
-        _ = Make(seed, 10, figures);
+        _ = CreateCore(seed, 10, figures);
         var before = GC.GetTotalMemory(forceFullCollection: true);
-        var core = Make(seed, nodes, figures);
+        var core = CreateCore(seed, nodes, figures);
         figures["bytes of memory"] = GC.GetTotalMemory(forceFullCollection: true) - before;
         figures["bytes of memory, per member"] = figures["bytes of memory"] / nodes;
         figures["nodes in the view"] = core.View!.Nodes.Count;
@@ -36,12 +36,12 @@ internal static class StateTrial
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static SwarmCore Make(ulong seed, int nodes, SortedDictionary<string, long> figures)
+    private static SwarmCore CreateCore(ulong seed, int nodes, SortedDictionary<string, long> figures)
     {
         var (founder, own) = (new WideKey(seed, -1), new WideKey(seed, 0));
         var network = new NetworkId(founder.Id.Hash);
         var unixMs = SimWorld.EpochUnixMs + 40 * Day;
-        var records = RecordsOf(seed, nodes, founder, network, unixMs);
+        var records = CreateRecords(seed, nodes, founder, network, unixMs);
         figures["records"] = records.Count;
         figures["bytes of the records"] = records.Sum(r => (long)r.Length);
         var core = new SwarmCore(
@@ -57,7 +57,7 @@ internal static class StateTrial
         return core;
     }
 
-    private static List<ReadOnlyMemory<byte>> RecordsOf(
+    private static List<ReadOnlyMemory<byte>> CreateRecords(
         ulong seed, int nodes, WideKey founder, NetworkId network, long unixMs)
     {
         var random = new SplitMix64(seed);
@@ -71,28 +71,30 @@ internal static class StateTrial
         ];
         for (var model = 0; model < models; model++)
         {
-            var entry = EntryOf(model);
+            var entry = CreateEntry(model);
             records.Add(EnvelopeCodec.Write(
                 founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), 1, unixMs,
                 RecordSet.CatalogueTtlMs));
         }
         for (var member = 1; member <= nodes; member++)
-            records.AddRange(OfMember(new WideKey(seed, member), member, models, network, unixMs, random, nodes));
+            records.AddRange(
+                CreateMemberRecords(new WideKey(seed, member), member, models, network, unixMs, random, nodes));
         return [.. records.Select(r => r.Bytes)];
     }
 
-    private static IEnumerable<Record> OfMember(
+    private static IEnumerable<Record> CreateMemberRecords(
         WideKey key, int member, int models, NetworkId network, long unixMs, SplitMix64 random, int nodes)
     {
         var issuedMs = unixMs - random.NextBelow(30 * Day);
-        var holdings = Enumerable.Range(member, HoldingsOfOne).Select(n => n % models).Distinct()
-            .Select(model => Samples.Holding(network, key, model, (ulong)issuedMs, issuedMs)).ToList();
-        IEnumerable<uint> buckets = nodes < ShardedFrom ? [] : holdings.Select(h => Bucket.Compute(h, Bucket.MaxBits))
+        var holdings = Enumerable.Range(member, HoldingsPerNode).Select(n => n % models).Distinct()
+            .Select(model => SampleRecords.CreateHolding(network, key, model, (ulong)issuedMs, issuedMs)).ToList();
+        IEnumerable<uint> buckets = nodes < MinShardedNodes
+            ? [] : holdings.Select(h => Bucket.Compute(h, Bucket.MaxBits))
             .Append(Bucket.GetAssigned(key.Id)).Distinct().Order().Select(b => (uint)b);
-        var node = Samples.NodeRecord(network, key, member, (ulong)issuedMs, issuedMs, buckets);
+        var node = SampleRecords.CreateNodeRecord(network, key, member, (ulong)issuedMs, issuedMs, buckets);
         yield return node;
         foreach (var holding in holdings)
-            if (nodes < ShardedFrom || Bucket.Compute(holding, Bucket.MaxBits) < Buckets)
+            if (nodes < MinShardedNodes || Bucket.Compute(holding, Bucket.MaxBits) < Buckets)
                 yield return holding;
         var renewedMs = unixMs - random.NextBelow(Day);
         yield return EnvelopeCodec.Write(
@@ -100,7 +102,7 @@ internal static class StateTrial
             (ulong)renewedMs, renewedMs, Timings.Real.LeaseTtlMs);
     }
 
-    private static Entry EntryOf(int model)
+    private static Entry CreateEntry(int model)
     {
         var id = Hash256.Compute(BitConverter.GetBytes(model));
         return new Entry

@@ -22,24 +22,24 @@ internal static class TrafficTrial
 
     /// <summary>A kind of record and the rate at which a node publishes it.</summary>
     /// <param name="Name">Name used in the figures.</param>
-    /// <param name="PerMilleADay">Records per node per 1,000 days.</param>
-    /// <param name="IsOfABucket">Whether only the bucket's watchers receive the record.</param>
+    /// <param name="PerThousandDays">Records per node per 1,000 days.</param>
+    /// <param name="IsPerBucket">Whether only the bucket's watchers receive the record.</param>
     /// <param name="Write">Creates one record.</param>
-    private sealed record Saying(
-        string Name, int PerMilleADay, bool IsOfABucket, Func<OverlayWorld, int, Record> Write);
+    private sealed record RecordRate(
+        string Name, int PerThousandDays, bool IsPerBucket, Func<OverlayWorld, int, Record> Write);
 
-    private static readonly Saying[] _life =
+    private static readonly RecordRate[] _rates =
     [
-        new("renewals", 990, false, Renewal),
-        new("node records", 100, false, static (world, node) => world.NodeRecord(node)),
-        new("observations", 645, false, static (world, node) => Samples.Observation(
+        new("renewals", 990, false, CreateRenewal),
+        new("node records", 100, false, static (world, node) => world.CreateNodeRecord(node)),
+        new("observations", 645, false, static (world, node) => SampleRecords.CreateObservation(
             world.Network, world.Nodes[node].Key, world.Nodes[(node + 1) % world.Nodes.Length].Key,
             (ulong)world.Now.UnixMs, world.Now.UnixMs)),
-        new("holdings", 120, true, static (world, node) => Samples.Holding(
+        new("holdings", 120, true, static (world, node) => SampleRecords.CreateHolding(
             world.Network, world.Nodes[node].Key, node, (ulong)world.Now.UnixMs, world.Now.UnixMs)),
-        new("claims", 830, true, static (world, node) => Samples.Claim(
+        new("claims", 830, true, static (world, node) => SampleRecords.CreateClaim(
             world.Network, world.Nodes[node].Key, node, (ulong)world.Now.UnixMs, world.Now.UnixMs)),
-        new(Reports, 3_640, false, static (world, node) => Samples.AuditReport(
+        new(Reports, 3_640, false, static (world, node) => SampleRecords.CreateAuditReport(
             world.Network, world.Nodes[node].Key, AuditedCopies, (ulong)world.Now.UnixMs, world.Now.UnixMs)),
     ];
 
@@ -52,16 +52,16 @@ internal static class TrafficTrial
         // Keep the number of broadcasts constant: a larger network needs a shorter window.
         var window = Math.Clamp(50 * Day / nodes, 30 * Second, Day);
         Measure(world, [], window, "silence", figures, progress);
-        Measure(world, [.. _life.Where(s => s.Name != Reports)], window, "life", figures, progress);
-        Measure(world, [.. _life.Where(s => s.Name == Reports)], window, Reports, figures, progress);
+        Measure(world, [.. _rates.Where(s => s.Name != Reports)], window, "life", figures, progress);
+        Measure(world, [.. _rates.Where(s => s.Name == Reports)], window, Reports, figures, progress);
         figures["offences"] = world.Nodes.Sum(n => n.Violations);
     }
 
     private static void Measure(
-        OverlayWorld world, Saying[] sayings, long windowMs, string name, SortedDictionary<string, long> figures,
+        OverlayWorld world, RecordRate[] rates, long windowMs, string name, SortedDictionary<string, long> figures,
         TextWriter? progress)
     {
-        foreach (var saying in sayings) Plan(world, saying, windowMs);
+        foreach (var rate in rates) ScheduleRecords(world, rate, windowMs);
         world.Net.ClearCounts();
         world.RunFor(windowMs);
         var sent = world.Net.SentBy.Order().Select(bytes => bytes * Second / windowMs).ToArray();
@@ -71,19 +71,19 @@ internal static class TrafficTrial
         world.RunFor(Minute);
     }
 
-    private static void Plan(OverlayWorld world, Saying saying, long windowMs)
+    private static void ScheduleRecords(OverlayWorld world, RecordRate rate, long windowMs)
     {
-        var times = (Int128)world.Nodes.Length * saying.PerMilleADay * windowMs / (1_000 * Day);
-        if (saying.IsOfABucket && world.Nodes.Length >= ShardedFrom) times = times * BucketsWatched / Buckets;
+        var times = (Int128)world.Nodes.Length * rate.PerThousandDays * windowMs / (1_000 * Day);
+        if (rate.IsPerBucket && world.Nodes.Length >= ShardedFrom) times = times * BucketsWatched / Buckets;
         for (var i = 0; i < times; i++)
             world.In(world.Random.NextBelow(windowMs), () =>
             {
-                var node = world.Any();
-                node.Publish(saying.Write(world, node.Number));
+                var node = world.PickRunningNode();
+                node.Publish(rate.Write(world, node.Number));
             });
     }
 
-    private static Record Renewal(OverlayWorld world, int node) => EnvelopeCodec.Write(
+    private static Record CreateRenewal(OverlayWorld world, int node) => EnvelopeCodec.Write(
         world.Nodes[node].Key, world.Network, RecordKind.Renewal, [],
         Renewals.Write(Enumerable.Range(1, 4).Select(n => (ulong)n << 32)), (ulong)world.Now.UnixMs, world.Now.UnixMs,
         Timings.Real.LeaseTtlMs);

@@ -32,23 +32,25 @@ internal sealed class ProofModel
     public Hash256 Id => Metainfo.InfoHashV2;
 
     /// <summary>Returns the proof an honest holder sends for a leaf.</summary>
-    public LeafProof Prove(LeafPosition place)
+    public LeafProof Prove(LeafPosition position)
     {
-        var file = Metainfo.Files[place.File];
-        var piece = Leaves.GetPieceIndex(place);
-        return PossessionProof.Prove(Metainfo, Leaves, place, _contents[place.File].AsMemory(
+        var file = Metainfo.Files[position.File];
+        var piece = Leaves.GetPieceIndex(position);
+        return PossessionProof.Prove(Metainfo, Leaves, position, _contents[position.File].AsMemory(
             (piece - file.FirstPiece) * PieceBytes, (int)Metainfo.GetPieceBytes(piece)));
     }
 
     private static HashedFile Hash(string path, byte[] content)
     {
-        var row = Row(content);
+        var row = HashLeaves(content);
         if (content.Length <= PieceBytes)
             return new HashedFile(path, content.Length, MerkleTree.ComputeSmallFileRoot(row), default);
         byte[] layer =
-            [.. content.Chunk(PieceBytes).SelectMany(p => MerkleTree.ComputePieceHash(Row(p), PieceBytes).ToArray())];
+            [.. content.Chunk(PieceBytes)
+                .SelectMany(p => MerkleTree.ComputePieceHash(HashLeaves(p), PieceBytes).ToArray())];
         return new HashedFile(path, content.Length, MerkleTree.ComputeLargeFileRoot(layer, PieceBytes), layer);
     }
 
-    private static byte[] Row(byte[] bytes) => [.. bytes.Chunk(Leaf).SelectMany(b => MerkleTree.HashLeaf(b).ToArray())];
+    private static byte[] HashLeaves(byte[] bytes) =>
+        [.. bytes.Chunk(Leaf).SelectMany(b => MerkleTree.HashLeaf(b).ToArray())];
 }

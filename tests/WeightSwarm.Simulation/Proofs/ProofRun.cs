@@ -14,9 +14,9 @@ internal static class ProofRun
         for (var i = 0; i + 1 < options.Length; i += 2)
             if (!(options[i] == "--trials" && long.TryParse(options[i + 1], CultureInfo.InvariantCulture, out trials))
                 && !(options[i] == "--seed" && ulong.TryParse(options[i + 1], CultureInfo.InvariantCulture, out seed)))
-                return Complain(errors, options[i]);
-        if (options.Length % 2 != 0 || trials < 1) return Complain(errors, options.LastOrDefault() ?? "");
-        var tally = ProofTally.Of(trials, seed);
+                return PrintUsageError(errors, options[i]);
+        if (options.Length % 2 != 0 || trials < 1) return PrintUsageError(errors, options.LastOrDefault() ?? "");
+        var tally = ProofTally.Run(trials, seed);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{tally.Trials} honest audits, {tally.Lost} of them lost: {tally.FalseFailures} false failures"));
         output.WriteLine(string.Create(CultureInfo.InvariantCulture,
@@ -27,9 +27,9 @@ internal static class ProofRun
         return 1;
     }
 
-    private static int Complain(TextWriter errors, string option)
+    private static int PrintUsageError(TextWriter errors, string option)
     {
-        errors.WriteLine($"invalid option \"{option}\"\n{Help.Of("proofs")}");
+        errors.WriteLine($"invalid option \"{option}\"\n{Help.GetText("proofs")}");
         return 2;
     }
 }

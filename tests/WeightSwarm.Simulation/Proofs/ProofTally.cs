@@ -26,15 +26,15 @@ internal sealed class ProofTally
     /// <summary>Number of the first trial with a wrong result.</summary>
     public long? FirstWrong { get; private set; }
 
-    public static ProofTally Of(long trials, ulong seed)
+    public static ProofTally Run(long trials, ulong seed)
     {
-        var (tally, random, book) = (new ProofTally(), new SplitMix64(seed), new AuditTracker());
+        var (tally, random, tracker) = (new ProofTally(), new SplitMix64(seed), new AuditTracker());
         var model = new ProofModel(random);
-        for (var trial = 0L; trial < trials; trial++) tally.Try(trial, model, book, random);
+        for (var trial = 0L; trial < trials; trial++) tally.RunTrial(trial, model, tracker, random);
         return tally;
     }
 
-    private void Try(long trial, ProofModel model, AuditTracker book, SplitMix64 random)
+    private void RunTrial(long trial, ProofModel model, AuditTracker tracker, SplitMix64 random)
     {
         var slice = (int)random.NextBelow(model.Leaves.Slices);
         var nonce = new Nonce(new UInt128(random.Next(), random.Next()));
@@ -45,14 +45,14 @@ internal sealed class ProofTally
         var outcome = lost ? ChallengeOutcome.Offline : fault is null
             ? ChallengeOutcome.Proven : ChallengeOutcome.Failed;
         var copy = new CopyKey(new NodeId(model.Id), model.Id, (int)random.NextBelow(Holders));
-        book.RecordOutcome(copy, outcome, 1, new AuditContext(trial, true, 0, false), Timings.Real);
-        var falsely = fault is not null || !book.Failed.IsEmpty;
+        tracker.RecordOutcome(copy, outcome, 1, new AuditContext(trial, true, 0, false), Timings.Real);
+        var falseFailure = fault is not null || !tracker.Failed.IsEmpty;
         var accepted = PossessionProof.FindFault(model.Leaves, drawn, Mutate(proof, model, drawn, random)) is null;
         Trials++;
         if (lost) Lost++;
-        if (falsely) FalseFailures++;
+        if (falseFailure) FalseFailures++;
         if (accepted) Accepted++;
-        if (falsely || accepted) FirstWrong ??= trial;
+        if (falseFailure || accepted) FirstWrong ??= trial;
     }
 
     private static LeafProof[] Mutate(
@@ -70,7 +70,7 @@ internal sealed class ProofTally
             case 4: return [proof with { Block = (byte[])[.. block, 0] }];
             case 5: return [proof, proof];
             // A valid proof of a different leaf.
-            case 6 when Other(model, drawn[0], random) is { } other: return [model.Prove(other)];
+            case 6 when PickOtherLeaf(model, drawn[0], random) is { } other: return [model.Prove(other)];
             // The parent of the leaf and its sibling, passed off as a leaf.
             case 7 when uncles.Length > 0:
                 byte[] pair = [.. MerkleTree.HashLeaf(block).ToArray(), .. uncles[0].ToArray()];
@@ -81,12 +81,12 @@ internal sealed class ProofTally
         }
     }
 
-    private static LeafPosition? Other(ProofModel model, LeafPosition drawn, SplitMix64 random)
+    private static LeafPosition? PickOtherLeaf(ProofModel model, LeafPosition drawn, SplitMix64 random)
     {
         var runs = model.Leaves.GetRuns((int)random.NextBelow(model.Leaves.Slices));
         var run = runs[(int)random.NextBelow(runs.Length)];
-        var place = new LeafPosition(run.File, run.FirstLeaf + random.NextBelow(run.Leaves));
-        return place == drawn ? null : place;
+        var position = new LeafPosition(run.File, run.FirstLeaf + random.NextBelow(run.Leaves));
+        return position == drawn ? null : position;
     }
 
     private static Hash256 Flip(Hash256 hash, SplitMix64 random)

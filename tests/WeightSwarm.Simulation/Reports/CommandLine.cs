@@ -17,19 +17,19 @@ internal static class CommandLine
     {
         if (args is [] || args.Contains("--help") || args.Contains("-h"))
         {
-            output.WriteLine(Help.Of(args is [var first, ..] ? first : ""));
+            output.WriteLine(Help.GetText(args is [var first, ..] ? first : ""));
             return 0;
         }
         switch (args)
         {
             case ["list"]:
                 foreach (var scenario in ScenarioList.All)
-                    output.WriteLine($"{scenario.Name,-14} {scenario.DefaultNodes,4} nodes  {scenario.Story}");
+                    output.WriteLine($"{scenario.Name,-14} {scenario.DefaultNodes,4} nodes  {scenario.Description}");
                 return 0;
             case ["run", var name, .. var options]:
                 return RunOptions.Parse(options, out var problem) is { } parsed
                     ? RunAll(name, parsed, output, errors)
-                    : Complain(errors, problem);
+                    : PrintUsageError(errors, problem);
             case ["compare", var before, var after]:
                 return Comparison.Write(before, after, output, errors);
             case ["overlay", .. var options]:
@@ -45,41 +45,41 @@ internal static class CommandLine
             case ["fuzz", .. var options]:
                 return FuzzRun.Run(options, output, errors);
             default:
-                return Complain(errors, "");
+                return PrintUsageError(errors, "");
         }
     }
 
-    private static int Complain(TextWriter errors, string problem)
+    private static int PrintUsageError(TextWriter errors, string problem)
     {
         if (problem.Length > 0) errors.WriteLine(problem);
-        errors.WriteLine(Help.Of(""));
+        errors.WriteLine(Help.GetText(""));
         return 2;
     }
 
     private static int RunAll(string name, RunOptions options, TextWriter output, TextWriter errors)
     {
-        var chosen = ScenarioList.Named(name);
+        var chosen = ScenarioList.Find(name);
         if (chosen.Count == 0)
-            return Complain(errors, $"unknown scenario \"{name}\"; see tests/simulate list");
-        var runs = chosen.SelectMany(scenario => Seeds(options).Select(seed => (Scenario: scenario, Seed: seed)));
+            return PrintUsageError(errors, $"unknown scenario \"{name}\"; see tests/simulate list");
+        var runs = chosen.SelectMany(scenario => GetSeeds(options).Select(seed => (Scenario: scenario, Seed: seed)));
         // Each run has its own world. Only the output is sequential and ordered.
         var results = runs.AsParallel().AsOrdered().WithMergeOptions(ParallelMergeOptions.NotBuffered)
             .WithDegreeOfParallelism(options.Jobs)
             .Select(run => Runner.Run(
                 run.Scenario, run.Seed, options.Nodes, options.Trace ? errors : null, options.Literal,
                 options.Seconds))
-            .AsEnumerable().Select(result => Tell(result, options, output, errors)).ToList();
+            .AsEnumerable().Select(result => PrintResult(result, options, output, errors)).ToList();
         Table.Write(results, output);
         if (options.JsonFile is { } file) JsonReport.Write(results, file);
         return results.Any(r => r.Failure is not null) ? 1 : 0;
     }
 
-    private static IEnumerable<ulong> Seeds(RunOptions options)
+    private static IEnumerable<ulong> GetSeeds(RunOptions options)
     {
         for (var seed = options.FirstSeed; seed <= options.LastSeed; seed++) yield return seed;
     }
 
-    private static RunResult Tell(RunResult result, RunOptions options, TextWriter output, TextWriter errors)
+    private static RunResult PrintResult(RunResult result, RunOptions options, TextWriter output, TextWriter errors)
     {
         var speed = (result.SimulatedMs / Math.Max(1, result.CpuMs)).ToString(CultureInfo.InvariantCulture);
         output.WriteLine($"{result.Scenario} seed {result.Seed}: {(result.Failure is null ? "passed" : "FAILED")}, " +
@@ -110,7 +110,7 @@ internal sealed record RunOptions(
             {
                 case "--literal": options = options with { Literal = true }; continue;
                 case "--trace": options = options with { Trace = true }; continue;
-                case "--seeds" when TrySeeds(value, out var first, out var last):
+                case "--seeds" when TryParseSeeds(value, out var first, out var last):
                     options = options with { FirstSeed = first, LastSeed = last };
                     break;
                 case "--nodes" when int.TryParse(value, CultureInfo.InvariantCulture, out var nodes) &&
@@ -135,7 +135,7 @@ internal sealed record RunOptions(
         return options;
     }
 
-    internal static bool TrySeeds(string text, out ulong first, out ulong last)
+    internal static bool TryParseSeeds(string text, out ulong first, out ulong last)
     {
         var parts = text.Split("..");
         last = 0;

@@ -10,7 +10,7 @@ internal static class Help
     private const string Jobs = "  --jobs N          concurrent runs (1)";
     private const string Json = "  --json FILE       also writes the figures to FILE, for compare";
 
-    private static readonly (string Usage, string Summary, string Options)[] _verbs =
+    private static readonly (string Usage, string Summary, string Options)[] _commands =
     [
         ("list", "lists the scenarios", ""),
         ("run NAME", "runs one scenario or a group (gossip, planner, all) and checks the invariants", $"""
@@ -26,7 +26,7 @@ internal static class Help
         ("overlay", "measures gossip without the planner, in networks too large to simulate with full nodes", $"""
               --nodes N         10 to 1000000 (100)
             {Seeds}
-              --only PART       {string.Join(", ", OverlayRun.PartNames)}
+              --only PART       {string.Join(", ", OverlayRun.TrialNames)}
             {Json}
             """),
         ("churn", "maintains a catalogue on machines that join, leave and fail, under our policy and simpler ones", $"""
@@ -54,22 +54,23 @@ internal static class Help
         ("fuzz", "feeds mutated input to every parser", $"""
               --inputs N        over all parsers (1000000)
               --seed S          of the mutations (1)
-              --only TARGET     {Targets()}
+              --only TARGET     {FormatTargets()}
             """),
     ];
 
     /// <summary>Returns a command's help, or the command list if the name is unknown.</summary>
-    public static string Of(string name)
+    public static string GetText(string name)
     {
-        foreach (var (verb, summary, options) in _verbs)
-            if (verb.Split(' ')[0] == name)
-                return $"usage: tests/simulate {verb}{(options.Length > 0 ? " [options]" : "")}\n{summary}\n{options}";
+        foreach (var (command, summary, options) in _commands)
+            if (command.Split(' ')[0] == name)
+                return "usage: tests/simulate " +
+                    $"{command}{(options.Length > 0 ? " [options]" : "")}\n{summary}\n{options}";
         return "usage: tests/simulate COMMAND; tests/simulate COMMAND --help lists its options\n"
-            + string.Join('\n', _verbs.Select(verb => $"  {verb.Usage,-22} {verb.Summary}"));
+            + string.Join('\n', _commands.Select(command => $"  {command.Usage,-22} {command.Summary}"));
     }
 
     // Five names per line fit the help layout.
-    private static string Targets() => string.Join(
+    private static string FormatTargets() => string.Join(
         ",\n                    ",
-        FuzzTargets.Make().Select(target => target.Name).Chunk(5).Select(names => string.Join(", ", names)));
+        FuzzTargets.Create().Select(target => target.Name).Chunk(5).Select(names => string.Join(", ", names)));
 }

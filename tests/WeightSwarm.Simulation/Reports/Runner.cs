@@ -17,31 +17,31 @@ internal static class Runner
         var (watch, cpu) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
         var figures = new SortedDictionary<string, long>(StringComparer.Ordinal);
         using var world = scenario.Build(seed, nodes ?? scenario.DefaultNodes, trace);
-        world.TicksAlways = world.ThroughBytes = literal;
+        world.AlwaysTick = world.SerialiseFrames = literal;
         world.EndMs = seconds * 1000 ?? long.MaxValue;
         string? failure = null;
         try
         {
             scenario.Run(world, figures);
         }
-        catch (ScenarioFailedException broken)
+        catch (ScenarioFailedException failed)
         {
-            failure = broken.Message;
+            failure = failed.Message;
         }
         catch (RunOverException)
         {
             // The requested time limit was reached. The figures cover the elapsed time.
         }
         Collect(world, figures);
-        return new RunResult(scenario.Name, seed, world.Nodes.Length, failure, world.Log.Digest().ToString(),
+        return new RunResult(scenario.Name, seed, world.Nodes.Length, failure, world.Log.GetDigest().ToString(),
             world.NowMs, watch.ElapsedMilliseconds,
             (long)(Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds,
-            (long)world.Metrics.PlannerTime.TotalMilliseconds, PeakMiB(),
+            (long)world.Metrics.PlannerTime.TotalMilliseconds, GetPeakMiB(),
             figures);
     }
 
     /// <summary>Peak memory of the process so far.</summary>
-    public static long PeakMiB()
+    public static long GetPeakMiB()
     {
         using var process = Process.GetCurrentProcess();
         return process.PeakWorkingSet64 >> 20;
@@ -52,25 +52,25 @@ internal static class Runner
         var metrics = world.Metrics;
         var seconds = Math.Max(1, world.NowMs / 1000);
         figures["bytes per node and second"] = metrics.TotalBytes / world.Nodes.Length / seconds;
-        figures["bytes per second of the 95th node"] = metrics.BytesOfNode(95) / seconds;
+        figures["bytes per second of the 95th node"] = metrics.GetSentBytesPercentile(95) / seconds;
         figures["ticks"] = metrics.Ticks.All;
         figures["plans"] = metrics.Ticks.Plans;
-        figures["lost slices at the end"] = world.LostSlices(_ => true);
+        figures["lost slices at the end"] = world.CountLostSlices(_ => true);
         figures["messages"] = metrics.Messages;
         figures["events"] = world.Log.Count;
-        figures["broadcast p50 ms"] = metrics.DelayMs(50);
-        figures["broadcast p99 ms"] = metrics.DelayMs(99);
+        figures["broadcast p50 ms"] = metrics.GetDelayPercentileMs(50);
+        figures["broadcast p99 ms"] = metrics.GetDelayPercentileMs(99);
         figures["fetches begun"] = metrics.FetchesStarted;
         figures["fetches given up"] = metrics.FetchesStopped;
-        figures["fetches without room"] = metrics.FetchesWithoutRoom;
+        figures["fetches without room"] = metrics.FetchesWithoutSpace;
         figures["MiB fetched"] = metrics.FetchedBytes >> 20;
         figures["MiB given up"] = metrics.WastedBytes >> 20;
-        figures["surplus copies"] = world.SurplusCopies();
+        figures["surplus copies"] = world.CountSurplusCopies();
         figures["repairs"] = world.Repairs.Count;
         if (world.Repairs.Count > 0)
         {
-            figures["s to repair p50"] = world.Repairs.TookMs(50) / 1000;
-            figures["s to repair p99"] = world.Repairs.TookMs(99) / 1000;
+            figures["s to repair p50"] = world.Repairs.GetPercentileMs(50) / 1000;
+            figures["s to repair p99"] = world.Repairs.GetPercentileMs(99) / 1000;
         }
         foreach (var (kind, count, bytes) in metrics.ByKind)
         {

@@ -9,7 +9,7 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class ClockFaults : RealScenario
 {
     public override string Name => "clock-faults";
-    public override string Story =>
+    public override string Description =>
         "+1 h, -1 day, 2038, 1 % drift, 12 h of sleep; nothing wrongly expires or is released";
     public override int DefaultNodes => 30;
 
@@ -29,20 +29,20 @@ internal sealed class ClockFaults : RealScenario
         for (var hour = 0; hour < 26; hour++)
         {
             world.RunFor(Hour);
-            NothingEndsWrongly(world, bad);
+            AssertRecordsValid(world, bad);
         }
-        foreach (var node in bad) node.Clock.SetRight(world.NowMs);
+        foreach (var node in bad) node.Clock.Correct(world.NowMs);
         bad[3].Clock.Drift(world.NowMs, 0);
-        world.Log.Say(world.NowMs, -1, "all clocks are corrected");
+        world.Log.Trace(world.NowMs, -1, "all clocks are corrected");
         figures["s to recover"] =
             world.RunUntil("all records of the corrected nodes are accepted", 10 * Minute, 10 * Second,
-            world.ViewsEqual, world.HowViewsDiffer) / Second;
-        NothingIsReleased(world);
-        ConvergesAgain(world, figures, 5 * Minute);
+            world.ViewsEqual, world.DescribeViewDifferences) / Second;
+        AssertNothingReleased(world);
+        AssertConverges(world, figures, 5 * Minute);
     }
 
     /// <summary>Checks that nodes with good clocks keep each other's records and accept none from the future.</summary>
-    private static void NothingEndsWrongly(SimWorld world, List<SimNode> bad)
+    private static void AssertRecordsValid(SimWorld world, List<SimNode> bad)
     {
         foreach (var node in world.Live.Except(bad))
         {
@@ -52,7 +52,7 @@ internal sealed class ClockFaults : RealScenario
             foreach (var record in node.Core.Records)
                 if (record.IssuedMs > node.Now.UnixMs + world.Timings.ClockSkewMs)
                     throw new ScenarioFailedException(
-                        $"n{node.Number} accepted {TraceWords.Of(world, record)}, dated in the future");
+                        $"n{node.Number} accepted {TraceFormatter.Format(world, record)}, dated in the future");
         }
     }
 }

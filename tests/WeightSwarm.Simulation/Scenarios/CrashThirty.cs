@@ -7,7 +7,7 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class CrashThirty : Scenario
 {
     public override string Name => "crash-30";
-    public override string Story => "30 % of the nodes die simultaneously; real timings, target of 5 copies";
+    public override string Description => "30 % of the nodes die simultaneously; real timings, target of 5 copies";
     public override int DefaultNodes => 50;
     protected override Policy Policy => new(5, Timings.Real, DomainRule.Node, 1024 * MiB);
 
@@ -26,42 +26,43 @@ internal sealed class CrashThirty : Scenario
         world.RunFor(10 * Minute);
         for (var model = 0; model < 3; model++)
             world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, 8, 1024 * MiB);
-        figures["s to target copies"] = CopiesReach(world, 5, 2 * Day) / Second;
-        ViewsBecomeEqual(world, 10 * Minute);
+        figures["s to target copies"] = WaitForCopies(world, 5, 2 * Day) / Second;
+        WaitForEqualViews(world, 10 * Minute);
         world.RunFor(Hour);
 
-        var victims = ThreeOfTen(world);
+        var victims = PickThirtyPercent(world);
         foreach (var victim in victims) world.Stop(victim, hostToo: true);
         var crashedMs = world.NowMs;
-        figures["fewest copies after the crash"] = world.FewestCopies();
+        figures["fewest copies after the crash"] = world.GetMinCopies();
         figures["s until all see all"] = world.RunUntil("every node detects the dead nodes", Hour, 10 * Second, () =>
-            world.Live.All(n => victims.All(v => n.Misses(world.Nodes[v].Id))),
-            () => WhoMissesWhom(world, victims)) / Second;
-        NobodyMissesTheLiving(world);
-        Repair(world, figures, crashedMs);
-        NobodyMissesTheLiving(world);
-        ViewsBecomeEqual(world, 10 * Minute);
+            world.Live.All(n => victims.All(v => n.ConsidersAbsent(world.Nodes[v].Id))),
+            () => DescribeAbsences(world, victims)) / Second;
+        AssertNoFalseAbsence(world);
+        WaitForRepair(world, figures, crashedMs);
+        AssertNoFalseAbsence(world);
+        WaitForEqualViews(world, 10 * Minute);
     }
 
-    private static void Repair(SimWorld world, SortedDictionary<string, long> figures, long crashedMs)
+    private static void WaitForRepair(SimWorld world, SortedDictionary<string, long> figures, long crashedMs)
     {
         foreach (var copies in new[] { 2, 3, 5 })
         {
-            CopiesReach(world, copies, 12 * Day);
+            WaitForCopies(world, copies, 12 * Day);
             figures[$"h to {copies} copies"] = (world.NowMs - crashedMs) / Hour;
             figures[$"breakers open at {copies} copies"] = world.Live.Count(n => n.Core.CircuitBreakerOpen);
         }
     }
 
-    private static void NobodyMissesTheLiving(SimWorld world)
+    private static void AssertNoFalseAbsence(SimWorld world)
     {
         foreach (var node in world.Live)
             foreach (var other in world.Live)
-                if (node.Misses(other.Id))
+                if (node.ConsidersAbsent(other.Id))
                     throw new ScenarioFailedException(
                         $"n{node.Number} considers running node n{other.Number} absent");
     }
 
-    private static string WhoMissesWhom(SimWorld world, List<int> victims) => string.Join(", ", victims
-        .Select(v => $"n{v} absent for {world.Live.Count(n => n.Misses(world.Nodes[v].Id))} of {world.Live.Count()}"));
+    private static string DescribeAbsences(SimWorld world, List<int> victims) => string.Join(", ", victims
+        .Select(v =>
+            $"n{v} absent for {world.Live.Count(n => n.ConsidersAbsent(world.Nodes[v].Id))} of {world.Live.Count()}"));
 }

@@ -12,7 +12,8 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class DiskFaults : RealScenario
 {
     public override string Name => "disk-faults";
-    public override string Story => "slices rot unnoticed for up to a day, volumes vanish and return, disks fill up";
+    public override string Description =>
+        "slices rot unnoticed for up to a day, volumes vanish and return, disks fill up";
     public override int DefaultNodes => 20;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -22,45 +23,45 @@ internal sealed class DiskFaults : RealScenario
         foreach (var node in full)
         {
             node.Disk.QuotaBytes = node.Disk.UsedBytes;
-            node.Transfers.TellRoom();
+            node.Transfers.ReportCapacity();
         }
-        figures["slices rotten"] = Rot(world);
+        figures["slices rotten"] = CorruptReplicas(world);
         foreach (var node in world.Random.Pick(world.Nodes.Length, 2)) VanishAndReturn(world, world.Nodes[node]);
         for (var hour = 0; hour < 30; hour++)
         {
             world.RunFor(Hour);
-            var lost = world.LostSlices(_ => true);
+            var lost = world.CountLostSlices(_ => true);
             if (lost > 0) throw new ScenarioFailedException($"I1: {lost} slices have no intact copy left");
         }
-        if (world.Nodes.Any(n => n.Faults.Hidden.Count > 0))
+        if (world.Nodes.Any(n => n.Faults.Undetected.Count > 0))
             throw new ScenarioFailedException("corruption was not detected");
-        NothingIsReleased(world);
-        ConvergesAgain(world, figures, 5 * Minute);
+        AssertNothingReleased(world);
+        AssertConverges(world, figures, 5 * Minute);
     }
 
-    private static int Rot(SimWorld world)
+    private static int CorruptReplicas(SimWorld world)
     {
-        var rotten = 0;
+        var corrupted = 0;
         foreach (var entry in world.Entries)
             for (var slice = 0; slice < entry.Slices; slice++)
             {
-                var holders = world.Oracle.Holders(entry.ModelId, slice).ToList();
+                var holders = world.Oracle.GetHolders(entry.ModelId, slice).ToList();
                 var hit = (int)world.Random.NextBelow(holders.Count);
                 foreach (var at in world.Random.Pick(holders.Count, hit))
-                    RotOne(world, world.Nodes[holders[at]], entry.ModelId, slice);
-                rotten += hit;
+                    CorruptReplica(world, world.Nodes[holders[at]], entry.ModelId, slice);
+                corrupted += hit;
             }
-        return rotten;
+        return corrupted;
     }
 
-    private static void RotOne(SimWorld world, SimNode node, Hash256 model, int slice)
+    private static void CorruptReplica(SimWorld world, SimNode node, Hash256 model, int slice)
     {
         node.Disk.Intact.Remove((model, slice));
-        node.Faults.Hide(model, slice);
+        node.Faults.AddUndetected(model, slice);
         world.Log.Add(world.NowMs, node.Number, EventKind.Fault, slice);
         world.In(world.Random.NextBelow(Day), () =>
         {
-            node.Faults.Found(model, slice);
+            node.Faults.MarkDetected(model, slice);
             node.Handle(new CoreInput.SliceLost(model, slice), EventKind.Fault);
         });
     }

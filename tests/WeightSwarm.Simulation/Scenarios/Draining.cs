@@ -10,7 +10,7 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class Draining : Scenario
 {
     public override string Name => "drain";
-    public override string Story =>
+    public override string Description =>
         "nine nodes, drill timings, 3 copies of 12 slices; three drain together and end up empty";
     public override int DefaultNodes => 9;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
@@ -21,22 +21,22 @@ internal sealed class Draining : Scenario
         StartAll(world);
         world.RunFor(5 * Second);
         world.AddModel(0, 1, 12, 64 * MiB);
-        CopiesReach(world, 3, 2 * Minute);
+        WaitForCopies(world, 3, 2 * Minute);
         var leaving = world.Nodes.Skip(1).OrderByDescending(n => n.Disk.Intact.Count).Take(3).ToList();
         foreach (var node in leaving) Drain(node);
         figures["ms to empty donations"] = world.RunUntil("the drained nodes hold nothing", 10 * Minute, Second,
             () => leaving.All(n => n.Disk.Intact.Count == 0),
             () => string.Join("\n  ", leaving.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}"))));
-        figures["slices given up"] = world.Releases.Given.Proven;
-        if (world.Releases.Given.Unproven > 0)
+        figures["slices given up"] = world.Releases.Released.Proven;
+        if (world.Releases.Released.Unproven > 0)
             throw new ScenarioFailedException("slices were released without proofs of possession");
-        CopiesReach(world, 3, Minute);
+        WaitForCopies(world, 3, Minute);
     }
 
     /// <summary>Sends the core the same inputs as the daemon's drain command.</summary>
     private static void Drain(SimNode node)
     {
-        node.Describe(draining: true);
+        node.UpdateDescription(draining: true);
         var held = node.Disk.Intact.Keys.GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         node.Handle(new CoreInput.ReleaseDemanded(

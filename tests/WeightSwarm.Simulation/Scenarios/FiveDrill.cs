@@ -8,7 +8,8 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class FiveDrill : Scenario
 {
     public override string Name => "five-drill";
-    public override string Story => "five nodes, drill timings, 3 copies of 16 slices; one holder dies permanently";
+    public override string Description =>
+        "five nodes, drill timings, 3 copies of 16 slices; one holder dies permanently";
     public override int DefaultNodes => 5;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -18,20 +19,20 @@ internal sealed class FiveDrill : Scenario
         StartAll(world);
         world.RunFor(5 * Second);
         world.AddModel(0, 1, 16, 64 * MiB);
-        figures["ms to target copies"] = CopiesReach(world, 3, 2 * Minute);
-        figures["ms to equal views"] = ViewsBecomeEqual(world, 30 * Second);
-        NothingMoves(world, 30 * Second);
+        figures["ms to target copies"] = WaitForCopies(world, 3, 2 * Minute);
+        figures["ms to equal views"] = WaitForEqualViews(world, 30 * Second);
+        AssertNoFetchActivity(world, 30 * Second);
 
         var victim = world.Nodes.Skip(1).MaxBy(n => n.Disk.Intact.Count)!.Number;
         world.Stop(victim, hostToo: true);
         var witness = world.Live.First();
         figures["ms to see the loss"] = world.RunUntil("health drops", Minute, world.TickMs,
-            () => witness.WorstHealth() is { Counted: < 3 });
-        figures["ms to repair"] = CopiesReach(world, 3, 3 * Minute);
+            () => witness.GetWorstHealth() is { Counted: < 3 });
+        figures["ms to repair"] = WaitForCopies(world, 3, 3 * Minute);
         world.RunUntil("health is safe again", 10 * Second, world.TickMs,
-            () => world.Live.All(n => n.WorstHealth() is { Risk: Risk.Safe }));
-        ViewsBecomeEqual(world, Minute);
-        NothingMoves(world, Minute);
-        if (world.SurplusCopies() > 0) throw new ScenarioFailedException($"surplus: {world.CopiesInWords()}");
+            () => world.Live.All(n => n.GetWorstHealth() is { Risk: Risk.Safe }));
+        WaitForEqualViews(world, Minute);
+        AssertNoFetchActivity(world, Minute);
+        if (world.CountSurplusCopies() > 0) throw new ScenarioFailedException($"surplus: {world.DescribeCopies()}");
     }
 }

@@ -6,33 +6,34 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class FlappingFour : RealScenario
 {
     public override string Name => "flap-4";
-    public override string Story => "four partitions split or heal every 10 min for 6 h; no oscillation, no releases";
+    public override string Description =>
+        "four partitions split or heal every 10 min for 6 h; no oscillation, no releases";
     public override int DefaultNodes => 24;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         Fill(world, figures);
         var sides = world.Nodes.Select(_ => (int)world.Random.NextBelow(4)).ToArray();
-        var begun = new SortedDictionary<(int Side, Core.Common.Values.Hash256 Model, int Slice), int>();
-        world.FetchBegan = (node, model, slice) =>
+        var started = new SortedDictionary<(int Side, Core.Common.Values.Hash256 Model, int Slice), int>();
+        world.FetchStarted = (node, model, slice) =>
         {
             var key = (sides[node.Number], model, slice);
-            begun[key] = begun.GetValueOrDefault(key) + 1;
+            started[key] = started.GetValueOrDefault(key) + 1;
         };
         for (var flap = 0; flap < 18; flap++)
         {
-            world.Net.Cut(node => sides[node]);
+            world.Net.Partition(node => sides[node]);
             world.RunFor(10 * Minute);
-            world.Net.Cut(_ => 0);
+            world.Net.Partition(_ => 0);
             world.RunFor(10 * Minute);
         }
-        NothingIsReleased(world);
-        figures["fetches while flapping"] = begun.Values.Sum();
+        AssertNothingReleased(world);
+        figures["fetches while flapping"] = started.Values.Sum();
         // A claim lasts longer than six hours, so each side fetches a slice at most once.
-        foreach (var ((side, _, slice), count) in begun)
+        foreach (var ((side, _, slice), count) in started)
             if (count > 1)
                 throw new ScenarioFailedException($"side {side} claimed slice {slice} {count} times");
-        world.FetchBegan = null;
-        ConvergesAgain(world, figures, 5 * Minute);
+        world.FetchStarted = null;
+        AssertConverges(world, figures, 5 * Minute);
     }
 }

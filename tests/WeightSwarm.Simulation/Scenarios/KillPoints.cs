@@ -11,11 +11,11 @@ namespace WeightSwarm.Simulation.Scenarios;
 /// </summary>
 internal sealed class KillPoints(string name, int kills) : Scenario
 {
-    private const int ModelEvery = 25;
-    private const long MaxTwice = 64 * MiB;
+    private const int KillsPerModel = 25;
+    private const long MaxRefetchedBytes = 64 * MiB;
 
     public override string Name => name;
-    public override string Story => string.Create(CultureInfo.InvariantCulture,
+    public override string Description => string.Create(CultureInfo.InvariantCulture,
         $"{kills} kills during downloads, flushes and publication of holdings; drill timings");
     public override int DefaultNodes => 6;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
@@ -35,7 +35,7 @@ internal sealed class KillPoints(string name, int kills) : Scenario
         var busy = 0;
         for (var kill = 0; kill < kills; kill++)
         {
-            if (kill % ModelEvery == 0) world.AddModel(0, kill, 4, 64 * MiB);
+            if (kill % KillsPerModel == 0) world.AddModel(0, kill, 4, 64 * MiB);
             world.RunFor(world.Random.NextBelow(1_500));
             // Prefer a node that is fetching: killing an idle one tests little.
             var fetching = world.Live.Where(n => n.Transfers.Count > 0).ToList();
@@ -45,12 +45,13 @@ internal sealed class KillPoints(string name, int kills) : Scenario
             KillAndStart(world, node);
         }
         figures["kills during fetches"] = busy;
-        CopiesReach(world, 3, 5 * Minute);
-        ViewsBecomeEqual(world, Minute);
-        var twice = world.Metrics.MovedBytes - world.Nodes.Sum(n => n.Disk.UsedBytes) - world.Metrics.WastedBytes;
-        figures["MiB fetched twice"] = twice >> 20;
-        if (twice > MaxTwice * kills)
-            throw new ScenarioFailedException($"{twice} bytes were fetched twice in {kills} kills");
+        WaitForCopies(world, 3, 5 * Minute);
+        WaitForEqualViews(world, Minute);
+        var refetched = world.Metrics.TransferredBytes - world.Nodes.Sum(
+            n => n.Disk.UsedBytes) - world.Metrics.WastedBytes;
+        figures["MiB fetched twice"] = refetched >> 20;
+        if (refetched > MaxRefetchedBytes * kills)
+            throw new ScenarioFailedException($"{refetched} bytes were fetched twice in {kills} kills");
     }
 
     private static void KillAndStart(SimWorld world, SimNode node)
@@ -58,7 +59,7 @@ internal sealed class KillPoints(string name, int kills) : Scenario
         var recorded = node.Disk.Recorded.ToList();
         world.Stop(node.Number, hostToo: false);
         world.RunFor(world.Random.NextBelow(800));
-        world.Start(node.Number, world.AnyLive());
+        world.Start(node.Number, world.PickLiveNode());
         foreach (var (model, slice) in recorded)
             if (!node.Core.Held.TryGetValue(model, out var held) || !held.Contains(slice))
                 throw new ScenarioFailedException($"after a kill n{node.Number} has forgotten slice {slice}");

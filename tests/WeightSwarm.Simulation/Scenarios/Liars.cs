@@ -14,10 +14,10 @@ namespace WeightSwarm.Simulation.Scenarios;
 /// </summary>
 internal sealed class Liars(string name, int days) : RealScenario
 {
-    private const long FoundWithin = 48 * Hour;
+    private const long DetectionDeadlineMs = 48 * Hour;
 
     public override string Name => name;
-    public override string Story => string.Create(CultureInfo.InvariantCulture,
+    public override string Description => string.Create(CultureInfo.InvariantCulture,
         $"30 % lie: half advertise slices they never held, half delete theirs after {days} days; audits detect both");
     public override int DefaultNodes => 40;
 
@@ -26,31 +26,32 @@ internal sealed class Liars(string name, int days) : RealScenario
         var liars = world.Random.Pick(world.Nodes.Length, world.Nodes.Length * 3 / 10).Select(n => world.Nodes[n])
             .ToList();
         var (claimers, droppers) = (liars[..(liars.Count / 2)], liars[(liars.Count / 2)..]);
-        var book = new Lies(world);
+        var tracker = new LieTracker(world);
         SetQuota(world, 100L << 30);
         StartAll(world);
         world.RunFor(10 * Minute);
-        for (var model = 0; model < Models; model++) Catalogue(world, model, liars, claimers, book);
-        figures["s to target copies"] = CopiesReach(world, Copies, 2 * Day) / Second;
+        for (var model = 0; model < Models; model++) AddModel(world, model, liars, claimers, tracker);
+        figures["s to target copies"] = WaitForCopies(world, Copies, 2 * Day) / Second;
         world.RunFor(days * Day);
-        var (leaves, startMs) = (world.Audits.LeavesShown, world.NowMs);
+        var (leaves, startMs) = (world.Audits.LeavesProven, world.NowMs);
         world.RunFor(Day);
-        figures["bytes of audits per copy and day"] = (world.Audits.LeavesShown - leaves) * 17_200 /
+        figures["bytes of audits per copy and day"] = (world.Audits.LeavesProven - leaves) * 17_200 /
             Math.Max(1, world.Nodes.Sum(n => n.Disk.Intact.Count));
-        foreach (var node in droppers) Drop(node, book);
-        figures["false copies"] = book.Count;
-        figures["h to target copies again"] = CopiesReach(world, Copies, 6 * Day) / Hour;
-        world.RunFor(Math.Max(0, FoundWithin - (world.NowMs - startMs) + Day));
-        book.Tell(figures);
-        if (figures["min to find, p99"] > FoundWithin / Minute)
-            throw new ScenarioFailedException($"1 % of false copies take longer than {FoundWithin / Hour} h to detect");
+        foreach (var node in droppers) Drop(node, tracker);
+        figures["false copies"] = tracker.Count;
+        figures["h to target copies again"] = WaitForCopies(world, Copies, 6 * Day) / Hour;
+        world.RunFor(Math.Max(0, DetectionDeadlineMs - (world.NowMs - startMs) + Day));
+        tracker.Report(figures);
+        if (figures["min to find, p99"] > DetectionDeadlineMs / Minute)
+            throw new ScenarioFailedException(
+                $"1 % of false copies take longer than {DetectionDeadlineMs / Hour} h to detect");
         if (world.Audits.Outcomes.GetValueOrDefault(ChallengeOutcome.NotHeld) > 0)
             throw new ScenarioFailedException("an honest holder denies holding a slice it advertises");
-        HonestKeepTheirCredit(world, liars);
+        AssertNoHonestNodeFailed(world, liars);
     }
 
-    private static void Catalogue(
-        SimWorld world, int number, List<SimNode> liars, List<SimNode> claimers, Lies book)
+    private static void AddModel(
+        SimWorld world, int number, List<SimNode> liars, List<SimNode> claimers, LieTracker tracker)
     {
         int at;
         do at = (int)world.Random.NextBelow(world.Nodes.Length);
@@ -58,50 +59,50 @@ internal sealed class Liars(string name, int days) : RealScenario
         var entry = world.AddModel(at, number, Slices, 128 * MiB);
         foreach (var node in claimers)
         {
-            for (var slice = 0; slice < entry.Slices; slice++) book.Begin(node, entry.ModelId, slice);
+            for (var slice = 0; slice < entry.Slices; slice++) tracker.Add(node, entry.ModelId, slice);
             node.Handle(new CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(entry.Slices), false), EventKind.Verified);
         }
     }
 
-    private static void Drop(SimNode node, Lies book)
+    private static void Drop(SimNode node, LieTracker tracker)
     {
         foreach (var (model, slice) in node.Disk.Intact.Keys.ToList())
         {
             node.Disk.Intact.Remove((model, slice));
-            book.Begin(node, model, slice);
+            tracker.Add(node, model, slice);
         }
     }
 
-    private static void HonestKeepTheirCredit(SimWorld world, List<SimNode> liars)
+    private static void AssertNoHonestNodeFailed(SimWorld world, List<SimNode> liars)
     {
         foreach (var node in world.Live)
             foreach (var copy in node.Core.Audits.Failed.Keys)
-                if (!liars.Contains(world.NodeOf(copy.Holder)))
+                if (!liars.Contains(world.GetNode(copy.Holder)))
                     throw new ScenarioFailedException(
-                        $"n{node.Number} reports a failed audit of honest node n{world.NodeOf(copy.Holder).Number}");
+                        $"n{node.Number} reports a failed audit of honest node n{world.GetNode(copy.Holder).Number}");
     }
 
     /// <summary>Tracks when each lie started and when an auditor first detected it.</summary>
-    private sealed class Lies
+    private sealed class LieTracker
     {
         private readonly SimWorld _world;
         private readonly SortedDictionary<CopyKey, (long StartedMs, long? FoundMs)> _lies = [];
 
-        public Lies(SimWorld world)
+        public LieTracker(SimWorld world)
         {
             _world = world;
-            world.Audits.Ended = Ended;
+            world.Audits.Ended = OnChallengeEnded;
         }
 
         public int Count => _lies.Count;
 
-        public void Begin(SimNode node, Hash256 model, int slice)
+        public void Add(SimNode node, Hash256 model, int slice)
         {
-            node.Faults.Hide(model, slice);
+            node.Faults.AddUndetected(model, slice);
             _lies[new CopyKey(node.Id, model, slice)] = (_world.NowMs, null);
         }
 
-        public void Tell(SortedDictionary<string, long> figures)
+        public void Report(SortedDictionary<string, long> figures)
         {
             var minutes = _lies.Values.Select(l => ((l.FoundMs ?? _world.NowMs) - l.StartedMs) / Minute).Order()
                 .ToList();
@@ -111,7 +112,7 @@ internal sealed class Liars(string name, int days) : RealScenario
             figures["not found"] = _lies.Values.Count(l => l.FoundMs is null);
         }
 
-        private void Ended(SimNode asker, CopyKey copy, ChallengeOutcome outcome)
+        private void OnChallengeEnded(SimNode challenger, CopyKey copy, ChallengeOutcome outcome)
         {
             if (outcome != ChallengeOutcome.Failed || !_lies.TryGetValue(copy, out var lie) || lie.FoundMs is not null)
                 return;

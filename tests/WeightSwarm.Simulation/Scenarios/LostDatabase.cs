@@ -11,24 +11,25 @@ internal sealed class LostDatabase : RealScenario
     private const long JoinMs = 5 * Minute;
 
     public override string Name => "database-lost";
-    public override string Story => "1 node and then 30 % lose their databases; their data is scanned and held again";
+    public override string Description =>
+        "1 node and then 30 % lose their databases; their data is scanned and held again";
     public override int DefaultNodes => 20;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         Fill(world, figures);
-        var made = world.Metrics.FetchedBytes;
+        var fetchedBefore = world.Metrics.FetchedBytes;
         figures["s until one holds all again"] =
-            Lose(world, [1 + (int)world.Random.NextBelow(world.Nodes.Length - 1)]) / Second;
+            LoseDatabases(world, [1 + (int)world.Random.NextBelow(world.Nodes.Length - 1)]) / Second;
         world.RunFor(Hour);
         var some = world.Random.Pick(world.Nodes.Length - 1, world.Nodes.Length * 3 / 10).ConvertAll(n => n + 1);
-        figures["s until 30 % hold all again"] = Lose(world, some) / Second;
-        ConvergesAgain(world, figures, 10 * Minute);
-        NothingIsReleased(world);
-        figures["MiB fetched needlessly"] = (world.Metrics.FetchedBytes - made) >> 20;
+        figures["s until 30 % hold all again"] = LoseDatabases(world, some) / Second;
+        AssertConverges(world, figures, 10 * Minute);
+        AssertNothingReleased(world);
+        figures["MiB fetched needlessly"] = (world.Metrics.FetchedBytes - fetchedBefore) >> 20;
     }
 
-    private static long Lose(SimWorld world, List<int> numbers)
+    private static long LoseDatabases(SimWorld world, List<int> numbers)
     {
         var before = numbers.ToDictionary(n => n, n => world.Nodes[n].Disk.Intact.Keys.ToList());
         foreach (var number in numbers)
@@ -38,7 +39,7 @@ internal sealed class LostDatabase : RealScenario
         }
         world.RunFor(Minute);
         foreach (var number in numbers) world.Start(number, 0);
-        var scanMs = before.Max(b => b.Value.Sum(k => world.Entry(k.Model).GetSliceBytes(k.Slice)))
+        var scanMs = before.Max(b => b.Value.Sum(k => world.GetEntry(k.Model).GetSliceBytes(k.Slice)))
             * Second / world.ReadBytesPerSecond;
         return world.RunUntil("all stored slices are held again", JoinMs + scanMs, Second,
             () => before.All(b => b.Value.All(k => Holds(world.Nodes[b.Key], k))),

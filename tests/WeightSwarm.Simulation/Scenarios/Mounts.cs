@@ -12,17 +12,18 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class Mounts : RealScenario
 {
     public override string Name => "mounts";
-    public override string Story => "volumes vanish, come up empty or read-only, for 6 hours to 5 days, and come back";
+    public override string Description =>
+        "volumes vanish, come up empty or read-only, for 6 hours to 5 days, and come back";
     public override int DefaultNodes => 16;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         Fill(world, figures);
         var nodes = world.Random.Pick(world.Nodes.Length, 4).ConvertAll(n => world.Nodes[n]);
-        long[] forMs = [6 * Hour, 5 * Day, 2 * Day, Day];
-        for (var model = 0; model < 2; model++) world.AddModel(world.AnyLive(), Models + model, Slices, 128 * MiB);
+        long[] outageMs = [6 * Hour, 5 * Day, 2 * Day, Day];
+        for (var model = 0; model < 2; model++) world.AddModel(world.PickLiveNode(), Models + model, Slices, 128 * MiB);
         world.RunFor(11 * Minute);
-        world.FetchBegan = (node, _, slice) =>
+        world.FetchStarted = (node, _, slice) =>
         {
             if (!node.Disk.Mounted)
                 throw new ScenarioFailedException(
@@ -31,39 +32,40 @@ internal sealed class Mounts : RealScenario
         for (var i = 0; i < nodes.Count; i++)
         {
             nodes[i].Unmount();
-            world.In(forMs[i], nodes[i].Mount);
+            world.In(outageMs[i], nodes[i].Mount);
         }
         var held = nodes.ToDictionary(n => n, n => n.Disk.Intact.Keys.ToHashSet());
         world.RunFor(Hour);
         world.Stop(nodes[1].Number, hostToo: false);
         world.RunFor(Minute);
-        world.Start(nodes[1].Number, world.AnyLive());
+        world.Start(nodes[1].Number, world.PickLiveNode());
         for (var hour = 0; hour < 6 * 24; hour++)
         {
             world.RunFor(Hour);
-            PowerCuts.NothingIsLost(world);
-            foreach (var node in nodes) SaysWhatItHolds(world, node);
+            PowerCuts.AssertNothingLost(world);
+            foreach (var node in nodes) AssertHoldingsAdvertised(world, node);
         }
         foreach (var (node, slices) in held)
             if (!slices.IsSubsetOf(node.Disk.Intact.Keys))
                 throw new ScenarioFailedException($"n{node.Number} lost slices from a volume that came back");
-        NothingIsReleased(world);
-        ConvergesAgain(world, figures, 10 * Minute);
+        AssertNothingReleased(world);
+        AssertConverges(world, figures, 10 * Minute);
     }
 
     /// <summary>Checks that another node still sees the full holdings of a node whose volume is unavailable.</summary>
-    private static void SaysWhatItHolds(SimWorld world, SimNode node)
+    private static void AssertHoldingsAdvertised(SimWorld world, SimNode node)
     {
         var other = world.Nodes.First(n => n != node);
         foreach (var model in node.Disk.Intact.Keys.GroupBy(k => k.Model))
         {
-            var said = other.Core.Records.FirstOrDefault(r => r.Author == node.Id && r.Kind == RecordKind.Holding &&
+            var advertised =
+                other.Core.Records.FirstOrDefault(r => r.Author == node.Id && r.Kind == RecordKind.Holding &&
                 RecordBodies.GetModel(r) == model.Key) is { } record
                 ? Core.Content.Models.SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16).Count
                 : 0;
-            if (said < model.Count() && !node.Disk.Mounted)
+            if (advertised < model.Count() && !node.Disk.Mounted)
                 throw new ScenarioFailedException(
-                    $"n{node.Number} advertises {said} slices but has {model.Count()} on an unavailable volume");
+                    $"n{node.Number} advertises {advertised} slices but has {model.Count()} on an unavailable volume");
         }
     }
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class OldBackup(string name, int days) : RealScenario
 {
     public override string Name => name;
-    public override string Story =>
+    public override string Description =>
         $"a node is restored from a {days}-day-old backup; it is accepted, nothing is rolled back";
     public override int DefaultNodes => 12;
 
@@ -25,7 +25,7 @@ internal sealed class OldBackup(string name, int days) : RealScenario
         var newest = world.Nodes[0].Core.Records.Where(r => r.Author == node.Id).Max(r => r.Seq);
         world.Stop(node.Number, hostToo: true);
         world.RunFor(Minute);
-        node.Disk.PutBack(records, seq);
+        node.Disk.RestoreBackup(records, seq);
         foreach (var key in node.Disk.Intact.Keys.Where(k => !slices.Contains(k)).ToList())
             node.Disk.Intact.Remove(key);
         node.Faults.HasOldRecords = true;
@@ -35,7 +35,7 @@ internal sealed class OldBackup(string name, int days) : RealScenario
             () => world.Live.All(n => n.Core.Records.Any(r =>
                 r.Author == node.Id && r.Kind == RecordKind.Node && r.Seq > newest))) / Second;
         // The oracle checks each holding the node publishes against its disk.
-        ConvergesAgain(world, figures, 10 * Minute);
-        NothingIsReleased(world);
+        AssertConverges(world, figures, 10 * Minute);
+        AssertNothingReleased(world);
     }
 }

@@ -9,32 +9,32 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class OneWay : RealScenario
 {
     public override string Name => "one-way";
-    public override string Story =>
+    public override string Description =>
         "20 % of links one-way, 20 % of nodes behind NAT; no false absences, no needless copies";
     public override int DefaultNodes => 30;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         foreach (var node in world.Random.Pick(world.Nodes.Length - 1, world.Nodes.Length / 5))
-            world.Net.Terrain.DialsOnly[node + 1] = true;
+            world.Net.Topology.BehindNat[node + 1] = true;
         Fill(world, figures);
         for (var a = 0; a < world.Nodes.Length; a++)
             for (var b = 0; b < world.Nodes.Length; b++)
                 if (a != b && world.Random.NextBelow(10) == 0)
-                    Spoil(world, a, b);
+                    BreakLink(world, a, b);
         world.Net.DeliverWaiting();
         var before = world.Metrics.FetchesStarted;
-        NobodyIsMissed(world, Day, 2 * Minute);
+        AssertNoLastingFalseAbsence(world, Day, 2 * Minute);
         figures["needless copies"] = world.Metrics.FetchesStarted - before;
         if (world.Metrics.FetchesStarted > before)
             throw new ScenarioFailedException($"{world.Metrics.FetchesStarted - before} needless fetches were started");
-        NothingIsReleased(world);
-        ConvergesAgain(world, figures, 5 * Minute);
+        AssertNothingReleased(world);
+        AssertConverges(world, figures, 5 * Minute);
     }
 
-    private static void Spoil(SimWorld world, int a, int b)
+    private static void BreakLink(SimWorld world, int a, int b)
     {
-        if (world.Random.NextBelow(2) == 0) world.Net.Terrain.Block(a, b);
-        else world.Net.Terrain.Forbid(a, b);
+        if (world.Random.NextBelow(2) == 0) world.Net.Topology.Block(a, b);
+        else world.Net.Topology.ForbidDial(a, b);
     }
 }

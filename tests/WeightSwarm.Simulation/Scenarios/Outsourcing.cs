@@ -15,10 +15,10 @@ namespace WeightSwarm.Simulation.Scenarios;
 /// </summary>
 internal sealed class Outsourcing : Scenario
 {
-    private const int Copies = 5, Many = 8, Models = 4, Slices = 4, Networks = 2, Real = Copies - Networks;
+    private const int Copies = 5, ManyCopies = 8, Models = 4, Slices = 4, Networks = 2, RealCopies = Copies - Networks;
 
     public override string Name => "outsource";
-    public override string Story =>
+    public override string Description =>
         "30 %, in two /24s, hold nothing and pass audits with others' data; trims and drains stay safe";
     public override int DefaultNodes => 20;
     protected override Policy Policy => new(Copies, Timings.Drill, DomainRule.Subnet, 64 * MiB);
@@ -28,11 +28,11 @@ internal sealed class Outsourcing : Scenario
         var world = base.Build(seed, nodes, trace);
         var honest = nodes - nodes * 3 / 10;
         for (var node = 0; node < nodes; node++)
-            world.Net.Settle(node, new IPAddress(node < honest
+            world.Net.SetAddress(node, new IPAddress(node < honest
                 ? [(byte)(20 + node / 200), (byte)(node % 200), 7, 1]
                 : [98, (byte)(node % Networks), 7, (byte)node]));
         for (var node = honest; node < nodes; node++) world.Audits.Outsourcers.Add(node);
-        world.Releases.Feigned = Networks;
+        world.Releases.FakeDomains = Networks;
         return world;
     }
 
@@ -43,28 +43,28 @@ internal sealed class Outsourcing : Scenario
         SetQuota(world, 4096 * MiB);
         StartAll(world);
         world.RunFor(5 * Second);
-        for (var model = 0; model < Models; model++) Catalogue(world, model, honest, liars);
-        CopiesReach(world, Real, 3 * Minute);
+        for (var model = 0; model < Models; model++) AddModel(world, model, honest, liars);
+        WaitForCopies(world, RealCopies, 3 * Minute);
         world.RunFor(Minute);
-        figures["fewest real copies"] = Fewest(world, Real, _ => true);
+        figures["fewest real copies"] = AssertMinCopies(world, RealCopies, _ => true);
         Trim(world, figures);
         Drain(world, honest, figures);
-        figures["fewest after the drains"] = Fewest(world, Real, _ => true);
+        figures["fewest after the drains"] = AssertMinCopies(world, RealCopies, _ => true);
         world.RunFor(2 * world.Timings.TimedChallengeMs);
-        figures["% of false copies seen to be slow"] = Slow(world, honest, liars);
-        if (world.Releases.Given.Unproven > 0)
+        figures["% of false copies seen to be slow"] = GetSlowPercent(world, honest, liars);
+        if (world.Releases.Released.Unproven > 0)
             throw new ScenarioFailedException("slices were released without proofs of possession");
         foreach (var liar in liars) world.Stop(liar.Number, hostToo: true);
-        figures["s to target copies without them"] = CopiesReach(world, Copies, 10 * Minute) / Second;
+        figures["s to target copies without them"] = WaitForCopies(world, Copies, 10 * Minute) / Second;
     }
 
-    private static void Catalogue(SimWorld world, int number, List<SimNode> honest, List<SimNode> liars)
+    private static void AddModel(SimWorld world, int number, List<SimNode> honest, List<SimNode> liars)
     {
         var at = honest[(int)world.Random.NextBelow(honest.Count)].Number;
-        var entry = world.AddModel(at, number, Slices, 64 * MiB, copies: number % 2 == 0 ? Many : Copies);
+        var entry = world.AddModel(at, number, Slices, 64 * MiB, copies: number % 2 == 0 ? ManyCopies : Copies);
         foreach (var liar in liars)
         {
-            for (var slice = 0; slice < entry.Slices; slice++) liar.Faults.Hide(entry.ModelId, slice);
+            for (var slice = 0; slice < entry.Slices; slice++) liar.Faults.AddUndetected(entry.ModelId, slice);
             liar.Handle(
                 new Core.Protocol.Messages.CoreInput.SlicesHeld(
                     entry.ModelId, SliceSet.All(entry.Slices), InPlace: true),
@@ -74,42 +74,42 @@ internal sealed class Outsourcing : Scenario
 
     private static void Trim(SimWorld world, SortedDictionary<string, long> figures)
     {
-        const int Floor = Real + ReleaseRule.TrimMargin;
-        var trimmed = world.Entries.Where(e => e.Copies == Many).Select(e => e.ModelId).ToHashSet();
+        const int Floor = RealCopies + ReleaseRule.TrimMargin;
+        var trimmed = world.Entries.Where(e => e.Copies == ManyCopies).Select(e => e.ModelId).ToHashSet();
         foreach (var model in trimmed) world.ChangeCopies(0, model, Copies);
         figures["s to trim"] = world.RunUntil("surplus is trimmed", 20 * Minute, Second,
-            () => Fewest(world, Floor, trimmed.Contains) == Floor,
-            () => world.CopiesInWords() + "\n  " + string.Join("\n  ",
+            () => AssertMinCopies(world, Floor, trimmed.Contains) == Floor,
+            () => world.DescribeCopies() + "\n  " + string.Join("\n  ",
                 world.Nodes.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}")))) / Second;
         world.RunFor(2 * Minute);
-        figures["slices trimmed"] = world.Releases.Given.Proven;
-        figures["fewest after the trims"] = Fewest(world, Floor, trimmed.Contains);
+        figures["slices trimmed"] = world.Releases.Released.Proven;
+        figures["fewest after the trims"] = AssertMinCopies(world, Floor, trimmed.Contains);
     }
 
     private static void Drain(SimWorld world, List<SimNode> honest, SortedDictionary<string, long> figures)
     {
         var leaving = world.Random.Pick(honest.Count - 1, honest.Count / 4).Select(n => honest[n + 1]).ToList();
-        foreach (var node in leaving) node.Describe(draining: true);
-        foreach (var node in leaving) node.Demand(ReleaseReason.Drain, long.MaxValue);
+        foreach (var node in leaving) node.UpdateDescription(draining: true);
+        foreach (var node in leaving) node.DemandRelease(ReleaseReason.Drain, long.MaxValue);
         figures["s to empty donations"] = world.RunUntil("the drained nodes hold nothing", 10 * Minute, Second,
-            () => leaving.All(n => n.Disk.Intact.Keys.All(k => n.Disk.Intact[k] == 0)), world.CopiesInWords) / Second;
+            () => leaving.All(n => n.Disk.Intact.Keys.All(k => n.Disk.Intact[k] == 0)), world.DescribeCopies) / Second;
     }
 
-    private static int Fewest(SimWorld world, int floor, Predicate<Core.Common.Values.Hash256> of)
+    private static int AssertMinCopies(SimWorld world, int floor, Predicate<Core.Common.Values.Hash256> filter)
     {
-        var fewest = world.Entries.Where(e => of(e.ModelId)).Min(
-            e => Enumerable.Range(0, e.Slices).Min(slice => world.Oracle.Copies(e.ModelId, slice)));
-        return fewest >= floor ? fewest
-            : throw new ScenarioFailedException($"fewer than {floor} real copies: {world.CopiesInWords()}");
+        var min = world.Entries.Where(e => filter(e.ModelId)).Min(
+            e => Enumerable.Range(0, e.Slices).Min(slice => world.Oracle.CountCopies(e.ModelId, slice)));
+        return min >= floor ? min
+            : throw new ScenarioFailedException($"fewer than {floor} real copies: {world.DescribeCopies()}");
     }
 
-    private static long Slow(SimWorld world, List<SimNode> honest, List<SimNode> liars)
+    private static long GetSlowPercent(SimWorld world, List<SimNode> honest, List<SimNode> liars)
     {
         var slow = honest.SelectMany(n => n.Core.TimedHashes.Copies).Where(c => c.Value.WasSlow).Select(c => c.Key)
             .ToHashSet();
-        if (slow.FirstOrDefault(c => !liars.Contains(world.NodeOf(c.Holder))) is { Model.IsZero: false } wronged)
+        if (slow.FirstOrDefault(c => !liars.Contains(world.GetNode(c.Holder))) is { Model.IsZero: false } misjudged)
             throw new ScenarioFailedException(
-                $"honest holder n{world.NodeOf(wronged.Holder).Number} is reported as slow");
+                $"honest holder n{world.GetNode(misjudged.Holder).Number} is reported as slow");
         return 100 * slow.Count / liars.Sum(n => n.Core.Held.Values.Sum(slices => slices.Count));
     }
 }

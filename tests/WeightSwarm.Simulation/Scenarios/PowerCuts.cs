@@ -10,18 +10,19 @@ namespace WeightSwarm.Simulation.Scenarios;
 /// </summary>
 internal sealed class PowerCuts : RealScenario
 {
-    private const int Cuts = 60, ModelEvery = 3;
+    private const int Cuts = 60, CutsPerModel = 3;
 
     public override string Name => "power-cut";
-    public override string Story => "60 power cuts during downloads; torn writes, and 10 % of the disks lie";
+    public override string Description => "60 power cuts during downloads; torn writes, and 10 % of the disks lie";
     public override int DefaultNodes => 20;
 
-    public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => Flushing(seed, nodes, Policy, trace);
+    public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) =>
+        CreateSlowFlushWorld(seed, nodes, Policy, trace);
 
     /// <summary>
     /// Creates a world like those of the other real-time scenarios, but flushing a slice takes seconds.
     /// </summary>
-    internal static SimWorld Flushing(ulong seed, int nodes, Policy policy, TextWriter? trace) =>
+    internal static SimWorld CreateSlowFlushWorld(ulong seed, int nodes, Policy policy, TextWriter? trace) =>
         new(seed, nodes, policy, trace)
         {
             FetchStepMs = 10 * Second,
@@ -33,57 +34,57 @@ internal sealed class PowerCuts : RealScenario
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
-        var liars = Liars(world);
+        var liars = MakeDisksLie(world);
         SetQuota(world, 100L << 30);
         StartAll(world);
         world.RunFor(10 * Minute);
-        var (doubted, vanished) = (0L, 0L);
+        var (suspect, vanished) = (0L, 0L);
         for (var cut = 0; cut < Cuts; cut++)
         {
-            if (cut % ModelEvery == 0) world.AddModel(world.AnyLive(), cut, Slices, 128 * MiB);
-            var node = Next(world, liars);
+            if (cut % CutsPerModel == 0) world.AddModel(world.PickLiveNode(), cut, Slices, 128 * MiB);
+            var node = PickVictim(world, liars);
             world.CutPower(node.Number);
             vanished += node.Disk.Vanished.Count;
             world.RunFor(Minute + world.Random.NextBelow(10 * Minute));
-            world.Start(node.Number, world.AnyLive());
-            doubted += node.Disk.Doubted.Count;
-            NothingIsLost(world);
+            world.Start(node.Number, world.PickLiveNode());
+            suspect += node.Disk.Suspect.Count;
+            AssertNothingLost(world);
         }
-        figures["slices in doubt"] = doubted;
+        figures["slices in doubt"] = suspect;
         figures["slices that a disk had lied about"] = vanished;
         world.RunFor(10 * Minute);
-        ConvergesAgain(world, figures, 10 * Minute);
-        NothingIsReleased(world);
+        AssertConverges(world, figures, 10 * Minute);
+        AssertNothingReleased(world);
         foreach (var node in world.Nodes)
-            if (node.Disk.Doubted.Count + node.Disk.Vanished.Count > 0)
+            if (node.Disk.Suspect.Count + node.Disk.Vanished.Count > 0)
                 throw new ScenarioFailedException($"n{node.Number} still has suspect slices");
     }
 
     /// <summary>
     /// Waits some minutes and picks a random node, or stops early at a lying disk that has data to lose.
     /// </summary>
-    private static SimNode Next(SimWorld world, List<SimNode> liars)
+    private static SimNode PickVictim(SimWorld world, List<SimNode> liars)
     {
         for (var untilMs = world.NowMs + world.Random.NextBelow(8 * Minute); world.NowMs < untilMs;)
         {
             world.RunFor(20 * Second);
-            if (liars.Find(n => n.Disk.HidesSlices) is { } liar && world.Random.NextBelow(4) == 0) return liar;
+            if (liars.Find(n => n.Disk.HasUnflushedSlices) is { } liar && world.Random.NextBelow(4) == 0) return liar;
         }
         return world.Nodes[world.Random.NextBelow(world.Nodes.Length)];
     }
 
     /// <summary>Gives one node in ten, and at least two, a disk that lies about flushing.</summary>
-    internal static List<SimNode> Liars(SimWorld world)
+    internal static List<SimNode> MakeDisksLie(SimWorld world)
     {
         var liars = world.Random.Pick(world.Nodes.Length, Math.Max(2, world.Nodes.Length / 10))
             .Select(n => world.Nodes[n]).ToList();
-        foreach (var node in liars) node.Disk.Lie();
+        foreach (var node in liars) node.Disk.StartLying();
         return liars;
     }
 
-    internal static void NothingIsLost(SimWorld world)
+    internal static void AssertNothingLost(SimWorld world)
     {
-        var lost = world.LostSlices(_ => true);
+        var lost = world.CountLostSlices(_ => true);
         if (lost > 0) throw new ScenarioFailedException($"I1: {lost} slices have no intact copy left");
     }
 }

@@ -28,7 +28,7 @@ internal abstract class RealScenario : Scenario
         world.RunFor(10 * Minute);
         for (var model = 0; model < Models; model++)
             world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, Slices, 128 * MiB);
-        figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
+        figures["s to target copies"] = WaitForCopies(world, Copies, Day / 2) / Second;
         // Let the initial claims expire.
         world.RunFor(Day + Hour);
     }
@@ -36,43 +36,43 @@ internal abstract class RealScenario : Scenario
     /// <summary>
     /// Checks that, after the faults stop, views converge and every slice reaches its replica target.
     /// </summary>
-    protected static void ConvergesAgain(SimWorld world, SortedDictionary<string, long> figures, long viewsWithinMs)
+    protected static void AssertConverges(SimWorld world, SortedDictionary<string, long> figures, long viewsWithinMs)
     {
-        figures["ms to equal views"] = ViewsBecomeEqual(world, viewsWithinMs);
-        figures["s to target copies again"] = CopiesReach(world, Copies, 4 * Day) / Second;
+        figures["ms to equal views"] = WaitForEqualViews(world, viewsWithinMs);
+        figures["s to target copies again"] = WaitForCopies(world, Copies, 4 * Day) / Second;
         figures["s until all see all"] = world.RunUntil("all nodes see each other", 15 * Minute, 10 * Second,
-            () => !world.AnyFalselyMissed(), () => world.WhoIsFalselyMissed() ?? "") / Second;
-        foreach (var node in world.Live) NothingIsStale(node);
-        EverybodySaysWhatHeHas(world);
+            () => !world.HasFalseAbsence(), () => world.FindFalseAbsence() ?? "") / Second;
+        foreach (var node in world.Live) AssertNoExpiredLeases(node);
+        AssertHoldingsMatchDisks(world);
     }
 
     /// <summary>Checks that no running node is considered absent for longer than it needs to refute that.</summary>
-    protected static void NobodyIsMissed(SimWorld world, long forMs, long everyMs)
+    protected static void AssertNoLastingFalseAbsence(SimWorld world, long forMs, long everyMs)
     {
         var lastGoodMs = world.NowMs;
         for (var until = world.NowMs + forMs; world.NowMs < until;)
         {
             world.RunFor(everyMs);
-            if (world.WhoIsFalselyMissed() is not { } words) lastGoodMs = world.NowMs;
-            else if (world.NowMs - lastGoodMs > 10 * Minute) throw new ScenarioFailedException(words);
+            if (world.FindFalseAbsence() is not { } description) lastGoodMs = world.NowMs;
+            else if (world.NowMs - lastGoodMs > 10 * Minute) throw new ScenarioFailedException(description);
         }
     }
 
     /// <summary>Checks, once the network is quiet, that every advertised slice is on its author's disk.</summary>
-    private static void EverybodySaysWhatHeHas(SimWorld world)
+    private static void AssertHoldingsMatchDisks(SimWorld world)
     {
         foreach (var record in world.Live.First().Core.Records.Where(r => r.Kind == RecordKind.Holding))
         {
             var model = RecordBodies.GetModel(record);
             foreach (var slice in SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16).Slices)
-                if (!world.NodeOf(record.Author).Disk.Has(model, slice))
+                if (!world.GetNode(record.Author).Disk.Has(model, slice))
                     throw new ScenarioFailedException(
-                        $"I3: {TraceWords.Of(world, record)}, but slice {slice} is not on disk");
+                        $"I3: {TraceFormatter.Format(world, record)}, but slice {slice} is not on disk");
         }
     }
 
     /// <summary>L4: no claim or release intent outlives its lease.</summary>
-    private static void NothingIsStale(SimNode node)
+    private static void AssertNoExpiredLeases(SimNode node)
     {
         foreach (var record in node.Core.Records)
             if (record.Kind is RecordKind.Claim or RecordKind.ReleaseIntent &&
@@ -81,19 +81,19 @@ internal abstract class RealScenario : Scenario
     }
 
     /// <summary>Counts the replicas of each slice on the selected nodes' disks.</summary>
-    protected static SortedDictionary<(Core.Common.Values.Hash256, int), int> CopiesOn(
-        SimWorld world, Func<int, bool> which)
+    protected static SortedDictionary<(Core.Common.Values.Hash256, int), int> CountCopiesOn(
+        SimWorld world, Func<int, bool> filter)
     {
         var copies = new SortedDictionary<(Core.Common.Values.Hash256, int), int>();
         foreach (var entry in world.Entries)
             for (var slice = 0; slice < entry.Slices; slice++)
-                copies.Add((entry.ModelId, slice), world.Oracle.Holders(entry.ModelId, slice).Count(which));
+                copies.Add((entry.ModelId, slice), world.Oracle.GetHolders(entry.ModelId, slice).Count(filter));
         return copies;
     }
 
-    protected static void NothingIsReleased(SimWorld world)
+    protected static void AssertNothingReleased(SimWorld world)
     {
-        if (world.Releases.Given is not (0, 0))
-            throw new ScenarioFailedException($"{world.Releases.Given} slices were released needlessly");
+        if (world.Releases.Released is not (0, 0))
+            throw new ScenarioFailedException($"{world.Releases.Released} slices were released needlessly");
     }
 }

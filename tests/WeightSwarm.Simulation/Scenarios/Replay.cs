@@ -13,21 +13,21 @@ namespace WeightSwarm.Simulation.Scenarios;
 /// </summary>
 internal sealed class Replay(string name, int days) : RealScenario
 {
-    private const int Strangers = 8, RecordsPerPush = 40, BytesPerSecond = 10_000_000;
+    private const int Attackers = 8, RecordsPerPush = 40, BytesPerSecond = 10_000_000;
 
     public override string Name => name;
-    public override string Story =>
+    public override string Description =>
         $"all records of {days} days are replayed to the nodes; no stale record is accepted";
     public override int DefaultNodes => 12;
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) =>
-        base.Build(seed, nodes + Strangers, trace);
+        base.Build(seed, nodes + Attackers, trace);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
-        var honest = world.Nodes.Length - Strangers;
+        var honest = world.Nodes.Length - Attackers;
         SortedDictionary<Hash256, Record> kept = [];
-        world.Oracle.Seen = (_, record) => kept.TryAdd(record.Id, record);
+        world.Oracle.RecordAccepted = (_, record) => kept.TryAdd(record.Id, record);
         Start(world, honest, figures);
         for (var day = 0; day < days; day++)
         {
@@ -35,14 +35,14 @@ internal sealed class Replay(string name, int days) : RealScenario
             var (away, other) = (1 + (int)world.Random.NextBelow(honest - 1), (int)world.Random.NextBelow(honest));
             world.Stop(away, hostToo: false);
             world.Nodes[other].Disk.QuotaBytes = (100L << 30) + (world.Random.NextBelow(100) << 30);
-            world.Nodes[other].Transfers.TellRoom();
+            world.Nodes[other].Transfers.ReportCapacity();
             world.RunFor(Hour);
             world.Start(away, 0);
             world.RunFor(Day - Hour);
         }
         Attack(world, honest, kept, figures);
-        ConvergesAgain(world, figures, 5 * Minute);
-        NothingIsReleased(world);
+        AssertConverges(world, figures, 5 * Minute);
+        AssertNothingReleased(world);
     }
 
     private static void Start(SimWorld world, int honest, SortedDictionary<string, long> figures)
@@ -52,7 +52,7 @@ internal sealed class Replay(string name, int days) : RealScenario
         world.RunFor(10 * Minute);
         for (var model = 0; model < Models; model++)
             world.AddModel((int)world.Random.NextBelow(honest), model, Slices, 128 * MiB);
-        figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
+        figures["s to target copies"] = WaitForCopies(world, Copies, Day / 2) / Second;
     }
 
     private static void Attack(
@@ -61,30 +61,31 @@ internal sealed class Replay(string name, int days) : RealScenario
         var live = world.Live.SelectMany(n => n.Core.Records).Select(r => r.Id).ToHashSet();
         var old = kept.Values.Where(r => !live.Contains(r.Id)).ToList();
         var dead = old.Select(r => r.Id).ToHashSet();
-        world.Oracle.Seen = (node, record) =>
+        world.Oracle.RecordAccepted = (node, record) =>
         {
             if (dead.Contains(record.Id))
-                throw new ScenarioFailedException($"n{node.Number} accepts {TraceWords.Of(world, record)} again");
+                throw new ScenarioFailedException(
+                    $"n{node.Number} accepts {TraceFormatter.Format(world, record)} again");
         };
-        var pushes = old.Chunk(RecordsPerPush).Select(PushOf).ToList();
+        var pushes = old.Chunk(RecordsPerPush).Select(CreatePush).ToList();
         var victims = 0;
-        List<Stranger> strangers = [];
+        List<FloodingPeer> attackers = [];
         for (var number = honest; number < world.Nodes.Length; number++)
         {
             var next = (int)world.Random.NextBelow(pushes.Count);
-            strangers.Add(new Stranger(world, number, victims++ % honest, BytesPerSecond,
+            attackers.Add(new FloodingPeer(world, number, victims++ % honest, BytesPerSecond,
                 () => pushes[next++ % pushes.Count]));
         }
         world.RunFor(10 * Minute);
-        strangers.ForEach(s => s.Stop());
+        attackers.ForEach(s => s.Stop());
         figures["old records"] = old.Count;
-        figures["kB replayed"] = strangers.Sum(s => s.Sent) / 1000;
+        figures["kB replayed"] = attackers.Sum(s => s.SentBytes) / 1000;
         figures["bans"] = world.Live.Sum(n => n.Core.Bans.Count());
-        if (strangers.Any(s => s.Sent < pushes.Max(p => p.CalculateSize())))
+        if (attackers.Any(s => s.SentBytes < pushes.Max(p => p.CalculateSize())))
             throw new ScenarioFailedException("an attacker could not connect, so the replay was not tested");
     }
 
-    private static Frame PushOf(Record[] records)
+    private static Frame CreatePush(Record[] records)
     {
         var push = new Push();
         push.Envelopes.AddRange(records.Select(r => UnsafeByteOperations.UnsafeWrap(r.Bytes)));

@@ -13,7 +13,7 @@ internal sealed class Restart : Scenario
     private const int Kills = 12;
 
     public override string Name => "restart";
-    public override string Story =>
+    public override string Description =>
         "a node is killed and restarted at random moments; records, slices and sequence survive";
     public override int DefaultNodes => 5;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
@@ -30,11 +30,11 @@ internal sealed class Restart : Scenario
             var number = (int)world.Random.NextBelow(world.Nodes.Length);
             KillAndRestart(world, number, world.Random.NextBelow(4 * Second), hostToo: world.Random.NextBelow(2) == 0);
         }
-        figures["ms to target copies"] = CopiesReach(world, 3, 2 * Minute);
-        figures["ms to equal views"] = ViewsBecomeEqual(world, Minute);
+        figures["ms to target copies"] = WaitForCopies(world, 3, 2 * Minute);
+        figures["ms to equal views"] = WaitForEqualViews(world, Minute);
         world.RunFor(10 * Second);
-        NothingMoves(world, Minute);
-        foreach (var node in world.Live) SaysWhatItHas(world, node);
+        AssertNoFetchActivity(world, Minute);
+        foreach (var node in world.Live) AssertRecordsMatchDisk(world, node);
     }
 
     private static void KillAndRestart(SimWorld world, int number, long downMs, bool hostToo)
@@ -48,18 +48,18 @@ internal sealed class Restart : Scenario
         world.Start(number, known);
         var records = node.Core.Records.ToDictionary(r => r.Key);
         foreach (var old in kept)
-            if (!records.TryGetValue(old.Key, out var record) ? !HasEnded(node, old) : record.Seq < old.Seq)
+            if (!records.TryGetValue(old.Key, out var record) ? !HasExpired(node, old) : record.Seq < old.Seq)
                 throw new ScenarioFailedException($"after a restart n{number} has lost its {old.Kind} record");
         foreach (var (model, slice) in slices)
             if (!node.Core.Held.TryGetValue(model, out var held) || !held.Contains(slice))
                 throw new ScenarioFailedException($"after a restart n{number} has forgotten slice {slice}");
     }
 
-    private static bool HasEnded(SimNode node, Record record) =>
+    private static bool HasExpired(SimNode node, Record record) =>
         record.IssuedMs + record.TtlMs <= node.Now.UnixMs;
 
     /// <summary>Checks that the node's holding matches its disk and that it has no unfulfilled claim.</summary>
-    private static void SaysWhatItHas(SimWorld world, SimNode node)
+    private static void AssertRecordsMatchDisk(SimWorld world, SimNode node)
     {
         foreach (var record in node.Core.Records.Where(r => r.Author == node.Id))
         {
@@ -70,12 +70,12 @@ internal sealed class Restart : Scenario
                     throw new ScenarioFailedException($"n{node.Number} claims slice {slice} but does not fetch it");
             }
             if (record.Kind != RecordKind.Holding) continue;
-            var said = SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16);
-            if (said.Count != node.Disk.Intact.Count)
+            var advertised = SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16);
+            if (advertised.Count != node.Disk.Intact.Count)
                 throw new ScenarioFailedException(
-                    $"n{node.Number} advertises {said.Count} slices but has {node.Disk.Intact.Count}");
+                    $"n{node.Number} advertises {advertised.Count} slices but has {node.Disk.Intact.Count}");
         }
-        if (world.Oracle.HighestSeq(node.Number, node.Id) == 0)
+        if (world.Oracle.GetHighestSeq(node.Number, node.Id) == 0)
             throw new ScenarioFailedException("the node has published no record");
     }
 }

@@ -11,7 +11,7 @@ internal abstract class Scenario
     private const int ManyNodes = 200;
 
     public abstract string Name { get; }
-    public abstract string Story { get; }
+    public abstract string Description { get; }
     public abstract int DefaultNodes { get; }
     protected abstract Policy Policy { get; }
 
@@ -35,7 +35,7 @@ internal abstract class Scenario
         for (var node = 1; node < world.Nodes.Length; node++)
         {
             world.RunFor(gapMs);
-            world.Start(node, world.Nodes.Length > 60 ? world.AnyLive() : 0);
+            world.Start(node, world.Nodes.Length > 60 ? world.PickLiveNode() : 0);
         }
     }
 
@@ -59,30 +59,30 @@ internal abstract class Scenario
     }
 
     /// <summary>L1: waits until all running nodes have the same records.</summary>
-    protected static long ViewsBecomeEqual(SimWorld world, long withinMs) =>
-        world.RunUntil("views equal", withinMs, world.TickMs, world.ViewsEqual, world.HowViewsDiffer);
+    protected static long WaitForEqualViews(SimWorld world, long withinMs) =>
+        world.RunUntil("views equal", withinMs, world.TickMs, world.ViewsEqual, world.DescribeViewDifferences);
 
     /// <summary>L2: waits until every slice has the given number of replicas.</summary>
-    protected static long CopiesReach(SimWorld world, int copies, long withinMs) => world.RunUntil(
-        $"{copies} copies of every slice", withinMs, world.FetchStepMs, () => world.FewestCopies() >= copies,
-        () => world.CopiesInWords() + "\n  " + string.Join(
-            "\n  ", world.Live.Select(n => $"n{n.Number}: {n.PlanInWords()}")));
+    protected static long WaitForCopies(SimWorld world, int copies, long withinMs) => world.RunUntil(
+        $"{copies} copies of every slice", withinMs, world.FetchStepMs, () => world.GetMinCopies() >= copies,
+        () => world.DescribeCopies() + "\n  " + string.Join(
+            "\n  ", world.Live.Select(n => $"n{n.Number}: {n.DescribePlan()}")));
 
     /// <summary>
     /// Picks 30% of the nodes such that every slice survives their loss. A lost slice cannot be repaired, so waiting
     /// for it would not test the planner.
     /// </summary>
-    protected static List<int> ThreeOfTen(SimWorld world)
+    protected static List<int> PickThirtyPercent(SimWorld world)
     {
         while (true)
         {
             var some = world.Random.Pick(world.Nodes.Length, world.Nodes.Length * 3 / 10);
-            if (world.LostSlices(n => !some.Contains(n.Number)) == 0) return some;
+            if (world.CountLostSlices(n => !some.Contains(n.Number)) == 0) return some;
         }
     }
 
     /// <summary>Checks that no fetch starts or is cancelled for the given time.</summary>
-    protected static void NothingMoves(SimWorld world, long forMs)
+    protected static void AssertNoFetchActivity(SimWorld world, long forMs)
     {
         var before = (world.Metrics.FetchesStarted, world.Metrics.FetchesStopped);
         world.RunFor(forMs);

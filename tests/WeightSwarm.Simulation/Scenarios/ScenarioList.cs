@@ -8,15 +8,15 @@ internal static class ScenarioList
         new CrashThirty(), new Partition(), new Restart(), new ClockSkew(),
         new Draining(), new Trimming(), new TrimmingWhileFlapping(), new StolenKey(),
         new SplitDay(), new FlappingFour(), new OneWay(), new SwizzleClog(), new ClockFaults(), new DiskFaults(),
-        new Replay("replay", 90), new Replay("replay-10", 10), new Renewing(), new GarbageFlood(),
-        new Sybil("sybil-16", 16), new Sybil("sybil-2k", 2_000), new Eclipse(), new CloneOfANode(),
+        new Replay("replay", 90), new Replay("replay-10", 10), new LeaseRenewals(), new GarbageFlood(),
+        new Sybil("sybil-16", 16), new Sybil("sybil-2k", 2_000), new Eclipse(), new ClonedNode(),
         new Squatters("squatters", lies: false), new Squatters("squatters-lie", lies: true),
-        new Sharded("buckets", 40, 24), new Sharded("buckets-none", 20_000, 16_000), new Crossing(),
+        new Sharded("buckets", 40, 24), new Sharded("buckets-none", 20_000, 16_000), new ShardingThreshold(),
         new OldBackup("old-backup", 30), new OldBackup("backup-5", 5),
-        new Detection("detect-loss", 5, 50, 0), new Detection("detect-starved", 5, 50, 10),
-        new KillPoints("kill-points", 500), new KillPoints("kill-40", 40), new PowerCuts(), new PowerOfAll(),
+        new AbsenceDetection("detect-loss", 5, 50, 0), new AbsenceDetection("detect-starved", 5, 50, 10),
+        new KillPoints("kill-points", 500), new KillPoints("kill-40", 40), new PowerCuts(), new Blackout(),
         new BitRot("bit-rot", 250, 35), new BitRot("bit-rot-2", 40, 2), new LostDatabase(), new Shrinking(),
-        new Mounts(), new DrainThirty(), new OneSystem(),
+        new Mounts(), new DrainThirty(), new DominantAutonomousSystem(),
         new Liars("liars", 30), new Liars("liars-3", 3), new Outsourcing(),
         new Steady("steady-100", 100, 30, 36), new Steady("steady-day", 100, 1, 36), new Steady("steady-4", 100, 4, 36),
         new Steady("steady-1k", 1_000, 1, 36), new Steady("steady-10k", 10_000, 1, 100),
@@ -38,11 +38,11 @@ internal static class ScenarioList
     ];
 
     /// <summary>Returns the named scenario, or all scenarios of a group (gossip, planner, all).</summary>
-    public static IReadOnlyList<Scenario> Named(string name) => name switch
+    public static IReadOnlyList<Scenario> Find(string name) => name switch
     {
         "all" => All,
-        "gossip" => [.. _gossip.SelectMany(Named)],
-        "planner" => [.. _planner.SelectMany(Named)],
+        "gossip" => [.. _gossip.SelectMany(Find)],
+        "planner" => [.. _planner.SelectMany(Find)],
         _ => [.. All.Where(s => s.Name == name)],
     };
 }

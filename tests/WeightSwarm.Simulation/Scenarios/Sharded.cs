@@ -18,7 +18,7 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
     private const int Models = 40, Slices = 4, Copies = 5;
 
     public override string Name => name;
-    public override string Story => $"40 models in 8 buckets, sharded above {above} nodes; a get; 30 % die";
+    public override string Description => $"40 models in 8 buckets, sharded above {above} nodes; a get; 30 % die";
     public override int DefaultNodes => 64;
     protected override Policy Policy => new(Copies, Timings.Real, DomainRule.Node, 128 * MiB);
 
@@ -40,36 +40,36 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
             throw new ScenarioFailedException("not all nodes are in the same mode");
         for (var model = 0; model < Models; model++)
             world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, Slices, 128 * MiB);
-        figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
-        SetsAreRight(world, 30 * Minute);
+        figures["s to target copies"] = WaitForCopies(world, Copies, Day / 2) / Second;
+        WaitForBucketRecords(world, 30 * Minute);
         Measure(world, figures);
-        NothingMoves(world, Hour);
+        AssertNoFetchActivity(world, Hour);
         GetFromOutside(world, figures);
         RestartSome(world);
 
-        foreach (var victim in ThreeOfTen(world)) world.Stop(victim, hostToo: true);
-        figures["fewest copies after the crash"] = world.FewestCopies();
-        figures["h to target copies again"] = CopiesReach(world, Copies, 12 * Day) / Hour;
-        SetsAreRight(world, Hour);
-        figures["surplus after the repair"] = world.SurplusCopies();
+        foreach (var victim in PickThirtyPercent(world)) world.Stop(victim, hostToo: true);
+        figures["fewest copies after the crash"] = world.GetMinCopies();
+        figures["h to target copies again"] = WaitForCopies(world, Copies, 12 * Day) / Hour;
+        WaitForBucketRecords(world, Hour);
+        figures["surplus after the repair"] = world.CountSurplusCopies();
     }
 
-    private static void SetsAreRight(SimWorld world, long withinMs) => world.RunUntil(
-        "every node has its records", withinMs, 10 * Second, () => world.WhoIsWrong(Minute) is null,
-        () => world.WhoIsWrong(Minute) ?? "");
+    private static void WaitForBucketRecords(SimWorld world, long withinMs) => world.RunUntil(
+        "every node has its records", withinMs, 10 * Second, () => world.FindRecordMismatch(Minute) is null,
+        () => world.FindRecordMismatch(Minute) ?? "");
 
     private static void Measure(SimWorld world, SortedDictionary<string, long> figures)
     {
         world.RunFor(Day);
-        var (bytes, beganMs) = (world.Metrics.TotalBytes, world.NowMs);
+        var (bytes, startedMs) = (world.Metrics.TotalBytes, world.NowMs);
         world.RunFor(Day / 4);
         var nodes = world.Live.Count();
         figures["rest: bytes per node and hour"] =
-            (world.Metrics.TotalBytes - bytes) * Hour / nodes / (world.NowMs - beganMs);
+            (world.Metrics.TotalBytes - bytes) * Hour / nodes / (world.NowMs - startedMs);
         figures["rest: records per node"] = world.Live.Sum(n => (long)n.Core.Records.Count()) / nodes;
         figures["rest: bytes of records per node"] =
             world.Live.Sum(n => n.Core.Records.Sum(r => (long)r.Bytes.Length)) / nodes;
-        figures["rest: buckets of 10 nodes"] = 10 * world.Subscriptions() / nodes;
+        figures["rest: buckets of 10 nodes"] = 10 * world.CountSubscriptions() / nodes;
         figures["rest: streams of 10 nodes"] = 10 * world.Live.Sum(n => (long)n.Core.SessionCount) / nodes;
     }
 
@@ -81,10 +81,10 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
         {
             world.Stop(node, hostToo: false);
             world.RunFor(10 * Second);
-            world.Start(node, world.AnyLive());
+            world.Start(node, world.PickLiveNode());
         }
         world.RunFor(30 * Minute);
-        SetsAreRight(world, 10 * Minute);
+        WaitForBucketRecords(world, 10 * Minute);
         if (world.Metrics.FetchesStarted > fetches)
             throw new ScenarioFailedException($"{world.Metrics.FetchesStarted - fetches} fetches after restarts");
     }
@@ -95,17 +95,17 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
         var (node, entry) = world.Live.SelectMany(n => world.Entries.Select(e => (n, e)))
             .FirstOrDefault(p => p.n.Core.Buckets?.Contains(p.n.Core.GetBucket(p.e.ModelId)) == false);
         if (node is null) return;
-        if (HoldersSeen(node, entry) > 0)
+        if (CountKnownHolders(node, entry) > 0)
             throw new ScenarioFailedException("holders are known outside the subscribed buckets");
         node.Handle(new CoreInput.ModelsWanted([entry.ModelId]), EventKind.Start);
         figures["s until a get sees the holders"] = world.RunUntil(
-            "a get sees the holders", 15 * Minute, Second, () => HoldersSeen(node, entry) >= Copies) / Second;
-        SetsAreRight(world, 10 * Minute);
+            "a get sees the holders", 15 * Minute, Second, () => CountKnownHolders(node, entry) >= Copies) / Second;
+        WaitForBucketRecords(world, 10 * Minute);
         node.Handle(new CoreInput.ModelsWanted(ImmutableSortedSet<Hash256>.Empty), EventKind.Start);
         world.RunFor(2 * Hour);
-        SetsAreRight(world, 10 * Minute);
+        WaitForBucketRecords(world, 10 * Minute);
     }
 
-    private static int HoldersSeen(SimNode node, Entry entry) =>
+    private static int CountKnownHolders(SimNode node, Entry entry) =>
         node.Core.View!.Models.Single(m => m.Entry.ModelId == entry.ModelId).Holders.Length;
 }

@@ -11,13 +11,14 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class Shrinking : RealScenario
 {
     public override string Name => "shrink";
-    public override string Story => "during downloads, 2 volumes are full for a day and 4 owners cut their donations";
+    public override string Description =>
+        "during downloads, 2 volumes are full for a day and 4 owners cut their donations";
     public override int DefaultNodes => 20;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         Fill(world, figures);
-        for (var model = 0; model < 4; model++) world.AddModel(world.AnyLive(), Models + model, Slices, 128 * MiB);
+        for (var model = 0; model < 4; model++) world.AddModel(world.PickLiveNode(), Models + model, Slices, 128 * MiB);
         world.RunUntil("downloads are under way", Hour, 10 * Second, () => world.Live.Any(n => n.Transfers.Count > 0));
         var hit = world.Random.Pick(world.Nodes.Length, 6).ConvertAll(n => world.Nodes[n]);
         var (full, owners) = (hit[..2], hit[2..]);
@@ -25,28 +26,28 @@ internal sealed class Shrinking : RealScenario
         foreach (var node in owners) Shrink(node);
         var before = full.ToDictionary(n => n, n => n.Disk.Intact.Keys.ToList());
         figures["min until the owners have their room"] = world.RunUntil("the excess is released", 10 * Day,
-            world.Timings.PlanMs, () => Tend(owners), () => string.Join(
+            world.Timings.PlanMs, () => DemandExcess(owners), () => string.Join(
                 "\n  ", owners.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}")))) / Minute;
-        figures["slices given up"] = world.Releases.Given.Proven;
+        figures["slices given up"] = world.Releases.Released.Proven;
         foreach (var (node, slices) in before)
             if (!slices.TrueForAll(k => node.Disk.Has(k.Model, k.Slice)))
                 throw new ScenarioFailedException($"n{node.Number} released a slice while its disk was full");
-        if (world.Releases.Given.Unproven > 0)
+        if (world.Releases.Released.Unproven > 0)
             throw new ScenarioFailedException("slices were released without proofs of possession");
-        PowerCuts.NothingIsLost(world);
+        PowerCuts.AssertNothingLost(world);
         world.RunFor(Day);
-        ConvergesAgain(world, figures, 10 * Minute);
+        AssertConverges(world, figures, 10 * Minute);
     }
 
     private static void FillUp(SimWorld world, SimNode node)
     {
         node.Disk.IsFull = true;
         node.Transfers.FailAll();
-        node.Transfers.TellRoom();
+        node.Transfers.ReportCapacity();
         world.In(Day, () =>
         {
             node.Disk.IsFull = false;
-            node.Transfers.TellRoom();
+            node.Transfers.ReportCapacity();
         });
     }
 
@@ -55,16 +56,17 @@ internal sealed class Shrinking : RealScenario
     {
         node.Disk.MaxBytes = node.Disk.UsedBytes + node.Transfers.ReservedBytes;
         node.Disk.QuotaBytes = node.Disk.UsedBytes * 2 / 5;
-        node.Transfers.TellRoom();
+        node.Transfers.ReportCapacity();
     }
 
     /// <summary>
     /// Demands release of the excess, as the daemon does periodically. Returns whether all are within quota.
     /// </summary>
-    private static bool Tend(List<SimNode> owners)
+    private static bool DemandExcess(List<SimNode> owners)
     {
         foreach (var node in owners)
-            node.Demand(ReleaseReason.Shrink, node.Disk.UsedBytes - node.Disk.Trash.Bytes - node.Disk.QuotaBytes);
+            node.DemandRelease(
+                ReleaseReason.Shrink, node.Disk.UsedBytes - node.Disk.Trash.Bytes - node.Disk.QuotaBytes);
         return owners.TrueForAll(n => n.Disk.UsedBytes <= n.Disk.QuotaBytes);
     }
 }

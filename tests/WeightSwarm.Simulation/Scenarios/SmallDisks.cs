@@ -10,7 +10,7 @@ internal sealed class SmallDisks(string name, int latencyMs, long openMs) : Scen
     private const long SliceBytes = 64 * MiB, Quota = 350_000_000;
 
     public override string Name => name;
-    public override string Story =>
+    public override string Description =>
         $"16 slices of 64 MiB, added in place; four nodes of 350 MB, target of 3 copies, latency up to {latencyMs} ms";
     public override int DefaultNodes => 5;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, SliceBytes);
@@ -27,13 +27,13 @@ internal sealed class SmallDisks(string name, int latencyMs, long openMs) : Scen
         var fits = (world.Nodes.Length - 1) * (Quota / SliceBytes);
         var total = (int)Math.Min(Slices * 3, Slices + fits);
         figures["ms to fill"] = world.RunUntil($"{total} copies in total", 5 * Minute, world.TickMs,
-            () => world.TotalCopies() >= total, world.CopiesInWords);
-        if (world.FewestCopies() < total / Slices)
-            throw new ScenarioFailedException($"spread unevenly: {world.CopiesInWords()}, {total} copies in total");
+            () => world.CountCopies() >= total, world.DescribeCopies);
+        if (world.GetMinCopies() < total / Slices)
+            throw new ScenarioFailedException($"spread unevenly: {world.DescribeCopies()}, {total} copies in total");
         // With seconds of latency, some records are always in transit.
-        if (latencyMs < 1_000) ViewsBecomeEqual(world, 30 * Second);
+        if (latencyMs < 1_000) WaitForEqualViews(world, 30 * Second);
         world.RunFor(5 * Second);
-        NothingMoves(world, 3 * Minute);
-        figures["fewest copies"] = world.FewestCopies();
+        AssertNoFetchActivity(world, 3 * Minute);
+        figures["fewest copies"] = world.GetMinCopies();
     }
 }

@@ -12,70 +12,71 @@ namespace WeightSwarm.Simulation.Scenarios;
 /// </summary>
 internal sealed class Squatters(string name, bool lies) : RealScenario
 {
-    private const int Grinders = 20, NewSlices = 16;
+    private const int SquatterCount = 20, NewSlices = 16;
 
     // How the liars respond to a progress challenge.
-    private static readonly ChallengeOutcome[] _answers =
+    private static readonly ChallengeOutcome[] _responses =
         [ChallengeOutcome.Offline, ChallengeOutcome.Failed, ChallengeOutcome.NotHeld, ChallengeOutcome.Unknown];
 
     public override string Name => name;
-    public override string Story => lies
+    public override string Description => lies
         ? "20 members claim every needed slice and report progress that they cannot prove"
         : "20 members claim every needed slice and fetch nothing; their claims are soon ignored";
     public override int DefaultNodes => 12;
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) =>
-        base.Build(seed, nodes + Grinders, trace);
+        base.Build(seed, nodes + SquatterCount, trace);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
-        var honest = world.Nodes.Length - Grinders;
-        var crowd = new Crowd(world, honest, Grinders);
+        var honest = world.Nodes.Length - SquatterCount;
+        var crowd = new SybilGroup(world, honest, SquatterCount);
         SetQuota(world, 100L << 30);
         StartFirst(world, honest, Second);
         world.RunFor(10 * Minute);
-        var alone = ToTwoCopies(world, honest, 0);
-        crowd.Come(Minute, streams: 3);
+        var baseline = MeasureTimeToTwoCopies(world, honest, 0);
+        crowd.Join(Minute, streams: 3);
         world.RunFor(Hour);
         crowd.Squat(lies);
-        world.Progress.Lies = node => _answers[node.Number % _answers.Length];
+        world.Progress.HostileResponse = node => _responses[node.Number % _responses.Length];
         world.RunFor(Hour);
-        var first = ToTwoCopies(world, honest, 1);
-        var second = ToTwoCopies(world, honest, 2);
+        var first = MeasureTimeToTwoCopies(world, honest, 1);
+        var second = MeasureTimeToTwoCopies(world, honest, 2);
         world.RunFor(Day);
-        var later = ToTwoCopies(world, honest, 3);
-        figures["s to two copies without squatters"] = alone / Second;
+        var later = MeasureTimeToTwoCopies(world, honest, 3);
+        figures["s to two copies without squatters"] = baseline / Second;
         figures["s to two copies at first"] = first / Second;
         figures["s to two copies of the second model"] = second / Second;
         figures["s to two copies a day later"] = later / Second;
-        figures["s to target copies"] = CopiesReach(world, Copies, 2 * Day) / Second;
+        figures["s to target copies"] = WaitForCopies(world, Copies, 2 * Day) / Second;
         var (timeout, steps) = (world.Timings.U0.ClaimTtlMs, 3 * world.Timings.U0.StepMs + world.Timings.PlanMs);
         if (lies)
         {
             figures["challenges of progress"] = world.Progress.Outcomes.Values.Sum();
-            figures["challenges of progress of a claim, most"] = world.Progress.Asked.Values.DefaultIfEmpty(0).Max();
-            foreach (var took in (long[])[first, second, later]) MayTake("a", took, 2 * timeout + Minute);
+            figures["challenges of progress of a claim, most"] = world.Progress.CountByClaim.Values.DefaultIfEmpty(0)
+                .Max();
+            foreach (var took in (long[])[first, second, later]) AssertWithin("a", took, 2 * timeout + Minute);
             return;
         }
-        MayTake("the first", first, alone + Crowd.SquatMs + timeout + steps);
-        MayTake("the second", second, alone + steps);
+        AssertWithin("the first", first, baseline + SybilGroup.SquatMs + timeout + steps);
+        AssertWithin("the second", second, baseline + steps);
         // Squatters get another chance after a day, and use it.
-        MayTake("the next day's", later, alone + Crowd.SquatMs + timeout + steps);
+        AssertWithin("the next day's", later, baseline + SybilGroup.SquatMs + timeout + steps);
     }
 
-    private static void MayTake(string which, long tookMs, long mostMs)
+    private static void AssertWithin(string which, long tookMs, long maxMs)
     {
-        if (tookMs > mostMs)
+        if (tookMs > maxMs)
             throw new ScenarioFailedException(
-                $"{which} new model reached two copies after {tookMs / Second} s; the limit is {mostMs / Second} s");
+                $"{which} new model reached two copies after {tookMs / Second} s; the limit is {maxMs / Second} s");
     }
 
-    private long ToTwoCopies(SimWorld world, int honest, int number)
+    private long MeasureTimeToTwoCopies(SimWorld world, int honest, int number)
     {
         var entry = world.AddModel((int)world.Random.NextBelow(honest), number, NewSlices, (lies ? 16 : 1) * MiB);
         return world.RunUntil(
             "two copies of a new model", Day, world.FetchStepMs,
-            () => Enumerable.Range(0, entry.Slices).All(s => world.Oracle.Holders(entry.ModelId, s).Count >= 2),
-            world.CopiesInWords);
+            () => Enumerable.Range(0, entry.Slices).All(s => world.Oracle.GetHolders(entry.ModelId, s).Count >= 2),
+            world.DescribeCopies);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
     private const int Slices = 4;
 
     public override string Name => name;
-    public override string Story => string.Create(CultureInfo.InvariantCulture,
+    public override string Description => string.Create(CultureInfo.InvariantCulture,
         $"{days} days of normal operation, real timings, {models} models: leases, nights off, restarts");
     public override int DefaultNodes => nodes;
     protected override Policy Policy => new(5, Timings.Real, DomainRule.Node, 128 * MiB);
@@ -33,26 +33,26 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
         world.RunFor(10 * Minute);
         for (var model = 0; model < models; model++)
             world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, Slices, 128 * MiB);
-        figures["s to target copies"] = CopiesReach(world, 5, Day / 2) / Second;
-        while (world.NowMs < days * Day - Hour) LiveADay(world, Math.Min(Day, days * Day - Hour - world.NowMs));
+        figures["s to target copies"] = WaitForCopies(world, 5, Day / 2) / Second;
+        while (world.NowMs < days * Day - Hour) RunDay(world, Math.Min(Day, days * Day - Hour - world.NowMs));
         foreach (var node in world.Nodes.Where(n => !n.Up)) world.Start(node.Number, 0);
         world.RunFor(30 * Minute);
-        figures["ms to equal views"] = ViewsBecomeEqual(world, 30 * Minute);
-        CopiesReach(world, 5, 10 * Minute);
+        figures["ms to equal views"] = WaitForEqualViews(world, 30 * Minute);
+        WaitForCopies(world, 5, 10 * Minute);
         foreach (var node in world.Live)
             foreach (var other in world.Live)
-                if (node.Misses(other.Id))
+                if (node.ConsidersAbsent(other.Id))
                     throw new ScenarioFailedException($"n{node.Number} considers running node n{other.Number} absent");
     }
 
     /// <summary>Switches off about 3% of the nodes for one to ten hours, and restarts about 1%.</summary>
-    private static void LiveADay(SimWorld world, long dayMs)
+    private static void RunDay(SimWorld world, long dayMs)
     {
         foreach (var node in world.Random.Pick(world.Nodes.Length, 1 + world.Nodes.Length * 3 / 100))
         {
             var at = world.Random.NextBelow(dayMs / 2);
             world.In(at, () => world.Stop(node, hostToo: true));
-            world.In(at + Hour + world.Random.NextBelow(9 * Hour), () => world.Start(node, world.AnyLive()));
+            world.In(at + Hour + world.Random.NextBelow(9 * Hour), () => world.Start(node, world.PickLiveNode()));
         }
         foreach (var node in world.Random.Pick(world.Nodes.Length, 1 + world.Nodes.Length / 100))
             world.In(dayMs / 2 + world.Random.NextBelow(dayMs / 3), () => Restart(world, node));
@@ -65,7 +65,7 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
         world.Stop(node, hostToo: false);
         world.In(10 * Second, () =>
         {
-            if (!world.Nodes[node].Up) world.Start(node, world.AnyLive());
+            if (!world.Nodes[node].Up) world.Start(node, world.PickLiveNode());
         });
     }
 }

@@ -14,7 +14,8 @@ internal sealed class StolenKey : Scenario
     private const long SliceBytes = 64 * MiB, Budget = 2048 * MiB;
 
     public override string Name => "stolen-key";
-    public override string Story => "nine nodes, drill timings, 3 copies; a curator's key is stolen, then revoked";
+    public override string Description =>
+        "nine nodes, drill timings, 3 copies; a curator's key is stolen, then revoked";
     public override int DefaultNodes => 9;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, SliceBytes);
 
@@ -25,12 +26,12 @@ internal sealed class StolenKey : Scenario
         StartAll(world);
         world.PublishCharter(0, new Curator([.. stolen.PublicKey], 0, "", Budget));
         world.RunFor(5 * Second);
-        var founders = world.AddModel(0, 1, 2 * Slices, SliceBytes);
-        var curators = world.AddModel(0, stolen, 2, Slices, SliceBytes);
-        CopiesReach(world, 3, 3 * Minute);
+        var founderModel = world.AddModel(0, 1, 2 * Slices, SliceBytes);
+        var curatorModel = world.AddModel(0, stolen, 2, Slices, SliceBytes);
+        WaitForCopies(world, 3, 3 * Minute);
         world.RunFor(Policy.Timings.CuratorSettleMs);
 
-        var junk = Steal(world, stolen, founders, curators);
+        var junk = AbuseKey(world, stolen, founderModel, curatorModel);
         var victim = world.Nodes.Skip(2).MaxBy(n => n.Disk.Intact.Count)!;
         world.Stop(victim.Number, hostToo: true);
         world.RunFor(15 * Second);
@@ -39,30 +40,32 @@ internal sealed class StolenKey : Scenario
             throw new ScenarioFailedException("the attacker's models are preserved beyond the budget");
 
         // Equivalent to `network curator remove KEY --since THEFT`.
-        world.Catalogue(0, world.Founder, curators);
+        world.PublishEntry(0, world.Founder, curatorModel);
         world.PublishCharter(0);
         figures["ms to be rid of the junk"] = world.RunUntil("no junk in any view", Minute, world.TickMs,
             () => world.Live.All(n => n.Core.View!.Models.All(m => !junk.Contains(m.Entry.ModelId))));
         figures["ms to 3 copies after that"] = world.RunUntil("3 copies of the legitimate models", 5 * Minute, Second,
-            () => Fewest(world, founders) >= 3 && Fewest(world, curators) >= 3, world.CopiesInWords);
+            () => GetMinCopies(world, founderModel) >= 3 && GetMinCopies(world, curatorModel) >= 3,
+            world.DescribeCopies);
         world.RunFor(3 * Minute);
-        if (world.Releases.Given != (0, 0))
-            throw new ScenarioFailedException($"slices were released because of the attacker: {world.Releases.Given}");
+        if (world.Releases.Released != (0, 0))
+            throw new ScenarioFailedException(
+                $"slices were released because of the attacker: {world.Releases.Released}");
     }
 
-    private static SortedSet<Core.Common.Values.Hash256> Steal(
-        SimWorld world, SimKey key, Entry founders, Entry curators)
+    private static SortedSet<Core.Common.Values.Hash256> AbuseKey(
+        SimWorld world, SimKey key, Entry founderModel, Entry curatorModel)
     {
-        world.Catalogue(1, key, founders with { Copies = 1 });
-        world.Catalogue(1, key, founders with { Active = false });
-        world.Catalogue(1, key, curators with { Copies = 1 });
+        world.PublishEntry(1, key, founderModel with { Copies = 1 });
+        world.PublishEntry(1, key, founderModel with { Active = false });
+        world.PublishEntry(1, key, curatorModel with { Copies = 1 });
         SortedSet<Core.Common.Values.Hash256> junk = [];
         for (var number = 0; number < Junk; number++)
             junk.Add(world.AddModel(1, key, 100 + number, Slices, SliceBytes, copies: 64).ModelId);
-        world.Catalogue(1, key, curators with { Active = false });
+        world.PublishEntry(1, key, curatorModel with { Active = false });
         return junk;
     }
 
-    private static int Fewest(SimWorld world, Entry entry) =>
-        Enumerable.Range(0, entry.Slices).Min(slice => world.Oracle.Copies(entry.ModelId, slice));
+    private static int GetMinCopies(SimWorld world, Entry entry) =>
+        Enumerable.Range(0, entry.Slices).Min(slice => world.Oracle.CountCopies(entry.ModelId, slice));
 }

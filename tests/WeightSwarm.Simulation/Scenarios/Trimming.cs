@@ -11,7 +11,7 @@ namespace WeightSwarm.Simulation.Scenarios;
 internal sealed class Trimming : Scenario
 {
     public override string Name => "trim";
-    public override string Story =>
+    public override string Description =>
         "ten nodes, drill timings, 7 copies of 12 slices; the target drops to 2 and 4 remain";
     public override int DefaultNodes => 10;
     protected override Policy Policy => new(2, Timings.Drill, DomainRule.Node, 64 * MiB);
@@ -22,25 +22,25 @@ internal sealed class Trimming : Scenario
         StartAll(world);
         world.RunFor(5 * Second);
         var entry = world.AddModel(0, 1, 12, 64 * MiB, copies: 7);
-        CopiesReach(world, 7, 3 * Minute);
+        WaitForCopies(world, 7, 3 * Minute);
         world.ChangeCopies(0, entry.ModelId, 2);
         var floor = 2 + ReleaseRule.TrimMargin;
         figures["ms to the margin"] = world.RunUntil("surplus is trimmed", 20 * Minute, Second,
-            () => Fewest(world, floor) == floor && Most(world, entry) == floor,
-            () => world.CopiesInWords() + "\n  " + string.Join("\n  ",
+            () => AssertMinCopies(world, floor) == floor && GetMaxCopies(world, entry) == floor,
+            () => world.DescribeCopies() + "\n  " + string.Join("\n  ",
                 world.Nodes.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}"))));
-        figures["slices given up"] = world.Releases.Given.Proven;
+        figures["slices given up"] = world.Releases.Released.Proven;
         world.RunFor(2 * Minute);
-        Fewest(world, floor);
+        AssertMinCopies(world, floor);
     }
 
-    private static int Fewest(SimWorld world, int floor)
+    private static int AssertMinCopies(SimWorld world, int floor)
     {
-        var fewest = world.FewestCopies();
-        return fewest >= floor ? fewest
-            : throw new ScenarioFailedException($"a trim left fewer than {floor} copies: {world.CopiesInWords()}");
+        var min = world.GetMinCopies();
+        return min >= floor ? min
+            : throw new ScenarioFailedException($"a trim left fewer than {floor} copies: {world.DescribeCopies()}");
     }
 
-    private static int Most(SimWorld world, Entry entry) =>
-        Enumerable.Range(0, entry.Slices).Max(slice => world.Oracle.Copies(entry.ModelId, slice));
+    private static int GetMaxCopies(SimWorld world, Entry entry) =>
+        Enumerable.Range(0, entry.Slices).Max(slice => world.Oracle.CountCopies(entry.ModelId, slice));
 }

@@ -13,7 +13,7 @@ internal sealed class TrimmingWhileFlapping : Scenario
     private const int Rounds = 40;
 
     public override string Name => "trim-flap";
-    public override string Story =>
+    public override string Description =>
         "eleven nodes, drill timings, 8 copies of 12 slices; the target drops to 2 while partitions flap";
     public override int DefaultNodes => 11;
     protected override Policy Policy => new(2, Timings.Drill, DomainRule.Node, 64 * MiB);
@@ -25,21 +25,21 @@ internal sealed class TrimmingWhileFlapping : Scenario
         StartAll(world);
         world.RunFor(5 * Second);
         var entry = world.AddModel(0, 1, 12, 64 * MiB, copies: 8);
-        CopiesReach(world, 8, 3 * Minute);
+        WaitForCopies(world, 8, 3 * Minute);
         world.ChangeCopies(0, entry.ModelId, 2);
         world.RunFor(Policy.Timings.EntrySettleMs);
         for (var round = 0; round < Rounds; round++)
         {
             var sides = world.Nodes.Select(_ => (int)world.Random.NextBelow(2)).ToArray();
-            world.Net.Cut(node => sides[node]);
+            world.Net.Partition(node => sides[node]);
             world.RunFor(world.Random.NextBelow(6 * Second));
-            world.Net.Cut(_ => 0);
+            world.Net.Partition(_ => 0);
             world.RunFor(world.Random.NextBelow(6 * Second));
-            var fewest = world.FewestCopies();
-            if (fewest < 2 + ReleaseRule.TrimMargin)
+            var minCopies = world.GetMinCopies();
+            if (minCopies < 2 + ReleaseRule.TrimMargin)
                 throw new ScenarioFailedException(
-                    $"round {round}: trims left {fewest} copies: {world.CopiesInWords()}");
+                    $"round {round}: trims left {minCopies} copies: {world.DescribeCopies()}");
         }
-        figures["slices given up"] = world.Releases.Given.Proven;
+        figures["slices given up"] = world.Releases.Released.Proven;
     }
 }

@@ -24,5 +24,5 @@ internal sealed class TrimHolder
 
     public bool Pending => Holds && Release.IsPending;
 
-    public Instant At(long nowMs) => new(nowMs + 1_000_000, 1_800_000_000_000 + nowMs + ClockMs);
+    public Instant GetInstant(long nowMs) => new(nowMs + 1_000_000, 1_800_000_000_000 + nowMs + ClockMs);
 }

@@ -42,7 +42,7 @@ internal sealed record TrimSetting
 
 /// <summary>The result of one trial.</summary>
 /// <param name="Floor">Replicas that had to remain.</param>
-/// <param name="Fewest">Minimum number of intact replicas at any time.</param>
-/// <param name="Left">Intact replicas at the end.</param>
+/// <param name="MinCopies">Minimum number of intact replicas at any time.</param>
+/// <param name="Remaining">Intact replicas at the end.</param>
 /// <param name="Released">Replicas released.</param>
-internal readonly record struct TrimOutcome(int Floor, int Fewest, int Left, int Released);
+internal readonly record struct TrimOutcome(int Floor, int MinCopies, int Remaining, int Released);

@@ -19,7 +19,7 @@ internal sealed class TrimTrial
     private const long Never = long.MaxValue;
 
     private static readonly ImmutableArray<ReleaseHolder> _public =
-        [.. Enumerable.Range(0, 64).Select(n => new ReleaseHolder(IdOf(n), [], Counts: true))];
+        [.. Enumerable.Range(0, 64).Select(n => new ReleaseHolder(CreateNodeId(n), [], Counts: true))];
 
     private readonly TrimSetting _setting;
     private readonly SplitMix64 _random;
@@ -28,7 +28,7 @@ internal sealed class TrimTrial
     private readonly PriorityQueue<Action, (long AtMs, int Order)> _events = new();
     private readonly long _cutFromMs = Never, _cutToMs = Never;
     private long _now;
-    private int _order, _fewest, _released;
+    private int _order, _minCopies, _released;
 
     public TrimTrial(TrimSetting setting, ulong seed)
     {
@@ -36,7 +36,7 @@ internal sealed class TrimTrial
         _random = new SplitMix64(SplitMix64.Mix(seed));
         var count = setting.Copies + ReleaseRule.TrimMargin + 1 + (int)_random.NextBelow(setting.MaxSurplus);
         _holders = new TrimHolder[count];
-        for (var n = 0; n < count; n++) _holders[n] = Make(n);
+        for (var n = 0; n < count; n++) _holders[n] = CreateHolder(n);
         _delays = new long[count, count];
         for (var from = 0; from < count; from++)
             for (var to = 0; to < count; to++)
@@ -48,7 +48,7 @@ internal sealed class TrimTrial
             _cutFromMs = _random.NextBelow(3 * waitMs) - waitMs;
             _cutToMs = _cutFromMs + 1 + _random.NextBelow(2 * waitMs);
         }
-        _fewest = Intact;
+        _minCopies = Intact;
     }
 
     private int Intact => _holders.Count(h => h.Alive && h.Holds);
@@ -56,20 +56,20 @@ internal sealed class TrimTrial
     public TrimOutcome Run()
     {
         // The floor is N if any holder drains, and N + h if all trim.
-        var wanted = _setting.Copies +
+        var required = _setting.Copies +
             (_holders.All(h => h.Reason == ReleaseReason.Trim) ? ReleaseRule.TrimMargin : 0);
-        var floor = Math.Min(Intact, wanted);
+        var floor = Math.Min(Intact, required);
         foreach (var holder in _holders.Where(h => h.Alive))
-            At(_random.NextBelow(_setting.StartMs + 1), () => Begin(holder));
+            ScheduleAt(_random.NextBelow(_setting.StartMs + 1), () => Start(holder));
         while (_events.TryDequeue(out var next, out var when) && when.AtMs <= _setting.HorizonMs)
         {
             _now = when.AtMs;
             next();
         }
-        return new TrimOutcome(floor, _fewest, Intact, _released);
+        return new TrimOutcome(floor, _minCopies, Intact, _released);
     }
 
-    private TrimHolder Make(int number)
+    private TrimHolder CreateHolder(int number)
     {
         var id = _public[number].Node;
         return new TrimHolder
@@ -85,35 +85,35 @@ internal sealed class TrimTrial
         };
     }
 
-    private void Begin(TrimHolder holder)
+    private void Start(TrimHolder holder)
     {
         var delay = _random.NextBelow(4) == 0 ? _random.NextBelow(_setting.Timings.ReleaseJitterMs)
             : _random.NextBelow(60_000);
         if (_setting.Rule == TrimRule.Naive)
         {
-            At(_now + _random.NextBelow(_setting.Timings.ReleaseJitterMs), () => DecideNaively(holder));
+            ScheduleAt(_now + _random.NextBelow(_setting.Timings.ReleaseJitterMs), () => DecideNaively(holder));
             return;
         }
         holder.Release = holder.Release with
         {
             Reason = holder.Reason,
-            DueMs = holder.At(_now).MonotonicMs + delay,
+            DueMs = holder.GetInstant(_now).MonotonicMs + delay,
         };
         Step(holder);
-        At(_now + delay, () => Step(holder));
+        ScheduleAt(_now + delay, () => Step(holder));
     }
 
     private void DecideNaively(TrimHolder holder)
     {
-        var facts = FactsOf(holder);
-        if (ReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason)) GiveUp(holder);
+        var facts = GetFacts(holder);
+        if (ReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason)) ReleaseReplica(holder);
     }
 
     private void Step(TrimHolder holder)
     {
         if (!holder.Holds) return;
         var before = holder.Release.Phase;
-        var (next, act) = holder.Rule.Advance(holder.Release, FactsOf(holder), holder.At(_now));
+        var (next, act) = holder.Rule.Advance(holder.Release, GetFacts(holder), holder.GetInstant(_now));
         holder.Release = next;
         switch (act)
         {
@@ -123,53 +123,53 @@ internal sealed class TrimTrial
                 foreach (var asked in next.Challenged) Challenge(holder, _holders.First(h => h.Public.Node == asked));
                 break;
             case ReleaseAction.Complete:
-                GiveUp(holder);
+                ReleaseReplica(holder);
                 return;
         }
         if (next.Phase != before) WakeAt(holder, next.DueMs);
         // Re-evaluate halfway through the wait; the product does so on every tick.
-        if (act == ReleaseAction.Announce) At(_now + _setting.Timings.ReleaseWaitMs / 2, () => Step(holder));
+        if (act == ReleaseAction.Announce) ScheduleAt(_now + _setting.Timings.ReleaseWaitMs / 2, () => Step(holder));
     }
 
     private void WakeAt(TrimHolder holder, long dueMs) =>
-        At(Math.Max(_now, dueMs - holder.At(0).MonotonicMs), () => Step(holder));
+        ScheduleAt(Math.Max(_now, dueMs - holder.GetInstant(0).MonotonicMs), () => Step(holder));
 
-    private void Challenge(TrimHolder asker, TrimHolder holder)
+    private void Challenge(TrimHolder challenger, TrimHolder holder)
     {
-        var ticket = asker.Release.Ticket;
+        var ticket = challenger.Release.Ticket;
         // A response is true when sent, but may be used until the proof's validity period ends.
-        At(_now + _random.NextBelow(_setting.Timings.ProofValidityMs), () =>
+        ScheduleAt(_now + _random.NextBelow(_setting.Timings.ProofValidityMs), () =>
         {
-            if (!asker.Holds || asker.Release.Ticket != ticket) return;
-            var reached = holder.Alive && Hears(asker, holder, _now);
+            if (!challenger.Holds || challenger.Release.Ticket != ticket) return;
+            var reached = holder.Alive && CanReach(challenger, holder, _now);
             var outcome = !reached ? ChallengeOutcome.Offline
                 : holder.Holds ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
-            var named = reached && holder.Pending && _setting.Rule == TrimRule.Ticketed
+            var ticketMs = reached && holder.Pending && _setting.Rule == TrimRule.Ticketed
                 ? holder.Release.Ticket.IssuedMs : 0;
-            var arrives = _now + _random.NextBelow(Math.Max(1, DueOf(asker) - _now));
-            At(arrives, () => Receive(asker, ticket, holder, outcome, named));
+            var arrives = _now + _random.NextBelow(Math.Max(1, GetDueMs(challenger) - _now));
+            ScheduleAt(arrives, () => Receive(challenger, ticket, holder, outcome, ticketMs));
         });
     }
 
     private void Receive(
-        TrimHolder asker, ReleaseTicket ticket, TrimHolder holder, ChallengeOutcome outcome, long named)
+        TrimHolder challenger, ReleaseTicket ticket, TrimHolder holder, ChallengeOutcome outcome, long ticketMs)
     {
-        if (!asker.Holds || asker.Release.Ticket != ticket) return;
-        asker.Release = ReleaseRule.RecordProof(asker.Release, holder.Public.Node, outcome, named);
-        Step(asker);
+        if (!challenger.Holds || challenger.Release.Ticket != ticket) return;
+        challenger.Release = ReleaseRule.RecordProof(challenger.Release, holder.Public.Node, outcome, ticketMs);
+        Step(challenger);
     }
 
-    private static long DueOf(TrimHolder holder) => holder.Release.DueMs - holder.At(0).MonotonicMs;
+    private static long GetDueMs(TrimHolder holder) => holder.Release.DueMs - holder.GetInstant(0).MonotonicMs;
 
-    private void GiveUp(TrimHolder holder)
+    private void ReleaseReplica(TrimHolder holder)
     {
         holder.Holds = false;
         holder.GoneAtMs = _now;
         _released++;
-        _fewest = Math.Min(_fewest, Intact);
+        _minCopies = Math.Min(_minCopies, Intact);
     }
 
-    private ReleaseFacts FactsOf(TrimHolder viewer)
+    private ReleaseFacts GetFacts(TrimHolder viewer)
     {
         var holders = new List<ReleaseHolder>(_holders.Length);
         var intents = new List<SliceIntent>();
@@ -177,10 +177,10 @@ internal sealed class TrimTrial
         foreach (var other in _holders)
         {
             if (other == viewer) continue;
-            if (Hears(viewer, other, _now)) reached++;
-            if (ArrivesAt(other, viewer, other.GoneAtMs) > _now) holders.Add(other.Public);
-            if (other.Intent is not { } intent || ArrivesAt(other, viewer, intent.AtMs) > _now) continue;
-            if (ArrivesAt(other, viewer, intent.WithdrawnMs) <= _now) continue;
+            if (CanReach(viewer, other, _now)) reached++;
+            if (GetArrivalMs(other, viewer, other.GoneAtMs) > _now) holders.Add(other.Public);
+            if (other.Intent is not { } intent || GetArrivalMs(other, viewer, intent.AtMs) > _now) continue;
+            if (GetArrivalMs(other, viewer, intent.WithdrawnMs) <= _now) continue;
             if (_now < intent.AtMs + _setting.Timings.IntentTtlMs) intents.Add(new SliceIntent(0, intent.Ticket));
         }
         var facts = new ReleaseFacts
@@ -194,20 +194,20 @@ internal sealed class TrimTrial
         return facts with { Wanted = ReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(viewer.Reason) };
     }
 
-    private bool Hears(TrimHolder one, TrimHolder other, long atMs) =>
+    private bool CanReach(TrimHolder one, TrimHolder other, long atMs) =>
         one.Side == other.Side || atMs < _cutFromMs || atMs >= _cutToMs;
 
     /// <summary>Returns when a published record reaches another holder. A partition delays it until it heals.</summary>
-    private long ArrivesAt(TrimHolder from, TrimHolder to, long saidMs)
+    private long GetArrivalMs(TrimHolder from, TrimHolder to, long publishedMs)
     {
-        if (saidMs == Never) return Never;
-        var arrives = saidMs + _delays[from.Number, to.Number];
-        return Hears(from, to, arrives) ? arrives : _cutToMs + _delays[from.Number, to.Number];
+        if (publishedMs == Never) return Never;
+        var arrives = publishedMs + _delays[from.Number, to.Number];
+        return CanReach(from, to, arrives) ? arrives : _cutToMs + _delays[from.Number, to.Number];
     }
 
-    private void At(long ms, Action action) => _events.Enqueue(action, (ms, _order++));
+    private void ScheduleAt(long ms, Action action) => _events.Enqueue(action, (ms, _order++));
 
-    private static NodeId IdOf(int number)
+    private static NodeId CreateNodeId(int number)
     {
         Span<byte> name = [(byte)number];
         return new NodeId(Hash256.Compute(name));

@@ -22,88 +22,90 @@ internal sealed class Audits(SimWorld world)
     public SortedDictionary<ChallengeOutcome, long> Outcomes { get; } = [];
 
     /// <summary>Number of leaves that holders have proven.</summary>
-    public long LeavesShown { get; private set; }
+    public long LeavesProven { get; private set; }
 
     /// <summary>Called when a challenge ends.</summary>
     public Action<SimNode, CopyKey, ChallengeOutcome>? Ended { get; set; }
 
-    public void Challenge(SimNode asker, CoreOutput.RequestAudit ask)
+    public void Challenge(SimNode challenger, CoreOutput.RequestAudit request)
     {
-        var life = asker.Life;
-        var (there, back) = (Way(), Way());
+        var incarnation = challenger.Incarnation;
+        var (there, back) = (NextDelayMs(), NextDelayMs());
         world.In(there, () =>
         {
-            var outcome = AnswerOf(asker, world.NodeOf(ask.Copy.Holder), ask.Copy);
-            world.In(outcome == ChallengeOutcome.Offline ? ask.TimeoutMs - there : back, () =>
+            var outcome = GetOutcome(challenger, world.GetNode(request.Copy.Holder), request.Copy);
+            world.In(outcome == ChallengeOutcome.Offline ? request.TimeoutMs - there : back, () =>
             {
-                if (asker.Life == life) Tell(asker, ask, outcome);
+                if (challenger.Incarnation == incarnation) Complete(challenger, request, outcome);
             });
         });
     }
 
-    private void Tell(SimNode asker, CoreOutput.RequestAudit ask, ChallengeOutcome outcome)
+    private void Complete(SimNode challenger, CoreOutput.RequestAudit request, ChallengeOutcome outcome)
     {
         Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
-        if (outcome == ChallengeOutcome.Proven) LeavesShown += ask.Leaves;
-        Ended?.Invoke(asker, ask.Copy, outcome);
-        asker.Handle(new CoreInput.AuditEnded(
-            ask.Copy, ask.Nonce, outcome, outcome == ChallengeOutcome.Failed ? "wrong data" : ""), EventKind.Audit);
+        if (outcome == ChallengeOutcome.Proven) LeavesProven += request.Leaves;
+        Ended?.Invoke(challenger, request.Copy, outcome);
+        challenger.Handle(new CoreInput.AuditEnded(
+            request.Copy, request.Nonce, outcome, outcome == ChallengeOutcome.Failed
+                ? "wrong data" : ""), EventKind.Audit);
     }
 
-    private ChallengeOutcome AnswerOf(SimNode asker, SimNode holder, CopyKey copy)
+    private ChallengeOutcome GetOutcome(SimNode challenger, SimNode holder, CopyKey copy)
     {
-        if (!holder.Awake || !world.Net.Reaches(asker.Number, holder.Number) ||
-            !holder.Disk.Reaches((copy.Model, copy.Slice)))
+        if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number) ||
+            !holder.Disk.IsAvailable((copy.Model, copy.Slice)))
             return ChallengeOutcome.Offline;
         if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return ChallengeOutcome.Offline;
-        if (Outsourcers.Contains(holder.Number)) return Fetched(holder, copy.Model, copy.Slice);
-        if (holder.Faults.IsHidden(copy.Model, copy.Slice)) return ChallengeOutcome.Failed;
+        if (Outsourcers.Contains(holder.Number)) return GetOutsourcedOutcome(holder, copy.Model, copy.Slice);
+        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return ChallengeOutcome.Failed;
         var held = holder.Disk.Has(copy.Model, copy.Slice) &&
             holder.Core.Held.TryGetValue(copy.Model, out var slices) && slices.Contains(copy.Slice);
         return held ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
     }
 
     /// <summary>Completed timed challenges by outcome.</summary>
-    public SortedDictionary<TimedOutcome, long> Timed { get; } = [];
+    public SortedDictionary<TimedOutcome, long> TimedOutcomes { get; } = [];
 
     /// <summary>Nodes that respond with data fetched from others: correctly, but slowly.</summary>
     public SortedSet<int> Outsourcers { get; } = [];
 
     /// <summary>Returns an outsourcer's outcome. It can use any reachable holder, including the challenger.</summary>
-    public ChallengeOutcome Fetched(SimNode outsourcer, Core.Common.Values.Hash256 model, int slice) =>
-        world.Oracle.Holders(model, slice).Any(n => world.Nodes[n].Awake && world.Net.Reaches(n, outsourcer.Number))
+    public ChallengeOutcome GetOutsourcedOutcome(SimNode outsourcer, Core.Common.Values.Hash256 model, int slice) =>
+        world.Oracle.GetHolders(model, slice)
+            .Any(n => world.Nodes[n].Awake && world.Net.CanExchange(n, outsourcer.Number))
             ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
 
     /// <summary>
     /// Simulates a timed hash. Nothing is hashed: the outcome follows from the two disks' contents and from whether the
     /// holder must first fetch the data.
     /// </summary>
-    public void Time(SimNode asker, CoreOutput.RequestTimedHash ask)
+    public void ChallengeTimed(SimNode challenger, CoreOutput.RequestTimedHash request)
     {
-        var life = asker.Life;
+        var incarnation = challenger.Incarnation;
         world.In(HashMs, () =>
         {
-            var outcome = TimedOf(asker, world.NodeOf(ask.Copy.Holder), ask.Copy);
-            world.In(outcome == TimedOutcome.Unknown ? ask.TimeoutMs : HashMs, () =>
+            var outcome = GetTimedOutcome(challenger, world.GetNode(request.Copy.Holder), request.Copy);
+            world.In(outcome == TimedOutcome.Unknown ? request.TimeoutMs : HashMs, () =>
             {
-                if (asker.Life != life) return;
-                Timed[outcome] = Timed.GetValueOrDefault(outcome) + 1;
-                asker.Handle(new CoreInput.TimedEnded(ask.Copy, ask.Nonce, outcome), EventKind.Audit);
+                if (challenger.Incarnation != incarnation) return;
+                TimedOutcomes[outcome] = TimedOutcomes.GetValueOrDefault(outcome) + 1;
+                challenger.Handle(new CoreInput.TimedEnded(request.Copy, request.Nonce, outcome), EventKind.Audit);
             });
         });
     }
 
-    private TimedOutcome TimedOf(SimNode asker, SimNode holder, CopyKey copy)
+    private TimedOutcome GetTimedOutcome(SimNode challenger, SimNode holder, CopyKey copy)
     {
-        if (!holder.Awake || !world.Net.Reaches(asker.Number, holder.Number)) return TimedOutcome.Unknown;
-        if (!asker.Disk.Has(copy.Model, copy.Slice) || asker.Faults.IsHidden(copy.Model, copy.Slice))
+        if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number)) return TimedOutcome.Unknown;
+        if (!challenger.Disk.Has(copy.Model, copy.Slice) || challenger.Faults.IsUndetected(copy.Model, copy.Slice))
             return holder.Disk.Has(copy.Model, copy.Slice) ? TimedOutcome.Different : TimedOutcome.Unknown;
         if (Outsourcers.Contains(holder.Number)) return TimedOutcome.Slow;
-        if (holder.Faults.IsHidden(copy.Model, copy.Slice)) return TimedOutcome.Different;
+        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return TimedOutcome.Different;
         var held = holder.Disk.Has(copy.Model, copy.Slice) &&
             holder.Core.Held.TryGetValue(copy.Model, out var slices) && slices.Contains(copy.Slice);
         return held ? TimedOutcome.InTime : TimedOutcome.NotHeld;
     }
 
-    private int Way() => 5 + (int)_random.NextBelow(ProofMs);
+    private int NextDelayMs() => 5 + (int)_random.NextBelow(ProofMs);
 }

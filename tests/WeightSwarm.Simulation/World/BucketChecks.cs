@@ -10,7 +10,7 @@ internal static class BucketChecks
     /// of every register that is global, its own, or in one of its buckets. Recently signed records may still be in
     /// transit.
     /// </summary>
-    public static string? WhoIsWrong(this SimWorld world, long underWayMs)
+    public static string? FindRecordMismatch(this SimWorld world, long inTransitMs)
     {
         var newest = new SortedDictionary<RecordKey, Record>();
         foreach (var node in world.Live)
@@ -21,20 +21,21 @@ internal static class BucketChecks
         {
             var has = node.Core.Records.ToDictionary(r => r.Key);
             foreach (var record in newest.Values)
-                if (record.IssuedMs + underWayMs < node.Now.UnixMs && Wants(world, node, record) &&
+                if (record.IssuedMs + inTransitMs < node.Now.UnixMs && ShouldHave(world, node, record) &&
                     has.GetValueOrDefault(record.Key)?.Id != record.Id)
-                    return $"n{node.Number} lacks {TraceWords.Of(world, record)}";
+                    return $"n{node.Number} lacks {TraceFormatter.Format(world, record)}";
             foreach (var record in has.Values)
-                if (!Wants(world, node, record)) return $"n{node.Number} has {TraceWords.Of(world, record)}";
+                if (!ShouldHave(world, node, record))
+                    return $"n{node.Number} has {TraceFormatter.Format(world, record)}";
         }
         return null;
     }
 
     /// <summary>Returns the total number of bucket subscriptions of all running nodes.</summary>
-    public static long Subscriptions(this SimWorld world) =>
+    public static long CountSubscriptions(this SimWorld world) =>
         world.Live.Sum(n => n.Core.Buckets?.Count ?? world.Buckets.Count);
 
-    private static bool Wants(SimWorld world, SimNode node, Record record)
+    private static bool ShouldHave(SimWorld world, SimNode node, Record record)
     {
         var bucket = Bucket.Compute(record, world.Buckets.Bits);
         return bucket == Bucket.None || record.Author == node.Id || node.Core.Buckets?.Contains(bucket) != false;

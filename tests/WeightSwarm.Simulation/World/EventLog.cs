@@ -18,7 +18,7 @@ internal sealed class EventLog(TextWriter? trace) : IDisposable
     public long Count { get; private set; }
 
     /// <summary>Whether tracing is on, so that details are worth formatting.</summary>
-    public bool Traced => trace is not null;
+    public bool IsTracing => trace is not null;
 
     public void Add(long nowMs, int node, EventKind kind, ReadOnlySpan<byte> detail)
     {
@@ -51,11 +51,11 @@ internal sealed class EventLog(TextWriter? trace) : IDisposable
     }
 
     /// <summary>Writes a trace line, which is not part of the hash.</summary>
-    public void Say(long nowMs, int node, string line) =>
+    public void Trace(long nowMs, int node, string line) =>
         trace?.WriteLine($"{nowMs / 1000,8}.{nowMs % 1000:000} {(node < 0 ? "world" : $"n{node}"),-6} {line}");
 
     /// <summary>The hash of all events so far.</summary>
-    public Hash256 Digest()
+    public Hash256 GetDigest()
     {
         Flush();
         return new Hash256(_hash.GetCurrentHash());
@@ -73,7 +73,7 @@ internal sealed class EventLog(TextWriter? trace) : IDisposable
 /// <summary>Event types. The numeric values are part of the hash.</summary>
 internal enum EventKind
 {
-    Start = 1, Stop, Opened, Closed, Frame, DialFailed, Publish, Room, Progress, Verified, FetchFailed, Fault,
+    Start = 1, Stop, Opened, Closed, Frame, DialFailed, Publish, FreeSpace, Progress, Verified, FetchFailed, Fault,
     Close, Persist, Forget, StartFetch, StopFetch,
-    Receipt, Released, Knocked, Audit,
+    Proof, Released, DialledBack, Audit,
 }

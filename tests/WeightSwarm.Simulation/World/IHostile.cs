@@ -7,7 +7,7 @@ namespace WeightSwarm.Simulation.World;
 internal interface IHostile
 {
     /// <summary>Called when a stream opens or closes, or a dial fails.</summary>
-    void Happened(CoreInput input);
+    void OnConnectionEvent(CoreInput input);
 
-    void Arrived(SessionId session, Frame frame);
+    void OnFrame(SessionId session, Frame frame);
 }

@@ -6,7 +6,7 @@ namespace WeightSwarm.Simulation.World;
 /// <summary>Faults of a node that its core cannot know about yet.</summary>
 internal sealed class NodeFaults
 {
-    private readonly SortedSet<(Hash256 Model, int Slice)> _hidden = [], _rotten = [];
+    private readonly SortedSet<(Hash256 Model, int Slice)> _undetected = [], _corrupt = [];
 
     /// <summary>
     /// Whether a backup was restored, so that registers may restart below previously accepted values.
@@ -14,25 +14,25 @@ internal sealed class NodeFaults
     public bool HasOldRecords { get; set; }
 
     /// <summary>Slices that are corrupt or missing and that the node has not read since.</summary>
-    public IReadOnlyCollection<(Hash256 Model, int Slice)> Hidden => _hidden;
+    public IReadOnlyCollection<(Hash256 Model, int Slice)> Undetected => _undetected;
 
-    public void Hide(Hash256 model, int slice) => _hidden.Add((model, slice));
+    public void AddUndetected(Hash256 model, int slice) => _undetected.Add((model, slice));
 
-    public bool IsHidden(Hash256 model, int slice) => _hidden.Contains((model, slice));
+    public bool IsUndetected(Hash256 model, int slice) => _undetected.Contains((model, slice));
 
     /// <summary>Marks a slice as having an undetected flipped bit. The rest of its data is still on disk.</summary>
-    public void Rot(Hash256 model, int slice)
+    public void Corrupt(Hash256 model, int slice)
     {
-        Hide(model, slice);
-        _rotten.Add((model, slice));
+        AddUndetected(model, slice);
+        _corrupt.Add((model, slice));
     }
 
-    public bool IsRotten(Hash256 model, int slice) => _rotten.Contains((model, slice));
+    public bool IsCorrupt(Hash256 model, int slice) => _corrupt.Contains((model, slice));
 
-    public void Found(Hash256 model, int slice)
+    public void MarkDetected(Hash256 model, int slice)
     {
-        _hidden.Remove((model, slice));
-        _rotten.Remove((model, slice));
+        _undetected.Remove((model, slice));
+        _corrupt.Remove((model, slice));
     }
 
     public bool MayForget(RecordKey key) => HasOldRecords && key.Kind != RecordKind.None;

@@ -10,7 +10,7 @@ internal sealed class Registers
 
     public RecordKey this[int number] => _keys[number];
 
-    public int NumberOf(RecordKey key)
+    public int GetNumber(RecordKey key)
     {
         if (_numbers.TryGetValue(key, out var number)) return number;
         _keys.Add(key);
@@ -19,9 +19,9 @@ internal sealed class Registers
     }
 
     /// <summary>Returns a reference to a register's element, growing the array if necessary.</summary>
-    public ref T At<T>(ref T[] array, RecordKey key)
+    public ref T GetSlot<T>(ref T[] array, RecordKey key)
     {
-        var number = NumberOf(key);
+        var number = GetNumber(key);
         if (number >= array.Length) Array.Resize(ref array, Math.Max(number + 1, array.Length + array.Length / 4));
         return ref array[number];
     }

@@ -3,9 +3,9 @@ using System.Numerics;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>An event in virtual time. An instance can be scheduled only once at a time.</summary>
-internal abstract class Due
+internal abstract class SimEvent
 {
-    internal Due? Next { get; set; }
+    internal SimEvent? Next { get; set; }
     internal long AtMs { get; set; }
 
     /// <summary>Order among simultaneous events, lowest first. Only ticks have a rank, so they run first.</summary>
@@ -25,15 +25,15 @@ internal sealed class Schedule
 
     private readonly Slot[] _slots = new Slot[Slots];
     private readonly ulong[] _used = new ulong[Slots / 64];
-    private readonly PriorityQueue<Due, (long AtMs, long Order)> _far = new();
+    private readonly PriorityQueue<SimEvent, (long AtMs, long Order)> _far = new();
     private long _order;
     private int _near;
 
     /// <summary>Linked list of the events due at one moment.</summary>
     private struct Slot
     {
-        public Due? First { get; set; }
-        public Due? Last { get; set; }
+        public SimEvent? First { get; set; }
+        public SimEvent? Last { get; set; }
     }
 
     /// <summary>Milliseconds since the simulation started.</summary>
@@ -42,12 +42,12 @@ internal sealed class Schedule
     /// <summary>Number of scheduled events.</summary>
     public int Count => _near + _far.Count;
 
-    public void In(long ms, Action action) => At(NowMs + Math.Max(0, ms), new Deed(action));
+    public void In(long ms, Action action) => At(NowMs + Math.Max(0, ms), new ActionEvent(action));
 
-    public void At(long ms, Due due)
+    public void At(long ms, SimEvent due)
     {
         due.AtMs = Math.Max(NowMs, ms);
-        if (due.AtMs - NowMs < Slots) PutNear(due);
+        if (due.AtMs - NowMs < Slots) AddToWheel(due);
         else _far.Enqueue(due, (due.AtMs, _order++));
     }
 
@@ -56,14 +56,14 @@ internal sealed class Schedule
     /// </summary>
     public bool Step(long untilMs)
     {
-        var next = NextMs();
+        var next = GetNextMs();
         if (next > untilMs)
         {
             if (untilMs > NowMs) Advance(untilMs);
             return false;
         }
         if (next > NowMs) Advance(next);
-        Take((int)(next & Mask)).Run();
+        Dequeue((int)(next & Mask)).Run();
         return true;
     }
 
@@ -73,11 +73,11 @@ internal sealed class Schedule
         while (_far.TryPeek(out var due, out var when) && when.AtMs - NowMs < Slots)
         {
             _far.Dequeue();
-            PutNear(due);
+            AddToWheel(due);
         }
     }
 
-    private void PutNear(Due due)
+    private void AddToWheel(SimEvent due)
     {
         var number = (int)(due.AtMs & Mask);
         ref var slot = ref _slots[number];
@@ -85,7 +85,7 @@ internal sealed class Schedule
         _near++;
         if (due.Rank < int.MaxValue && slot.First is not null)
         {
-            PutByRank(due, ref slot);
+            InsertByRank(due, ref slot);
             return;
         }
         if (slot.Last is { } last) last.Next = due;
@@ -93,9 +93,9 @@ internal sealed class Schedule
         slot.Last = due;
     }
 
-    private static void PutByRank(Due due, ref Slot slot)
+    private static void InsertByRank(SimEvent due, ref Slot slot)
     {
-        Due? before = null;
+        SimEvent? before = null;
         for (var at = slot.First; at is not null && at.Rank <= due.Rank; at = at.Next) before = at;
         due.Next = before is null ? slot.First : before.Next;
         if (before is null) slot.First = due;
@@ -103,7 +103,7 @@ internal sealed class Schedule
         if (due.Next is null) slot.Last = due;
     }
 
-    private Due Take(int number)
+    private SimEvent Dequeue(int number)
     {
         ref var slot = ref _slots[number];
         var due = slot.First!;
@@ -116,7 +116,7 @@ internal sealed class Schedule
         return due;
     }
 
-    private long NextMs()
+    private long GetNextMs()
     {
         if (_near == 0) return _far.TryPeek(out _, out var when) ? when.AtMs : long.MaxValue;
         var from = (int)(NowMs & Mask);
@@ -129,7 +129,7 @@ internal sealed class Schedule
         }
     }
 
-    private sealed class Deed(Action action) : Due
+    private sealed class ActionEvent(Action action) : SimEvent
     {
         public override void Run() => action();
     }

@@ -14,52 +14,52 @@ internal sealed class SimClock
     private long? _asleepMs;
 
     /// <summary>How much faster than true time the clocks run, in parts per million.</summary>
-    public long FastByPpm { get; private set; }
+    public long DriftPpm { get; private set; }
 
-    public Instant At(long nowMs)
+    public Instant GetInstant(long nowMs)
     {
-        var passed = Passed(nowMs);
-        return new Instant(_monotonicMs + passed, _unixMs + passed);
+        var elapsed = GetElapsedMs(nowMs);
+        return new Instant(_monotonicMs + elapsed, _unixMs + elapsed);
     }
 
     /// <summary>Returns the earliest true time at which the monotonic clock reaches the given value.</summary>
-    public long TrueMs(long monotonicMs)
+    public long ToTrueMs(long monotonicMs)
     {
         var wanted = Math.Max(0, monotonicMs - _monotonicMs);
-        return _sinceMs + (FastByPpm == 0 ? wanted
-            : (long)(((Int128)wanted * Million + Million + FastByPpm - 1) / (Million + FastByPpm)));
+        return _sinceMs + (DriftPpm == 0 ? wanted
+            : (long)(((Int128)wanted * Million + Million + DriftPpm - 1) / (Million + DriftPpm)));
     }
 
     /// <summary>Restarts the monotonic clock at the given value.</summary>
     public void Boot(long nowMs, long monotonicMs)
     {
-        Settle(nowMs);
+        Rebase(nowMs);
         _monotonicMs = monotonicMs;
     }
 
     /// <summary>Moves the wall clock forward or back.</summary>
     public void Jump(long nowMs, long byMs)
     {
-        Settle(nowMs);
+        Rebase(nowMs);
         _unixMs += byMs;
     }
 
     /// <summary>Sets the wall clock to the true time.</summary>
-    public void SetRight(long nowMs)
+    public void Correct(long nowMs)
     {
-        Settle(nowMs);
+        Rebase(nowMs);
         _unixMs = SimWorld.EpochUnixMs + nowMs;
     }
 
-    public void Drift(long nowMs, long fastByPpm)
+    public void Drift(long nowMs, long driftPpm)
     {
-        Settle(nowMs);
-        FastByPpm = fastByPpm;
+        Rebase(nowMs);
+        DriftPpm = driftPpm;
     }
 
     public void Sleep(long nowMs)
     {
-        Settle(nowMs);
+        Rebase(nowMs);
         _asleepMs = nowMs;
     }
 
@@ -72,16 +72,16 @@ internal sealed class SimClock
         _sinceMs = nowMs;
     }
 
-    private long Passed(long nowMs)
+    private long GetElapsedMs(long nowMs)
     {
-        var passed = nowMs - _sinceMs;
+        var elapsed = nowMs - _sinceMs;
         if (_asleepMs is not null) return 0;
-        return FastByPpm == 0 ? passed : (long)((Int128)passed * (Million + FastByPpm) / Million);
+        return DriftPpm == 0 ? elapsed : (long)((Int128)elapsed * (Million + DriftPpm) / Million);
     }
 
-    private void Settle(long nowMs)
+    private void Rebase(long nowMs)
     {
-        var passed = Passed(nowMs);
-        (_monotonicMs, _unixMs, _sinceMs) = (_monotonicMs + passed, _unixMs + passed, nowMs);
+        var elapsed = GetElapsedMs(nowMs);
+        (_monotonicMs, _unixMs, _sinceMs) = (_monotonicMs + elapsed, _unixMs + elapsed, nowMs);
     }
 }

@@ -15,11 +15,11 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     private const int MaxReached = 64;
 
     /// <summary>As in the daemon: after power loss, slices verified this close to the last one are suspect.</summary>
-    private const long DoubtMs = 10 * 60_000;
+    private const long SuspectWindowMs = 10 * 60_000;
 
-    private readonly Dictionary<NodeId, long> _met = [];
+    private readonly Dictionary<NodeId, long> _firstSeenMs = [];
     private Record?[] _records = [];
-    private SavedPeerState _earlier = new();
+    private SavedPeerState _savedPeers = new();
     private readonly List<Anchor> _reached = [];
     private readonly SortedDictionary<(Hash256 Model, int Slice), long> _verifiedMs = [];
     private LyingCache? _lyingFiles, _lyingStore;
@@ -32,28 +32,28 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     }
 
     /// <summary>Peer state to load at the next start.</summary>
-    public SavedPeerState Earlier => _earlier with
+    public SavedPeerState SavedPeers => _savedPeers with
     {
-        Known = [.. _met.Select(m => (m.Key, m.Value))],
+        Known = [.. _firstSeenMs.Select(m => (m.Key, m.Value))],
         Reached = [.. _reached.AsEnumerable().Reverse()],
     };
 
-    public void Keep(IReadOnlyList<Anchor> anchors) => _earlier = _earlier with { Anchors = [.. anchors] };
+    public void Save(IReadOnlyList<Anchor> anchors) => _savedPeers = _savedPeers with { Anchors = [.. anchors] };
 
     /// <summary>Records a reached peer. Keeps the last 64, oldest first.</summary>
-    public void Reached(Anchor peer)
+    public void AddReached(Anchor peer)
     {
         if (_reached.FindIndex(r => r.Node == peer.Node) is >= 0 and var known) _reached.RemoveAt(known);
         else if (_reached.Count == MaxReached) _reached.RemoveAt(0);
         _reached.Add(peer);
     }
 
-    public void Meet(NodeId node, long unixMs) => _met.TryAdd(node, unixMs);
+    public void AddKnown(NodeId node, long unixMs) => _firstSeenMs.TryAdd(node, unixMs);
 
     /// <summary>Audit results.</summary>
     public SortedDictionary<CopyKey, CopyAudits> Audits { get; } = [];
 
-    public void Keep(CoreOutput.SaveAudits kept)
+    public void Save(CoreOutput.SaveAudits kept)
     {
         if (kept.Audits is { } audits) Audits[kept.Copy] = audits;
         else Audits.Remove(kept.Copy);
@@ -74,7 +74,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     public long QuotaBytes { get; set; } = quotaBytes;
 
     /// <summary>Donation bytes used by complete slices, partial slices and the trash.</summary>
-    public long UsedBytes => Intact.Bytes + Trash.Bytes + Parts.Values.Sum();
+    public long UsedBytes => Intact.Bytes + Trash.Bytes + PartialBytes.Values.Sum();
 
     /// <summary>Usage allowed above the quota: the usage at the time the owner reduced the quota.</summary>
     public long MaxBytes { get; set; }
@@ -83,13 +83,13 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
 
     public ulong Next(long unixMs)
     {
-        Given(LastSeq);
+        OnSeqChanging(LastSeq);
         return LastSeq = Math.Max(LastSeq + 1, (ulong)unixMs);
     }
 
     public void JumpAbove(ulong seq)
     {
-        Given(LastSeq);
+        OnSeqChanging(LastSeq);
         LastSeq = Math.Max(LastSeq, seq);
     }
 
@@ -97,33 +97,33 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
 
     public void RewindTo(ulong seq)
     {
-        Given(LastSeq);
+        OnSeqChanging(LastSeq);
         LastSeq = seq;
     }
 
-    public void Keep(Record record)
+    public void Save(Record record)
     {
-        ref var kept = ref registers.At(ref _records, record.Key);
-        Kept(record.Key, kept);
+        ref var kept = ref registers.GetSlot(ref _records, record.Key);
+        OnRecordChanging(record.Key, kept);
         kept = record;
     }
 
     public void Forget(Record record)
     {
-        ref var kept = ref registers.At(ref _records, record.Key);
+        ref var kept = ref registers.GetSlot(ref _records, record.Key);
         if (kept?.Id != record.Id) return;
-        Kept(record.Key, kept);
+        OnRecordChanging(record.Key, kept);
         kept = null;
     }
 
     /// <summary>Returns a register's stored record, or null.</summary>
-    public Record? Find(RecordKey key) => registers.At(ref _records, key);
+    public Record? Find(RecordKey key) => registers.GetSlot(ref _records, key);
 
     /// <summary>Replaces the records and the sequence number, as restoring a backup does.</summary>
-    public void PutBack(IReadOnlyCollection<Record> records, ulong lastSeq)
+    public void RestoreBackup(IReadOnlyCollection<Record> records, ulong lastSeq)
     {
         Array.Clear(_records);
-        foreach (var record in records) Keep(record);
+        foreach (var record in records) Save(record);
         LastSeq = lastSeq;
     }
 
@@ -131,12 +131,12 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     public Func<long> NowMs { get; init; } = () => 0;
 
     /// <summary>Makes the disk acknowledge flushes that it has not performed.</summary>
-    public void Lie() => (_lyingFiles, _lyingStore) = (new LyingCache(), new LyingCache());
+    public void StartLying() => (_lyingFiles, _lyingStore) = (new LyingCache(), new LyingCache());
 
     public bool Lies => _lyingFiles is not null;
 
     /// <summary>Whether a slice reported as flushed could still be lost.</summary>
-    public bool HidesSlices => _lyingFiles?.Count(NowMs()) > 0;
+    public bool HasUnflushedSlices => _lyingFiles?.Count(NowMs()) > 0;
 
     /// <summary>Whether the donation's volume is available.</summary>
     public bool Mounted { get; set; } = true;
@@ -145,7 +145,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     public bool IsFull { get; set; }
 
     /// <summary>Valid bytes of incomplete slices, left by interrupted fetches.</summary>
-    public SortedDictionary<(Hash256 Model, int Slice), long> Parts { get; } = [];
+    public SortedDictionary<(Hash256 Model, int Slice), long> PartialBytes { get; } = [];
 
     /// <summary>Slices recorded as verified but missing.</summary>
     public SortedSet<(Hash256 Model, int Slice)> Vanished { get; } = [];
@@ -154,51 +154,51 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     public SortedSet<(Hash256 Model, int Slice)> Unknown { get; } = [];
 
     /// <summary>Slices that must be re-verified before they are advertised again.</summary>
-    public SortedSet<(Hash256 Model, int Slice)> Doubted { get; } = [];
+    public SortedSet<(Hash256 Model, int Slice)> Suspect { get; } = [];
 
     /// <summary>Whether the database was lost, and with it the mapping of models to folders.</summary>
     public bool HasNewStore { get; private set; }
 
     /// <summary>Whether a slice can be served: it is present and verified, or in the trash.</summary>
-    public bool Serves((Hash256 Model, int Slice) key) => Reaches(key) && (Trash.Contains(key) ||
-        Intact.Contains(key) && !Doubted.Contains(key) && !Unknown.Contains(key));
+    public bool CanServe((Hash256 Model, int Slice) key) => IsAvailable(key) && (Trash.Contains(key) ||
+        Intact.Contains(key) && !Suspect.Contains(key) && !Unknown.Contains(key));
 
     /// <summary>Whether a slice's volume is available. In-place files are not on the donation's volume.</summary>
-    public bool Reaches((Hash256 Model, int Slice) key) => Mounted || Intact.Contains(key) && Intact[key] == 0;
+    public bool IsAvailable((Hash256 Model, int Slice) key) => Mounted || Intact.Contains(key) && Intact[key] == 0;
 
     /// <summary>Slices recorded as verified and not suspect, whether or not they are present.</summary>
     public IEnumerable<(Hash256 Model, int Slice)> Recorded =>
-        Intact.Keys.Concat(Vanished).Where(key => !Unknown.Contains(key) && !Doubted.Contains(key)).Order();
+        Intact.Keys.Concat(Vanished).Where(key => !Unknown.Contains(key) && !Suspect.Contains(key)).Order();
 
     /// <summary>Records a verified, flushed slice. It may be advertised only after this.</summary>
-    public void Secure((Hash256 Model, int Slice) key, long bytes, long unixMs, SplitMix64 random)
+    public void CommitSlice((Hash256 Model, int Slice) key, long bytes, long unixMs, SplitMix64 random)
     {
         Intact.Add(key, bytes);
-        Verified(key, unixMs);
-        _lyingFiles?.Said(NowMs(), () =>
+        MarkVerified(key, unixMs);
+        _lyingFiles?.Add(NowMs(), () =>
         {
             if (!Intact.Remove(key)) return;
-            Parts[key] = random.NextBelow(bytes);
+            PartialBytes[key] = random.NextBelow(bytes);
             if (!Unknown.Remove(key)) Vanished.Add(key);
         });
-        _lyingStore?.Said(NowMs(), () =>
+        _lyingStore?.Add(NowMs(), () =>
         {
             if (!Vanished.Remove(key) && Intact.Contains(key)) Unknown.Add(key);
         });
     }
 
     /// <summary>Records a slice as verified.</summary>
-    public void Verified((Hash256 Model, int Slice) key, long unixMs)
+    public void MarkVerified((Hash256 Model, int Slice) key, long unixMs)
     {
         _verifiedMs[key] = unixMs;
         Unknown.Remove(key);
-        Doubted.Remove(key);
+        Suspect.Remove(key);
     }
 
     /// <summary>Clears the record of a slice that failed verification.</summary>
-    public void NotRight((Hash256 Model, int Slice) key)
+    public void MarkDamaged((Hash256 Model, int Slice) key)
     {
-        Doubted.Remove(key);
+        Suspect.Remove(key);
         Vanished.Remove(key);
     }
 
@@ -206,19 +206,19 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     {
         _lostPower = true;
         _lyingFiles?.LoseAny(NowMs(), random);
-        _lyingStore?.LoseEnd(NowMs(), random);
+        _lyingStore?.LoseTail(NowMs(), random);
     }
 
     /// <summary>Simulates a deleted or corrupt database: all metadata is lost, but no slice data.</summary>
     public void LoseStore()
     {
         Array.Clear(_records);
-        (LastSeq, _earlier, HasNewStore) = (0, new SavedPeerState(), true);
+        (LastSeq, _savedPeers, HasNewStore) = (0, new SavedPeerState(), true);
         _reached.Clear();
         Audits.Clear();
-        _met.Clear();
+        _firstSeenMs.Clear();
         _verifiedMs.Clear();
-        Doubted.Clear();
+        Suspect.Clear();
         Vanished.Clear();
         foreach (var key in Trash.Keys.ToList())
         {
@@ -239,22 +239,22 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         var recorded = Recorded.Where(_verifiedMs.ContainsKey).ToList();
         var last = recorded.Select(key => _verifiedMs[key]).DefaultIfEmpty().Max();
         foreach (var key in recorded)
-            if (_verifiedMs[key] >= last - DoubtMs && (!Intact.Contains(key) || Intact[key] > 0))
-                Doubted.Add(key);
+            if (_verifiedMs[key] >= last - SuspectWindowMs && (!Intact.Contains(key) || Intact[key] > 0))
+                Suspect.Add(key);
     }
 
-    private void Kept(RecordKey key, Record? before)
+    private void OnRecordChanging(RecordKey key, Record? before)
     {
-        if (_lyingStore is not null) KeptByALiar(key, before);
+        if (_lyingStore is not null) CacheRecordWrite(key, before);
     }
 
-    private void KeptByALiar(RecordKey key, Record? before) =>
-        _lyingStore!.Said(NowMs(), () => registers.At(ref _records, key) = before);
+    private void CacheRecordWrite(RecordKey key, Record? before) =>
+        _lyingStore!.Add(NowMs(), () => registers.GetSlot(ref _records, key) = before);
 
-    private void Given(ulong before)
+    private void OnSeqChanging(ulong before)
     {
-        if (_lyingStore is not null) GivenByALiar(before);
+        if (_lyingStore is not null) CacheSeqWrite(before);
     }
 
-    private void GivenByALiar(ulong before) => _lyingStore!.Said(NowMs(), () => LastSeq = before);
+    private void CacheSeqWrite(ulong before) => _lyingStore!.Add(NowMs(), () => LastSeq = before);
 }

@@ -22,12 +22,12 @@ internal sealed class SimKey : ISigner, ISignatureVerifier
     public byte[] PublicKey { get; }
     public NodeId Id { get; }
 
-    public byte[] Sign(ReadOnlySpan<byte> data) => Digest(PublicKey, data);
+    public byte[] Sign(ReadOnlySpan<byte> data) => ComputeSignature(PublicKey, data);
 
     public bool Verify(ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) =>
-        Digest(publicKey, data).AsSpan().SequenceEqual(signature);
+        ComputeSignature(publicKey, data).AsSpan().SequenceEqual(signature);
 
-    private static byte[] Digest(ReadOnlySpan<byte> key, ReadOnlySpan<byte> data)
+    private static byte[] ComputeSignature(ReadOnlySpan<byte> key, ReadOnlySpan<byte> data)
     {
         Span<byte> both = stackalloc byte[64];
         SHA256.HashData(key, both);

@@ -16,13 +16,13 @@ namespace WeightSwarm.Simulation.World;
 /// </summary>
 internal sealed class SimNode
 {
-    private static readonly CoreInput.Tick _ticking = new();
-    private static readonly CoreInput.BroadcastDue _broadcasting = new();
+    private static readonly CoreInput.Tick _tickInput = new();
+    private static readonly CoreInput.BroadcastDue _broadcastInput = new();
 
     private readonly SimWorld _world;
     private SimKey _key;
     private SwarmCore? _core;
-    private readonly Wake _wake, _broadcast;
+    private readonly WakeTimer _wake, _broadcast;
     private long _firstTickMs;
 
     public SimNode(SimWorld world, int number, long quotaBytes)
@@ -31,23 +31,23 @@ internal sealed class SimNode
         Number = number;
         _key = new SimKey(world.Seed, number);
         Disk = new SimDisk(world.Registers, quotaBytes) { NowMs = () => world.NowMs };
-        Chance = new SplitMix64(SplitMix64.Mix(world.Seed ^ 0x6469_736b) + (ulong)number);
+        DiskRandom = new SplitMix64(SplitMix64.Mix(world.Seed ^ 0x6469_736b) + (ulong)number);
         Transfers = new Transfers(world, this);
-        Rereads = new Rereads(world, this);
-        _wake = new Wake(2 * number, Tick);
-        _broadcast = new Wake(2 * number + 1, Broadcast);
+        Reverifier = new Reverifier(world, this);
+        _wake = new WakeTimer(2 * number, Tick);
+        _broadcast = new WakeTimer(2 * number + 1, Broadcast);
     }
 
     public int Number { get; }
     public NodeId Id => _key.Id;
     public SimDisk Disk { get; }
     public Transfers Transfers { get; }
-    public Rereads Rereads { get; }
+    public Reverifier Reverifier { get; }
     /// <summary>Random source for disk faults, separate so that they do not affect other random draws.</summary>
-    public SplitMix64 Chance { get; }
+    public SplitMix64 DiskRandom { get; }
     public NodeFaults Faults { get; } = new();
     /// <summary>Incremented on every start and stop, so that events from an earlier run can be dropped.</summary>
-    public int Life { get; private set; }
+    public int Incarnation { get; private set; }
     /// <summary>Time of the last start, on the node's own clock.</summary>
     public long StartedUnixMs { get; private set; }
     public bool Up => _core is not null;
@@ -58,9 +58,9 @@ internal sealed class SimNode
     /// <summary>Attacker logic that replaces the core, or null for an honest node.</summary>
     public IHostile? Hostile { get; set; }
     /// <summary>Whether a core or an attacker accepts connections.</summary>
-    public bool Listens => Up || Hostile is not null;
+    public bool IsListening => Up || Hostile is not null;
     /// <summary>Whether a core or an attacker processes input.</summary>
-    public bool Acts => Awake || Hostile is not null;
+    public bool IsResponsive => Awake || Hostile is not null;
     public bool Awake => Up && !Asleep;
     /// <summary>False while the host is off and does not even refuse connections.</summary>
     public bool HostUp { get; private set; } = true;
@@ -70,57 +70,57 @@ internal sealed class SimNode
     /// <summary>Addresses to try at the next start.</summary>
     public ImmutableArray<IPEndPoint> Bootstrap { get; set; } = [];
     public SwarmCore Core => _core ?? throw new InvalidOperationException($"node {Number} is down");
-    public Instant Now => Clock.At(_world.NowMs);
+    public Instant Now => Clock.GetInstant(_world.NowMs);
 
     /// <summary>Makes this node a clone of another, with its key and disk contents.</summary>
-    public void Clone(SimNode other)
+    public void CloneFrom(SimNode other)
     {
         _key = other._key;
-        Disk.PutBack([.. other.Disk.Records], other.Disk.LastSeq);
+        Disk.RestoreBackup([.. other.Disk.Records], other.Disk.LastSeq);
         foreach (var key in other.Disk.Intact.Keys) Disk.Intact.Add(key, other.Disk.Intact[key]);
     }
 
     public void Start()
     {
         HostUp = true;
-        Life++;
+        Incarnation++;
         Disk.Open();
         _world.Net.Reset(Number);
         Clock.Boot(_world.NowMs, 1_000 + _world.Random.NextBelow(1_000_000));
         StartedUnixMs = Now.UnixMs;
-        _world.Log.Say(_world.NowMs, Number, $"starts as {Id.ShortId}");
+        _world.Log.Trace(_world.NowMs, Number, $"starts as {Id.ShortId}");
         var secret = new byte[32];
         _world.Random.Split().Fill(secret);
-        var parts = new CoreDependencies(_world.Network, _key, _key, Disk, _world.Random.Next(), secret)
+        var dependencies = new CoreDependencies(_world.Network, _key, _key, Disk, _world.Random.Next(), secret)
         {
-            Known = _world.Known,
-            TrustsPeers = !_world.ThroughBytes,
+            Known = _world.RecordCache,
+            TrustsPeers = !_world.SerialiseFrames,
             Buckets = _world.Buckets,
         };
-        _core = new SwarmCore(parts, Now);
+        _core = new SwarmCore(dependencies, Now);
         _firstTickMs = _world.NowMs + _world.Random.NextBelow(_world.TickMs);
-        Handle(new CoreInput.PeersRestored(Disk.Earlier), EventKind.Start);
+        Handle(new CoreInput.PeersRestored(Disk.SavedPeers), EventKind.Start);
         if (Disk.Audits.Count > 0) Handle(new CoreInput.AuditsRestored([.. Disk.Audits]), EventKind.Start);
         Handle(new CoreInput.RecordsRestored([.. Disk.Records.Select(r => r.Bytes)]), EventKind.Start);
-        Describe();
-        Transfers.TellRoom();
+        UpdateDescription();
+        Transfers.ReportCapacity();
         foreach (var held in Disk.Recorded.GroupBy(k => k.Model))
             Handle(new CoreInput.SlicesHeld(held.Key, SliceSet.Create(held.Select(k => k.Slice)),
                 held.Any(k => Disk.Intact.Contains(k) && Disk.Intact[k] == 0)), EventKind.Start);
-        foreach (var model in Disk.Doubted.Select(k => k.Model).Except(Disk.Recorded.Select(k => k.Model)).ToList())
+        foreach (var model in Disk.Suspect.Select(k => k.Model).Except(Disk.Recorded.Select(k => k.Model)).ToList())
             Handle(new CoreInput.SlicesHeld(model, SliceSet.Empty, InPlace: false), EventKind.Start);
-        if (!Disk.Mounted) TellAway(Disk.Recorded);
+        if (!Disk.Mounted) ReportUnavailable(Disk.Recorded);
         Handle(new CoreInput.StartupLoadCompleted(), EventKind.Start);
-        Rereads.Begin();
+        Reverifier.Start();
         if (Bootstrap.Length > 0) Handle(new CoreInput.Bootstrap(Bootstrap), EventKind.Start);
     }
 
     /// <summary>Cuts the power, losing unflushed writes and those the disk lied about.</summary>
     public void LosePower()
     {
-        Disk.LosePower(Chance);
+        Disk.LosePower(DiskRandom);
         Faults.HasOldRecords |= Disk.Lies;
-        Stop(hostToo: true, Chance);
+        Stop(hostToo: true, DiskRandom);
     }
 
     /// <summary>Deletes the database of a stopped node.</summary>
@@ -136,15 +136,15 @@ internal sealed class SimNode
     public void Stop(bool hostToo, SplitMix64? torn = null)
     {
         _world.Log.Add(_world.NowMs, Number, EventKind.Stop);
-        _world.Log.Say(_world.NowMs, Number, torn is not null ? "loses power" : hostToo ? "goes down" : "is killed");
-        Life++;
+        _world.Log.Trace(_world.NowMs, Number, torn is not null ? "loses power" : hostToo ? "goes down" : "is killed");
+        Incarnation++;
         _core = null;
-        ForgetPlans();
+        CancelTimers();
         if (Asleep) Clock.WakeUp(_world.NowMs, countsSleep: true);
         Asleep = false;
         HostUp = !hostToo;
         Transfers.DropAll(torn);
-        _world.Net.Vanish(Number, warned: !hostToo);
+        _world.Net.CloseAll(Number, warned: !hostToo);
     }
 
     /// <summary>
@@ -155,29 +155,29 @@ internal sealed class SimNode
     {
         Disk.Mounted = false;
         Transfers.FailAll();
-        TellAway(Disk.Recorded);
-        Transfers.TellRoom();
+        ReportUnavailable(Disk.Recorded);
+        Transfers.ReportCapacity();
     }
 
     /// <summary>Makes the volume available again, with its data intact.</summary>
     public void Mount()
     {
         Disk.Mounted = true;
-        TellAway([], Disk.Recorded);
-        Transfers.TellRoom();
+        ReportUnavailable([], Disk.Recorded);
+        Transfers.ReportCapacity();
     }
 
-    private void TellAway(
+    private void ReportUnavailable(
         IEnumerable<(Hash256 Model, int Slice)> away, IEnumerable<(Hash256 Model, int Slice)>? back = null)
     {
-        var gone = away.Where(k => !Disk.Reaches(k)).GroupBy(k => k.Model)
+        var gone = away.Where(k => !Disk.IsAvailable(k)).GroupBy(k => k.Model)
             .ToDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         foreach (var model in gone.Keys.Concat((back ?? []).Select(k => k.Model)).Distinct().Order())
             Handle(new CoreInput.SlicesAway(model, gone.GetValueOrDefault(model) ?? SliceSet.Empty), EventKind.Fault);
     }
 
     /// <summary>Sends the release demand that the daemon sends on behalf of an owner or a volume.</summary>
-    public void Demand(ReleaseReason reason, long bytes, long? deadlineUnixMs = null)
+    public void DemandRelease(ReleaseReason reason, long bytes, long? deadlineUnixMs = null)
     {
         var held = Disk.Recorded.Where(k => Disk.Intact.Contains(k) && Disk.Intact[k] > 0).GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
@@ -185,10 +185,10 @@ internal sealed class SimNode
             : [new ReleaseDemand("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
     }
 
-    public void Describe(bool draining = false)
+    public void UpdateDescription(bool draining = false)
     {
-        var port = _world.Net.Terrain.DialsOnly[Number] ? 0 : 7000;
-        var address = _world.Net.AddressOf(Number).Address;
+        var port = _world.Net.Topology.BehindNat[Number] ? 0 : 7000;
+        var address = _world.Net.GetAddress(Number).Address;
         Handle(new CoreInput.DescriptionChanged(new SelfDescription(
             [(address, port, 7001)], "", "", draining, "sim", Now.UnixMs)
         {
@@ -197,23 +197,23 @@ internal sealed class SimNode
         }), EventKind.Start);
     }
 
-    public void Arrive(SessionId session, Frame frame, int size)
+    public void Receive(SessionId session, Frame frame, int size)
     {
-        Hostile?.Arrived(session, frame);
+        Hostile?.OnFrame(session, frame);
         if (_core is null) return;
         _world.Log.Add(_world.NowMs, Number, EventKind.Frame,
             session.Value << 24 | (long)frame.KindCase << 18 | (uint)size & 0x3FFFF);
-        Carry(_core.Handle(new CoreInput.FrameArrived(session, frame), Now));
-        PlanTick();
+        Execute(_core.Handle(new CoreInput.FrameArrived(session, frame), Now));
+        ScheduleTick();
     }
 
     public void Handle(CoreInput input, EventKind kind)
     {
-        Hostile?.Happened(input);
+        Hostile?.OnConnectionEvent(input);
         if (!Up) return;
         _world.Log.Add(_world.NowMs, Number, kind);
-        Carry(Core.Handle(input, Now));
-        PlanTick();
+        Execute(Core.Handle(input, Now));
+        ScheduleTick();
     }
 
     /// <summary>
@@ -222,80 +222,80 @@ internal sealed class SimNode
     /// </summary>
     public void Sleep(long forMs, bool countsSleep)
     {
-        _world.Log.Say(_world.NowMs, Number, $"sleeps for {forMs / 1000} s");
-        var life = Life;
+        _world.Log.Trace(_world.NowMs, Number, $"sleeps for {forMs / 1000} s");
+        var incarnation = Incarnation;
         Asleep = true;
         Clock.Sleep(_world.NowMs);
-        ForgetPlans();
+        CancelTimers();
         _world.In(forMs, () =>
         {
-            if (Life != life) return;
+            if (Incarnation != incarnation) return;
             Clock.WakeUp(_world.NowMs, countsSleep);
             Asleep = false;
-            _world.Log.Say(_world.NowMs, Number, "wakes up");
+            _world.Log.Trace(_world.NowMs, Number, "wakes up");
             _world.Net.DeliverWaiting();
-            PlanTick();
+            ScheduleTick();
         });
     }
 
     private void Tick()
     {
         if (_core is null || Asleep) return;
-        if (!_world.TicksAlways && !_core.IsDue(Now))
+        if (!_world.AlwaysTick && !_core.IsDue(Now))
         {
-            PlanTick();
+            ScheduleTick();
             return;
         }
-        var (plan, began) = (_core.Plan, Stopwatch.GetTimestamp());
-        var outputs = _core.Handle(_ticking, Now);
-        _world.Metrics.Ticked(ReferenceEquals(plan, _core.Plan) ? null : Stopwatch.GetElapsedTime(began));
-        Carry(outputs);
+        var (plan, started) = (_core.Plan, Stopwatch.GetTimestamp());
+        var outputs = _core.Handle(_tickInput, Now);
+        _world.Metrics.OnTick(ReferenceEquals(plan, _core.Plan) ? null : Stopwatch.GetElapsedTime(started));
+        Execute(outputs);
         if (_core is null) return;
         Oracle.AfterTick(this);
-        PlanTick();
+        ScheduleTick();
     }
 
     private void Broadcast()
     {
         if (_core is null || Asleep) return;
-        Carry(_core.Handle(_broadcasting, Now));
-        PlanTick();
+        Execute(_core.Handle(_broadcastInput, Now));
+        ScheduleTick();
     }
 
-    private void ForgetPlans()
+    private void CancelTimers()
     {
-        _wake.Forget();
-        _broadcast.Forget();
+        _wake.Cancel();
+        _broadcast.Cancel();
     }
 
     /// <summary>
     /// Schedules the next tick that the core needs, on a grid of <see cref="SimWorld.TickMs"/>. Ticking at every grid
     /// point instead must give the same result.
     /// </summary>
-    private void PlanTick()
+    private void ScheduleTick()
     {
         if (_core is null || Asleep) return;
         var broadcast = _core.NextBroadcastMs;
         if (broadcast != long.MaxValue)
-            _broadcast.PlanAt(_world, Math.Max(_world.NowMs + 1, Clock.TrueMs(broadcast)));
-        var wanted = _world.TicksAlways ? 0 : _core.NextWakeMs;
+            _broadcast.ScheduleAt(_world, Math.Max(_world.NowMs + 1, Clock.ToTrueMs(broadcast)));
+        var wanted = _world.AlwaysTick ? 0 : _core.NextWakeMs;
         if (wanted == long.MaxValue) return;
-        var earliest = Math.Max(_world.NowMs + 1, Clock.TrueMs(wanted));
+        var earliest = Math.Max(_world.NowMs + 1, Clock.ToTrueMs(wanted));
         var ticks = Math.Max(0, earliest - _firstTickMs + _world.TickMs - 1) / _world.TickMs;
-        _wake.PlanAt(_world, _firstTickMs + ticks * _world.TickMs);
+        _wake.ScheduleAt(_world, _firstTickMs + ticks * _world.TickMs);
     }
 
     /// <summary>A reschedulable timer. An alarm superseded by an earlier one is ignored when it fires.</summary>
     /// <param name="rank">Orders simultaneous ticks by node, each node's broadcast tick after its main tick.</param>
-    /// <param name="ring">Called when the timer fires.</param>
-    private sealed class Wake(int rank, Action ring)
+    /// <param name="callback">Called when the timer fires.</param>
+    private sealed class WakeTimer(int rank, Action callback)
     {
         private readonly Queue<Alarm> _spare = new();
         private long _atMs = long.MaxValue;
 
         private int Rank => rank;
 
-        public void PlanAt(SimWorld world, long atMs)
+        public void ScheduleAt(SimWorld world, long atMs)
         {
             if (atMs >= _atMs) return;
             _atMs = atMs;
@@ -303,69 +303,70 @@ internal sealed class SimNode
             world.At(atMs, alarm);
         }
 
-        public void Forget() => _atMs = long.MaxValue;
+        public void Cancel() => _atMs = long.MaxValue;
 
-        private void Ring(Alarm alarm)
+        private void Fire(Alarm alarm)
         {
-            var isPlanned = alarm.AtMs == _atMs;
+            var isCurrent = alarm.AtMs == _atMs;
             _spare.Enqueue(alarm);
-            if (!isPlanned) return;
+            if (!isCurrent) return;
             _atMs = long.MaxValue;
-            ring();
+            callback();
         }
 
-        private sealed class Alarm(Wake wake) : Due
+        private sealed class Alarm(WakeTimer wake) : SimEvent
         {
             public override int Rank => wake.Rank;
 
-            public override void Run() => wake.Ring(this);
+            public override void Run() => wake.Fire(this);
         }
     }
 
-    private void Carry(IReadOnlyList<CoreOutput> outputs)
+    private void Execute(IReadOnlyList<CoreOutput> outputs)
     {
-        for (var i = 0; i < outputs.Count; i++) Carry(outputs[i]);
+        for (var i = 0; i < outputs.Count; i++) Execute(outputs[i]);
     }
 
-    private void Carry(CoreOutput output)
+    private void Execute(CoreOutput output)
     {
         switch (output)
         {
             case CoreOutput.Send send: _world.Net.Send(Number, send.Session, send.Frame); break;
             case CoreOutput.Dial dial: _world.Net.Dial(Number, dial.Address, dial.Peer); break;
-            case CoreOutput.DialBack knock: _world.Net.Knock(Number, knock); break;
+            case CoreOutput.DialBack dialBack: _world.Net.DialBack(Number, dialBack); break;
             case CoreOutput.Close close:
-                _world.Log.Say(_world.NowMs, Number, $"closes stream {close.Session.Value}: {close.Reason}");
-                _world.Metrics.Closed(close.Reason);
+                _world.Log.Trace(_world.NowMs, Number, $"closes stream {close.Session.Value}: {close.Reason}");
+                _world.Metrics.OnClosed(close.Reason);
                 _world.Net.Close(Number, close.Session, close.Reason);
                 break;
-            case CoreOutput.Persist persist: Keep(persist.Record); break;
+            case CoreOutput.Persist persist: Persist(persist.Record); break;
             case CoreOutput.Forget forget: Forget(forget.Record); break;
             case CoreOutput.StartFetch start: Transfers.Start(start.Model, start.Slice); break;
             case CoreOutput.StopFetch stop: Transfers.Stop(stop.Model, stop.Slice); break;
-            case CoreOutput.RequestProof ask: _world.Releases.Challenge(this, ask); break;
-            case CoreOutput.RequestAudit ask: _world.Audits.Challenge(this, ask); break;
-            case CoreOutput.RequestTimedHash ask: _world.Audits.Time(this, ask); break;
-            case CoreOutput.RequestProgressProof ask: _world.Progress.Challenge(this, ask); break;
-            case CoreOutput.SaveAudits kept: Disk.Keep(kept); break;
-            case CoreOutput.MoveToTrash release: _world.Releases.GiveUp(this, release); break;
-            case CoreOutput.AnchorsChanged anchors: Disk.Keep(anchors.Anchors); break;
-            case CoreOutput.PeerReached reached: Disk.Reached(reached.Peer); break;
+            case CoreOutput.RequestProof request: _world.Releases.Challenge(this, request); break;
+            case CoreOutput.RequestAudit request: _world.Audits.Challenge(this, request); break;
+            case CoreOutput.RequestTimedHash request: _world.Audits.ChallengeTimed(this, request); break;
+            case CoreOutput.RequestProgressProof request: _world.Progress.Challenge(this, request); break;
+            case CoreOutput.SaveAudits kept: Disk.Save(kept); break;
+            case CoreOutput.MoveToTrash release: _world.Releases.Release(this, release); break;
+            case CoreOutput.AnchorsChanged anchors: Disk.Save(anchors.Anchors); break;
+            case CoreOutput.PeerReached reached: Disk.AddReached(reached.Peer); break;
             case CoreOutput.Content: break;
         }
     }
 
-    private void Keep(Record record)
+    private void Persist(Record record)
     {
         Span<byte> id = stackalloc byte[32];
         record.Id.CopyTo(id);
         _world.Log.Add(_world.NowMs, Number, EventKind.Persist, id);
-        if (_world.Log.Traced) _world.Log.Say(_world.NowMs, Number, "stores " + TraceWords.Of(_world, record));
-        _world.Oracle.Accepted(this, record);
-        _world.Metrics.Accepted(this, record);
-        Disk.Keep(record);
+        if (_world.Log.IsTracing)
+            _world.Log.Trace(_world.NowMs, Number, "stores " + TraceFormatter.Format(_world, record));
+        _world.Oracle.OnAccepted(this, record);
+        _world.Metrics.OnAccepted(this, record);
+        Disk.Save(record);
         if (record.Kind == WeightSwarm.Core.Protocol.Records.RecordKind.Node && _world.IsOpen)
-            Disk.Meet(record.Author, Now.UnixMs);
+            Disk.AddKnown(record.Author, Now.UnixMs);
     }
 
     private void Forget(Record record)
@@ -373,7 +374,8 @@ internal sealed class SimNode
         Span<byte> id = stackalloc byte[32];
         record.Id.CopyTo(id);
         _world.Log.Add(_world.NowMs, Number, EventKind.Forget, id);
-        if (_world.Log.Traced) _world.Log.Say(_world.NowMs, Number, "deletes " + TraceWords.Of(_world, record));
+        if (_world.Log.IsTracing)
+            _world.Log.Trace(_world.NowMs, Number, "deletes " + TraceFormatter.Format(_world, record));
         Disk.Forget(record);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class SimWorld : IDisposable
         Repairs = new Repairs(this);
         Releases = new Releases(this);
         Audits = new Audits(this);
-        Progress = new Progress(this);
+        Progress = new ProgressChallenges(this);
     }
 
     public ulong Seed { get; }
@@ -56,7 +56,7 @@ internal sealed class SimWorld : IDisposable
     public Repairs Repairs { get; }
     public Releases Releases { get; }
     public Audits Audits { get; }
-    public Progress Progress { get; }
+    public ProgressChallenges Progress { get; }
     public long NowMs => _schedule.NowMs;
     /// <summary>Piece size of every model.</summary>
     public int PieceBytes { get; init; } = 1 << 20;
@@ -67,12 +67,12 @@ internal sealed class SimWorld : IDisposable
     /// <summary>Time at which the run stops, even if the scenario has not finished.</summary>
     public long EndMs { get; set; } = long.MaxValue;
     /// <summary>Whether cores are ticked at every interval, not only when they have work due.</summary>
-    public bool TicksAlways { get; set; }
+    public bool AlwaysTick { get; set; }
     /// <summary>Whether frames are serialised and parsed, as on a real network, instead of passed as objects.</summary>
-    public bool ThroughBytes { get; set; }
+    public bool SerialiseFrames { get; set; }
     /// <summary>Called whenever a core starts a fetch.</summary>
-    public Action<SimNode, Hash256, int>? FetchBegan { get; set; }
-    public KnownRecords Known { get; } = new();
+    public Action<SimNode, Hash256, int>? FetchStarted { get; set; }
+    public KnownRecords RecordCache { get; } = new();
     public Registers Registers { get; } = new();
     /// <summary>Time step of bulk transfers.</summary>
     public long FetchStepMs { get; init; } = 200;
@@ -87,23 +87,23 @@ internal sealed class SimWorld : IDisposable
     /// <summary>Time to flush a slice.</summary>
     public long FlushMs { get; init; }
     /// <summary>Number of node starts and stops so far.</summary>
-    public long Starts { get; private set; }
+    public long StartsAndStops { get; private set; }
     /// <summary>The running nodes.</summary>
     public IEnumerable<SimNode> Live => Nodes.Where(n => n.Up);
     /// <summary>Returns the number of a random running node.</summary>
-    public int AnyLive() => Live.ElementAt((int)Random.NextBelow(Live.Count())).Number;
+    public int PickLiveNode() => Live.ElementAt((int)Random.NextBelow(Live.Count())).Number;
 
     public IReadOnlyCollection<Entry> Entries => _entries.Values;
 
-    public SimNode NodeOf(NodeId id) => _byId[id];
+    public SimNode GetNode(NodeId id) => _byId[id];
 
     public bool IsCatalogued(Hash256 model) => _entries.ContainsKey(model);
 
-    public Entry Entry(Hash256 model) => _entries[model];
+    public Entry GetEntry(Hash256 model) => _entries[model];
 
     public void In(long ms, Action action) => _schedule.In(ms, action);
 
-    public void At(long ms, Due due) => _schedule.At(ms, due);
+    public void At(long ms, SimEvent due) => _schedule.At(ms, due);
 
     /// <summary>Advances virtual time.</summary>
     /// <exception cref="RunOverException"><see cref="EndMs"/> is reached first.</exception>
@@ -118,42 +118,44 @@ internal sealed class SimWorld : IDisposable
 
     /// <summary>Runs until the condition holds, polling at the given interval. Returns the elapsed ms.</summary>
     /// <exception cref="ScenarioFailedException">The condition does not hold in time.</exception>
-    public long RunUntil(string what, long withinMs, long everyMs, Func<bool> condition, Func<string>? seen = null)
+    public long RunUntil(
+        string description, long withinMs, long intervalMs, Func<bool> condition, Func<string>? describeState = null)
     {
         var start = NowMs;
         while (!condition())
         {
             if (NowMs - start >= withinMs)
                 throw new ScenarioFailedException(
-                    $"{what}: not within {withinMs / 1000} s{(seen is null ? "" : "; " + seen())}");
-            RunFor(everyMs);
+                    $"{description}: not within {withinMs / 1000} " +
+                    $"s{(describeState is null ? "" : "; " + describeState())}");
+            RunFor(intervalMs);
         }
-        Log.Say(NowMs, -1, $"{what}: after {NowMs - start} ms");
+        Log.Trace(NowMs, -1, $"{description}: after {NowMs - start} ms");
         return NowMs - start;
     }
 
     /// <summary>Starts a node with the given nodes as bootstrap peers.</summary>
-    public void Start(int node, params int[] knows)
+    public void Start(int node, params int[] bootstrap)
     {
-        Starts++;
-        Nodes[node].Bootstrap = [.. knows.Select(Net.AddressOf)];
+        StartsAndStops++;
+        Nodes[node].Bootstrap = [.. bootstrap.Select(Net.GetAddress)];
         Nodes[node].Start();
-        Repairs.Look(Nodes[node]);
+        Repairs.Update(Nodes[node]);
     }
 
     /// <summary>Stops a node's process, and optionally its host.</summary>
     public void Stop(int node, bool hostToo)
     {
-        Starts++;
+        StartsAndStops++;
         Nodes[node].Stop(hostToo);
-        Repairs.Look(Nodes[node]);
+        Repairs.Update(Nodes[node]);
     }
 
     public void CutPower(int node)
     {
-        Starts++;
+        StartsAndStops++;
         Nodes[node].LosePower();
-        Repairs.Look(Nodes[node]);
+        Repairs.Update(Nodes[node]);
     }
 
     /// <summary>Publishes the founder's charter at a node.</summary>
@@ -167,8 +169,8 @@ internal sealed class SimWorld : IDisposable
     /// <summary>Catalogues a model with the given key, at a node that holds it in place.</summary>
     public Entry AddModel(int at, SimKey key, int number, int slices, long sliceBytes, int copies = 0)
     {
-        var entry = MakeEntry(number, slices, sliceBytes, copies);
-        Catalogue(at, key, entry);
+        var entry = CreateEntry(number, slices, sliceBytes, copies);
+        PublishEntry(at, key, entry);
         HoldInPlace(at, entry);
         return entry;
     }
@@ -179,14 +181,14 @@ internal sealed class SimWorld : IDisposable
         foreach (var slice in Enumerable.Range(0, entry.Slices))
         {
             Nodes[at].Disk.Intact.Add((entry.ModelId, slice), 0);
-            Nodes[at].Disk.Verified((entry.ModelId, slice), Nodes[at].Now.UnixMs);
+            Nodes[at].Disk.MarkVerified((entry.ModelId, slice), Nodes[at].Now.UnixMs);
         }
         Nodes[at].Handle(
             new CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(entry.Slices), InPlace: true), EventKind.Verified);
     }
 
     /// <summary>Publishes or updates a model's entry with the given key.</summary>
-    public void Catalogue(int at, SimKey key, Entry entry)
+    public void PublishEntry(int at, SimKey key, Entry entry)
     {
         _entries[entry.ModelId] = entry;
         Publish(at, key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry));
@@ -194,7 +196,7 @@ internal sealed class SimWorld : IDisposable
 
     /// <summary>Changes the replica target in the founder's entry.</summary>
     public void ChangeCopies(int at, Hash256 model, int copies) =>
-        Catalogue(at, Founder, _entries[model] with { Copies = copies });
+        PublishEntry(at, Founder, _entries[model] with { Copies = copies });
 
     public void Dispose() => Log.Dispose();
 
@@ -207,7 +209,7 @@ internal sealed class SimWorld : IDisposable
         Nodes[at].Handle(new CoreInput.Publish(record), EventKind.Publish);
     }
 
-    private Entry MakeEntry(int number, int slices, long sliceBytes, int copies)
+    private Entry CreateEntry(int number, int slices, long sliceBytes, int copies)
     {
         var name = System.Text.Encoding.UTF8.GetBytes($"model {number} of seed {Seed}");
         var piecesPerSlice = (int)(sliceBytes / PieceBytes);

@@ -15,19 +15,19 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     private readonly SortedDictionary<(Hash256 Model, int Slice), Fetch> _fetches = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _opening = [];
 
-    private sealed class Fetch(long bytes, long here)
+    private sealed class Fetch(long bytes, long existingBytes)
     {
         public long Bytes { get; } = bytes;
         /// <summary>Bytes left by an earlier fetch.</summary>
-        public long Here { get; } = here;
-        public long Done { get; set; } = here;
-        public WriteBack Disk { get; } = new(here);
+        public long ExistingBytes { get; } = existingBytes;
+        public long Done { get; set; } = existingBytes;
+        public WriteBack Disk { get; } = new(existingBytes);
         /// <summary>Whether this repairs a damaged slice, which the daemon does regardless of its plan.</summary>
-        public bool Repairs { get; init; }
+        public bool IsRepair { get; init; }
         /// <summary>Whether all data has arrived and is being flushed.</summary>
-        public bool Secures { get; set; }
+        public bool IsFlushing { get; set; }
         public int Percent { get; set; }
-        public long LastMovedMs { get; set; }
+        public long LastProgressMs { get; set; }
         public SimNode? Source { get; set; }
     }
 
@@ -39,44 +39,44 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     /// <summary>Number of fetches by other nodes from this one.</summary>
     public int Uploads { get; private set; }
 
-    public long RoomBytes => node.Disk.Mounted && !node.Disk.IsFull
+    public long FreeBytes => node.Disk.Mounted && !node.Disk.IsFull
         ? Math.Max(0, node.Disk.QuotaBytes - node.Disk.UsedBytes - _fetchBytes) : 0;
 
     /// <summary>Bytes reserved for fetches in progress.</summary>
     public long ReservedBytes => _fetchBytes;
 
-    public void TellRoom() => node.Handle(
-        new CoreInput.CapacityChanged(RoomBytes, RoomBytes, node.Disk.QuotaBytes)
+    public void ReportCapacity() => node.Handle(
+        new CoreInput.CapacityChanged(FreeBytes, FreeBytes, node.Disk.QuotaBytes)
         {
             Reserved = world.OpenMs == 0 ? null : _fetches.Keys.GroupBy(f => f.Model)
                 .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice))),
         },
-        EventKind.Room);
+        EventKind.FreeSpace);
 
     public void Start(Hash256 model, int slice)
     {
         var key = (model, slice);
         world.Log.Add(world.NowMs, node.Number, EventKind.StartFetch, slice);
-        world.Log.Say(world.NowMs, node.Number, $"fetches slice {slice}");
-        world.Metrics.FetchStarted();
-        world.FetchBegan?.Invoke(node, model, slice);
-        var bytes = world.Entry(model).GetSliceBytes(slice);
-        if (_fetches.TryGetValue(key, out var known) && known.Repairs || node.Rereads.Take(key)) return;
+        world.Log.Trace(world.NowMs, node.Number, $"fetches slice {slice}");
+        world.Metrics.OnFetchStarted();
+        world.FetchStarted?.Invoke(node, model, slice);
+        var bytes = world.GetEntry(model).GetSliceBytes(slice);
+        if (_fetches.TryGetValue(key, out var known) && known.IsRepair || node.Reverifier.TryEnqueue(key)) return;
         if (known is not null || node.Disk.Has(model, slice))
             throw new ScenarioFailedException(
                 $"node {node.Number} fetches slice {slice}, which it already has or is fetching");
         if (node.Disk.Trash.Remove(key, out var kept))
         {
             node.Disk.Intact.Add(key, kept);
-            node.Disk.Verified(key, node.Now.UnixMs);
-            Later(0, () => node.Handle(new CoreInput.SliceVerified(model, slice), EventKind.Verified));
+            node.Disk.MarkVerified(key, node.Now.UnixMs);
+            RunLater(0, () => node.Handle(new CoreInput.SliceVerified(model, slice), EventKind.Verified));
             return;
         }
-        if (world.OpenMs == 0) Begin(key, bytes, repairs: false);
+        if (world.OpenMs == 0) StartFetch(key, bytes, isRepair: false);
         else if (_opening.Add(key))
-            Later(world.OpenMs, () =>
+            RunLater(world.OpenMs, () =>
             {
-                if (_opening.Remove(key)) Begin(key, bytes, repairs: false);
+                if (_opening.Remove(key)) StartFetch(key, bytes, isRepair: false);
             });
     }
 
@@ -84,35 +84,35 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     public void Repair(Hash256 model, int slice)
     {
         if (!_fetches.ContainsKey((model, slice)))
-            Begin((model, slice), world.Entry(model).GetSliceBytes(slice), repairs: true);
+            StartFetch((model, slice), world.GetEntry(model).GetSliceBytes(slice), isRepair: true);
     }
 
-    private void Begin((Hash256 Model, int Slice) key, long bytes, bool repairs)
+    private void StartFetch((Hash256 Model, int Slice) key, long bytes, bool isRepair)
     {
-        node.Disk.Parts.Remove(key, out var here);
-        if (bytes > RoomBytes)
+        node.Disk.PartialBytes.Remove(key, out var existingBytes);
+        if (bytes > FreeBytes)
         {
-            world.Metrics.NoRoom();
-            Later(0, () => node.Handle(new CoreInput.FetchFailed(key.Model, key.Slice), EventKind.FetchFailed));
+            world.Metrics.OnNoSpace();
+            RunLater(0, () => node.Handle(new CoreInput.FetchFailed(key.Model, key.Slice), EventKind.FetchFailed));
             return;
         }
-        var fetch = new Fetch(bytes, here) { LastMovedMs = world.NowMs, Repairs = repairs };
+        var fetch = new Fetch(bytes, existingBytes) { LastProgressMs = world.NowMs, IsRepair = isRepair };
         _fetches.Add(key, fetch);
         _fetchBytes += bytes;
-        Oracle.Bounds(node);
-        Later(0, TellRoom);
-        Later(world.FetchStepMs, () => Advance(key, fetch));
+        Oracle.CheckBounds(node);
+        RunLater(0, ReportCapacity);
+        RunLater(world.FetchStepMs, () => Advance(key, fetch));
     }
 
     public void Stop(Hash256 model, int slice)
     {
         world.Log.Add(world.NowMs, node.Number, EventKind.StopFetch, slice);
-        world.Log.Say(world.NowMs, node.Number, $"cancels the fetch of slice {slice}");
+        world.Log.Trace(world.NowMs, node.Number, $"cancels the fetch of slice {slice}");
         _opening.Remove((model, slice));
-        if (!_fetches.TryGetValue((model, slice), out var fetch) || fetch.Repairs || fetch.Secures) return;
+        if (!_fetches.TryGetValue((model, slice), out var fetch) || fetch.IsRepair || fetch.IsFlushing) return;
         End((model, slice));
-        world.Metrics.FetchStopped(fetch.Done - fetch.Here);
-        Later(0, TellRoom);
+        world.Metrics.OnFetchStopped(fetch.Done - fetch.ExistingBytes);
+        RunLater(0, ReportCapacity);
     }
 
     /// <summary>Ends all fetches when the process stops or power is lost. Valid partial data stays on disk.</summary>
@@ -123,8 +123,8 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         foreach (var (key, fetch) in _fetches.ToList())
         {
             End(key);
-            var right = torn is null ? fetch.Disk.Written : fetch.Disk.Torn(world.NowMs, torn);
-            if (right > 0) node.Disk.Parts[key] = Math.Min(right, fetch.Bytes);
+            var validBytes = torn is null ? fetch.Disk.Written : fetch.Disk.GetSurvivingBytes(world.NowMs, torn);
+            if (validBytes > 0) node.Disk.PartialBytes[key] = Math.Min(validBytes, fetch.Bytes);
         }
     }
 
@@ -137,25 +137,25 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     private void Advance((Hash256 Model, int Slice) key, Fetch fetch)
     {
         if (!_fetches.TryGetValue(key, out var current) || current != fetch) return;
-        Choose(fetch, key);
+        ChooseSource(fetch, key);
         if (fetch.Source is { } source)
         {
             var rate = Math.Min(world.DownBytesPerSecond / _fetches.Count,
                 world.UpBytesPerSecond / source.Transfers.Uploads);
             var before = fetch.Done;
             fetch.Done = Math.Min(fetch.Bytes, fetch.Done + rate * world.FetchStepMs / 1000);
-            world.Metrics.Moved(fetch.Done - before);
-            fetch.LastMovedMs = world.NowMs;
-            fetch.Disk.Wrote(world.NowMs, fetch.Done);
+            world.Metrics.OnTransferred(fetch.Done - before);
+            fetch.LastProgressMs = world.NowMs;
+            fetch.Disk.RecordWrite(world.NowMs, fetch.Done);
         }
         if (fetch.Done >= fetch.Bytes) Complete(key, fetch);
-        else if (world.NowMs - fetch.LastMovedMs > world.FetchTimeoutMs) Fail(key);
-        else Progress(key, fetch);
+        else if (world.NowMs - fetch.LastProgressMs > world.FetchTimeoutMs) Fail(key);
+        else ReportProgress(key, fetch);
     }
 
-    private void Progress((Hash256 Model, int Slice) key, Fetch fetch)
+    private void ReportProgress((Hash256 Model, int Slice) key, Fetch fetch)
     {
-        var pieces = PiecesOf(key, fetch);
+        var pieces = GetPieces(key, fetch);
         var percent = pieces.Count(here => here) * 100 / pieces.Length;
         if (percent > fetch.Percent)
         {
@@ -163,32 +163,32 @@ internal sealed class Transfers(SimWorld world, SimNode node)
             node.Handle(new CoreInput.SliceProgress(key.Model, key.Slice, percent, SliceProgressMap.FromPieces(pieces)),
                 EventKind.Progress);
         }
-        Later(world.FetchStepMs, () => Advance(key, fetch));
+        RunLater(world.FetchStepMs, () => Advance(key, fetch));
     }
 
     /// <summary>Returns which pieces of a slice have arrived, or null if it is not being fetched.</summary>
-    public bool[]? PiecesOf((Hash256 Model, int Slice) key) =>
-        _fetches.TryGetValue(key, out var fetch) ? PiecesOf(key, fetch) : null;
+    public bool[]? GetPieces((Hash256 Model, int Slice) key) =>
+        _fetches.TryGetValue(key, out var fetch) ? GetPieces(key, fetch) : null;
 
     /// <summary>Pieces arrive in a node-specific order, imitating rarest-first.</summary>
-    private bool[] PiecesOf((Hash256 Model, int Slice) key, Fetch fetch)
+    private bool[] GetPieces((Hash256 Model, int Slice) key, Fetch fetch)
     {
-        var pieces = new bool[world.Entry(key.Model).GetPieceRange(key.Slice).Count];
+        var pieces = new bool[world.GetEntry(key.Model).GetPieceRange(key.Slice).Count];
         var done = (int)(pieces.Length * fetch.Done / fetch.Bytes);
-        for (var i = 0; i < done; i++) pieces[(node.Number * 7 + i * Stride(pieces.Length)) % pieces.Length] = true;
+        for (var i = 0; i < done; i++) pieces[(node.Number * 7 + i * GetStride(pieces.Length)) % pieces.Length] = true;
         return pieces;
     }
 
     /// <summary>Returns a stride that visits every piece exactly once.</summary>
-    private static int Stride(int pieces) => pieces % 61 == 0 ? 1 : 61;
+    private static int GetStride(int pieces) => pieces % 61 == 0 ? 1 : 61;
 
     private void Complete((Hash256 Model, int Slice) key, Fetch fetch)
     {
-        Leave(fetch);
-        fetch.Secures = true;
+        DetachSource(fetch);
+        fetch.IsFlushing = true;
         if (world.FlushMs == 0) Finish(key, fetch);
         else
-            Later(world.FlushMs, () =>
+            RunLater(world.FlushMs, () =>
             {
                 if (_fetches.GetValueOrDefault(key) == fetch) Finish(key, fetch);
             });
@@ -198,56 +198,56 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     private void Finish((Hash256 Model, int Slice) key, Fetch fetch)
     {
         End(key);
-        world.Repairs.Fetched(key.Model, key.Slice);
-        node.Disk.Secure(key, fetch.Bytes, node.Now.UnixMs, node.Chance);
-        Oracle.Bounds(node);
-        world.Metrics.Fetched(fetch.Bytes - fetch.Here);
-        world.Log.Say(world.NowMs, node.Number, $"has slice {key.Slice}");
+        world.Repairs.OnFetched(key.Model, key.Slice);
+        node.Disk.CommitSlice(key, fetch.Bytes, node.Now.UnixMs, node.DiskRandom);
+        Oracle.CheckBounds(node);
+        world.Metrics.OnFetched(fetch.Bytes - fetch.ExistingBytes);
+        world.Log.Trace(world.NowMs, node.Number, $"has slice {key.Slice}");
         node.Handle(new CoreInput.SliceVerified(key.Model, key.Slice), EventKind.Verified);
-        TellRoom();
+        ReportCapacity();
     }
 
     private void Fail((Hash256 Model, int Slice) key)
     {
         End(key);
         node.Handle(new CoreInput.FetchFailed(key.Model, key.Slice), EventKind.FetchFailed);
-        TellRoom();
+        ReportCapacity();
     }
 
     /// <summary>Keeps the current source if it can still serve; otherwise picks the least busy one.</summary>
-    private void Choose(Fetch fetch, (Hash256 Model, int Slice) key)
+    private void ChooseSource(Fetch fetch, (Hash256 Model, int Slice) key)
     {
-        if (fetch.Source is { } old && Serves(old, key)) return;
-        Leave(fetch);
-        fetch.Source = world.Oracle.Holders(key.Model, key.Slice).Select(n => world.Nodes[n])
-            .Where(n => Serves(n, key)).MinBy(n => n.Transfers.Uploads)
-            ?? world.Nodes.FirstOrDefault(n => n.Disk.Trash.Contains(key) && Serves(n, key));
+        if (fetch.Source is { } old && CanServe(old, key)) return;
+        DetachSource(fetch);
+        fetch.Source = world.Oracle.GetHolders(key.Model, key.Slice).Select(n => world.Nodes[n])
+            .Where(n => CanServe(n, key)).MinBy(n => n.Transfers.Uploads)
+            ?? world.Nodes.FirstOrDefault(n => n.Disk.Trash.Contains(key) && CanServe(n, key));
         if (fetch.Source is { } source) source.Transfers.Uploads++;
     }
 
-    private bool Serves(SimNode other, (Hash256 Model, int Slice) key) =>
-        other != node && other.Awake && node.Awake && world.Net.Connects(node.Number, other.Number) &&
-        other.Disk.Serves(key);
+    private bool CanServe(SimNode other, (Hash256 Model, int Slice) key) =>
+        other != node && other.Awake && node.Awake && world.Net.CanConnect(node.Number, other.Number) &&
+        other.Disk.CanServe(key);
 
     private void End((Hash256 Model, int Slice) key)
     {
         if (!_fetches.Remove(key, out var fetch)) return;
         _fetchBytes -= fetch.Bytes;
-        Leave(fetch);
+        DetachSource(fetch);
     }
 
-    private static void Leave(Fetch fetch)
+    private static void DetachSource(Fetch fetch)
     {
         if (fetch.Source is { } source) source.Transfers.Uploads--;
         fetch.Source = null;
     }
 
-    private void Later(long ms, Action action)
+    private void RunLater(long ms, Action action)
     {
-        var life = node.Life;
+        var incarnation = node.Incarnation;
         world.In(ms, () =>
         {
-            if (node.Life == life) action();
+            if (node.Incarnation == incarnation) action();
         });
     }
 }

@@ -11,30 +11,30 @@ internal sealed class WriteBack(long onDisk)
 {
     private const long AgeMs = 30_000;
 
-    private readonly Queue<(long AtMs, long Bytes)> _fresh = new();
+    private readonly Queue<(long AtMs, long Bytes)> _dirty = new();
     private long _written = onDisk, _onDisk = onDisk;
 
     /// <summary>Records the total number of bytes written so far.</summary>
-    public void Wrote(long nowMs, long bytes)
+    public void RecordWrite(long nowMs, long bytes)
     {
         _written = bytes;
-        _fresh.Enqueue((nowMs, bytes));
-        Age(nowMs);
+        _dirty.Enqueue((nowMs, bytes));
+        ExpireOld(nowMs);
     }
 
     /// <summary>Bytes handed to the kernel.</summary>
     public long Written => _written;
 
     /// <summary>Returns the valid bytes after a power cut: those on disk plus a random share of the rest.</summary>
-    public long Torn(long nowMs, SplitMix64 random)
+    public long GetSurvivingBytes(long nowMs, SplitMix64 random)
     {
-        Age(nowMs);
+        ExpireOld(nowMs);
         return _onDisk + random.NextBelow(_written - _onDisk + 1);
     }
 
-    private void Age(long nowMs)
+    private void ExpireOld(long nowMs)
     {
-        while (_fresh.TryPeek(out var oldest) && nowMs - oldest.AtMs >= AgeMs) _onDisk = _fresh.Dequeue().Bytes;
+        while (_dirty.TryPeek(out var oldest) && nowMs - oldest.AtMs >= AgeMs) _onDisk = _dirty.Dequeue().Bytes;
     }
 }
 
@@ -45,46 +45,46 @@ internal sealed class LyingCache
 {
     private const long AgeMs = 5 * 60_000;
 
-    private readonly Queue<(long AtMs, Action Undo)> _said = new();
+    private readonly Queue<(long AtMs, Action Undo)> _pending = new();
 
     /// <summary>Returns the number of writes that can still be lost.</summary>
     public int Count(long nowMs)
     {
-        Age(nowMs);
-        return _said.Count;
+        ExpireOld(nowMs);
+        return _pending.Count;
     }
 
     /// <summary>Records an acknowledged write and the action that undoes it.</summary>
-    public void Said(long nowMs, Action undo)
+    public void Add(long nowMs, Action undo)
     {
-        Age(nowMs);
-        _said.Enqueue((nowMs, undo));
+        ExpireOld(nowMs);
+        _pending.Enqueue((nowMs, undo));
     }
 
     /// <summary>Simulates a power cut that loses each write independently.</summary>
     public void LoseAny(long nowMs, SplitMix64 random)
     {
-        Age(nowMs);
-        foreach (var (_, undo) in _said)
+        ExpireOld(nowMs);
+        foreach (var (_, undo) in _pending)
             if (random.NextBelow(2) == 0)
                 undo();
-        _said.Clear();
+        _pending.Clear();
     }
 
     /// <summary>
     /// Simulates a power cut that loses all writes after a random point, like a log read up to its first gap. The
     /// newest write is undone first.
     /// </summary>
-    public void LoseEnd(long nowMs, SplitMix64 random)
+    public void LoseTail(long nowMs, SplitMix64 random)
     {
-        Age(nowMs);
-        var kept = (int)random.NextBelow(_said.Count + 1);
-        foreach (var (_, undo) in _said.Skip(kept).Reverse()) undo();
-        _said.Clear();
+        ExpireOld(nowMs);
+        var kept = (int)random.NextBelow(_pending.Count + 1);
+        foreach (var (_, undo) in _pending.Skip(kept).Reverse()) undo();
+        _pending.Clear();
     }
 
-    private void Age(long nowMs)
+    private void ExpireOld(long nowMs)
     {
-        while (_said.TryPeek(out var oldest) && nowMs - oldest.AtMs >= AgeMs) _said.Dequeue();
+        while (_pending.TryPeek(out var oldest) && nowMs - oldest.AtMs >= AgeMs) _pending.Dequeue();
     }
 }

@@ -20,11 +20,11 @@ internal sealed class CliRun
 
     public Dictionary<string, string> Variables { get; init; } = [];
 
-    public Machine Machine { get; init; } = FakeMachine.Bare();
+    public Machine Machine { get; init; } = FakeMachine.CreateEmpty();
 
     public Func<DaemonOptions, CancellationToken, Task<int>> Daemon { get; init; } = (_, _) => Task.FromResult(0);
 
-    public static Task<CliResult> Of(params string[] args) => new CliRun().RunAsync(args);
+    public static Task<CliResult> ExecuteAsync(params string[] args) => new CliRun().RunAsync(args);
 
     public async Task<CliResult> RunAsync(string[] args, CancellationToken cancellation = default)
     {

@@ -6,24 +6,25 @@ namespace WeightSwarm.Tests.Cli;
 public sealed class CommandFactoryTests
 {
     private readonly CommandLine _commandLine;
-    private readonly CommandFactory _verbs;
+    private readonly CommandFactory _factory;
 
     public CommandFactoryTests()
     {
         using var recording = new RecordingTerminal(isTerminal: false, answers: null);
-        _commandLine = new CommandLine(recording.Terminal, FakeMachine.Bare(), (_, _, _) => Task.FromResult(0));
-        _verbs = new CommandFactory(_commandLine, FakeMachine.Bare(), (_, _, _) => Task.FromResult(0));
+        _commandLine = new CommandLine(recording.Terminal, FakeMachine.CreateEmpty(), (_, _, _) => Task.FromResult(0));
+        _factory = new CommandFactory(_commandLine, FakeMachine.CreateEmpty(), (_, _, _) => Task.FromResult(0));
     }
 
     [Fact]
-    public void EachWord_ThatAVerbAnswersTo_MakesThatVerbAlone()
+    public void NameOrAlias_CreatesOnlyThatCommand()
     {
-        foreach (var verb in _commandLine.Root.Subcommands)
-            foreach (var word in verb.Aliases.Prepend(verb.Name))
-                Assert.Equal(verb.Name, Assert.Single(_verbs.CreateNamed(["--state", "x", word])).Name);
+        foreach (var command in _commandLine.Root.Subcommands)
+            foreach (var word in command.Aliases.Prepend(command.Name))
+                Assert.Equal(command.Name, Assert.Single(_factory.CreateNamed(["--state", "x", word])).Name);
     }
 
     [Fact]
-    public void Words_ThatNameSeveralVerbs_MakeEachOnce() => Assert.Equal(
-        ["restore", "ls"], _verbs.CreateNamed(["restore", "get", "--json", "list", "ls"]).Select(verb => verb.Name));
+    public void SeveralCommandNames_CreateEachCommandOnce() => Assert.Equal(
+        ["restore", "ls"],
+        _factory.CreateNamed(["restore", "get", "--json", "list", "ls"]).Select(command => command.Name));
 }

@@ -46,9 +46,9 @@ public class CommandLineTests
     [InlineData("'0' is not a rate", "limits", "set", "--up", "0")]
     [InlineData("'65536' is not a port", "daemon", "--gossip-port", "65536")]
     [InlineData("'here' is not an IP address", "daemon", "--listen", "here")]
-    public async Task CommandLine_WronglyTyped_EndsWithUsage(string message, params string[] args)
+    public async Task InvalidArguments_ExitWithUsageError(string message, params string[] args)
     {
-        var result = await CliRun.Of(args);
+        var result = await CliRun.ExecuteAsync(args);
         Assert.Equal(2, result.Code);
         Assert.StartsWith("weightswarm: ", result.Error, StringComparison.Ordinal);
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
@@ -56,9 +56,9 @@ public class CommandLineTests
     }
 
     [Fact]
-    public async Task CommandLine_WronglyTypedWithJson_SaysSoInJson()
+    public async Task InvalidArguments_WithJson_PrintJsonError()
     {
-        var result = await CliRun.Of("--json", "bogus");
+        var result = await CliRun.ExecuteAsync("--json", "bogus");
         Assert.Equal(2, result.Code);
         Assert.Equal("""
             {
@@ -72,28 +72,28 @@ public class CommandLineTests
     }
 
     [Fact]
-    public async Task Help_IsData_AndNoError()
+    public async Task Help_GoesToStandardOutput()
     {
-        var result = await CliRun.Of("--help");
+        var result = await CliRun.ExecuteAsync("--help");
         Assert.Equal(0, result.Code);
         Assert.Contains("restore, get", result.Out, StringComparison.Ordinal);
         Assert.Empty(result.Error);
     }
 
     [Fact]
-    public async Task Argument_ThatStartsWithAt_IsNoResponseFile()
+    public async Task Argument_StartingWithAt_IsNotAResponseFile()
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(new WhyReply { Model = Samples.Model() });
+        daemon.ReplyWith(new WhyReply { Model = Samples.Model() });
         Assert.Equal(0, (await daemon.RunAsync("why", "@model")).Code);
         Assert.Equal("@model", Assert.IsType<WhyRequest>(Assert.Single(daemon.Control.Requests)).Model);
     }
 
     [Fact]
-    public async Task Daemon_NotThere_IsUnreachableAndTheMessageHelps()
+    public async Task Daemon_NotRunning_ErrorExplainsHowToStartIt()
     {
         var folder = Directory.CreateTempSubdirectory("weightswarm-cli-").FullName;
-        var result = await CliRun.Of("--state", folder, "ls");
+        var result = await CliRun.ExecuteAsync("--state", folder, "ls");
         Directory.Delete(folder);
         Assert.Equal(4, result.Code);
         Assert.Contains($"'{folder}/control.sock' (no such socket)", result.Error, StringComparison.Ordinal);
@@ -107,7 +107,7 @@ public class CommandLineTests
         using (var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
         {
             socket.Bind(new UnixDomainSocketEndPoint(folder + "/control.sock"));
-            var result = await CliRun.Of("--state", folder, "--json", "status");
+            var result = await CliRun.ExecuteAsync("--state", folder, "--json", "status");
             Assert.Equal(4, result.Code);
             Assert.Contains("\"code\": \"daemon-unreachable\"", result.Error, StringComparison.Ordinal);
             Assert.Contains("connection refused", result.Error, StringComparison.Ordinal);
@@ -116,9 +116,9 @@ public class CommandLineTests
     }
 
     [Fact]
-    public async Task StateFolder_WithTooLongAPath_IsUsage()
+    public async Task StateFolder_PathTooLong_IsUsageError()
     {
-        var result = await CliRun.Of("--state", "/" + new string('x', 120), "ls");
+        var result = await CliRun.ExecuteAsync("--state", "/" + new string('x', 120), "ls");
         Assert.Equal(2, result.Code);
         Assert.Contains("107", result.Error, StringComparison.Ordinal);
     }
@@ -140,7 +140,7 @@ public class CommandLineTests
     [InlineData(StatusCode.DataLoss, 6, "verification-failed")]
     [InlineData(StatusCode.DeadlineExceeded, 7, "timed-out")]
     [InlineData(StatusCode.Internal, 1, "failure")]
-    public async Task DaemonError_WithoutTrailers_MeansWhatItsStatusSays(StatusCode status, int exit, string code)
+    public async Task DaemonError_WithoutTrailers_IsMappedFromStatus(StatusCode status, int exit, string code)
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.Fail(status, "no such thing");
@@ -157,7 +157,7 @@ public class CommandLineTests
     [InlineData("0", 3)]
     [InlineData("99", 3)]
     [InlineData("eight", 3)]
-    public async Task DaemonError_WithTrailers_MeansWhatTheySay(string trailer, int exit)
+    public async Task DaemonError_WithTrailers_IsMappedFromTrailers(string trailer, int exit)
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.Fail(StatusCode.NotFound, "full", ("weightswarm-exit", trailer), ("weightswarm-code", "no-space"));
@@ -176,11 +176,11 @@ public class CommandLineTests
     }
 
     [Fact]
-    public async Task Command_Interrupted_EndsWith130AndCancelsTheCall()
+    public async Task Command_Interrupted_Exits130AndCancelsTheCall()
     {
         await using var daemon = await FakeDaemon.StartAsync();
         var cancelled = new TaskCompletionSource();
-        daemon.Control.Answer = token => UntilCancelled(cancelled, token);
+        daemon.Control.Replies = token => StreamUntilCancelled(cancelled, token);
         using var interrupt = new CancellationTokenSource();
         var run = daemon.RunAsync(new CliRun(), ["restore", "org/model", "/tmp/x"], interrupt.Token);
         await Eventually.True(
@@ -230,7 +230,7 @@ public class CommandLineTests
     }
 
     [Fact]
-    public async Task Daemon_WithDhtNodes_TakesEachThatCanBeOne()
+    public async Task Daemon_DhtNodeOption_AcceptsOnlyValidAddresses()
     {
         DaemonOptions? seen = null;
         var run = new CliRun { Daemon = (options, _) => { seen = options; return Task.FromResult(0); } };
@@ -246,7 +246,7 @@ public class CommandLineTests
         }
     }
 
-    private static async IAsyncEnumerable<IMessage> UntilCancelled(
+    private static async IAsyncEnumerable<IMessage> StreamUntilCancelled(
         TaskCompletionSource cancelled, [EnumeratorCancellation] CancellationToken token)
     {
         yield return new RestoreEvent { Progress = new RestoreProgress { Phase = "locating" } };

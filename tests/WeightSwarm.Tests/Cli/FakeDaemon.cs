@@ -37,24 +37,24 @@ internal sealed class FakeDaemon : IAsyncDisposable
     }
 
     /// <summary>Runs a command against a new daemon that returns these replies.</summary>
-    public static async Task<CliResult> Run(IEnumerable<IMessage> answers, params string[] args)
+    public static async Task<CliResult> Run(IEnumerable<IMessage> replies, params string[] args)
     {
         await using var daemon = await StartAsync();
-        daemon.Answer([.. answers]);
+        daemon.ReplyWith([.. replies]);
         return await daemon.RunAsync(args);
     }
 
     /// <summary>Runs a command against a new daemon that returns this reply.</summary>
-    public static Task<CliResult> Run(IMessage answer, params string[] args) => Run([answer], args);
+    public static Task<CliResult> Run(IMessage reply, params string[] args) => Run([reply], args);
 
-    public void Answer(params IMessage[] answers) => Control.Answer = _ => answers.ToAsyncEnumerable();
+    public void ReplyWith(params IMessage[] replies) => Control.Replies = _ => replies.ToAsyncEnumerable();
 
     /// <summary>Makes every call fail with the given gRPC status and trailers.</summary>
     public void Fail(StatusCode status, string message, params (string Key, string Value)[] trailers)
     {
         var metadata = new Metadata();
         foreach (var (key, value) in trailers) metadata.Add(key, value);
-        Control.Answer = _ => throw new RpcException(new Status(status, message), metadata);
+        Control.Replies = _ => throw new RpcException(new Status(status, message), metadata);
     }
 
     public Task<CliResult> RunAsync(params string[] args) => RunAsync(new CliRun(), args);

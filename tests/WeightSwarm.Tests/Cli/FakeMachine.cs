@@ -9,8 +9,8 @@ internal sealed class FakeMachine : IDisposable
     {
         Root = Directory.CreateTempSubdirectory("weightswarm-machine-").FullName;
         if (hasSystemd) Directory.CreateDirectory(Root + "/run/systemd/system");
-        var program = programFolder ?? MakeProgram();
-        Machine = Bare() with { Root = Root, IsRoot = isRoot, ProgramFolder = program, Run = RunAsync };
+        var program = programFolder ?? CreateProgramFolder();
+        Machine = CreateEmpty() with { Root = Root, IsRoot = isRoot, ProgramFolder = program, Run = RunAsync };
     }
 
     public string Root { get; }
@@ -24,7 +24,7 @@ internal sealed class FakeMachine : IDisposable
     public Dictionary<string, ProgramResult> Results { get; } = [];
 
     /// <summary>Returns a machine that has no files and cannot run programs.</summary>
-    public static Machine Bare() => new()
+    public static Machine CreateEmpty() => new()
     {
         Root = "/nonexistent",
         IsRoot = false,
@@ -35,7 +35,7 @@ internal sealed class FakeMachine : IDisposable
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
-    private string MakeProgram()
+    private string CreateProgramFolder()
     {
         var folder = Directory.CreateDirectory(Root + "/built");
         File.WriteAllText(folder.FullName + "/weightswarm", "program");

@@ -8,10 +8,10 @@ namespace WeightSwarm.Tests.Cli;
 internal static class FilledMessage
 {
     /// <summary>Returns a long name that differs from the others only at its end.</summary>
-    public static string Text(int number) =>
+    public static string CreateName(int number) =>
         $"someone/{string.Concat(Enumerable.Repeat("Long-Name-", 8))}模型-{number}";
 
-    public static T Of<T>() where T : IMessage, new()
+    public static T Create<T>() where T : IMessage, new()
     {
         var message = new T();
         Fill(message);
@@ -25,12 +25,13 @@ internal static class FilledMessage
             // In a progress stream, only the result event is printed.
             var isOther = field.RealContainingOneof is not null && field.Name != "result";
             if (isOther || field.IsMap || field.FieldType is FieldType.Enum or FieldType.Bytes) continue;
-            if (field.Accessor.GetValue(message) is not IList list) field.Accessor.SetValue(message, Value(field, 0));
-            else for (var i = 1; i <= 3; i++) list.Add(Value(field, i));
+            if (field.Accessor.GetValue(message) is not IList list)
+                field.Accessor.SetValue(message, CreateValue(field, 0));
+            else for (var i = 1; i <= 3; i++) list.Add(CreateValue(field, i));
         }
     }
 
-    private static object Value(FieldDescriptor field, int number)
+    private static object CreateValue(FieldDescriptor field, int number)
     {
         if (field.FieldType == FieldType.Message)
         {
@@ -42,7 +43,7 @@ internal static class FilledMessage
         var isSize = field.Name.EndsWith("bytes", StringComparison.Ordinal);
         return field.FieldType switch
         {
-            FieldType.String => Text(number),
+            FieldType.String => CreateName(number),
             FieldType.Bool => true,
             FieldType.Double => 0.5,
             FieldType.Float => 0.5f,

@@ -7,39 +7,39 @@ namespace WeightSwarm.Tests.Cli;
 /// <summary>Command output fits the terminal, however long the names in it are.</summary>
 public sealed class NarrowTerminalTests
 {
-    private static readonly Dictionary<string, Func<IMessage>> _verbs = new()
+    private static readonly Dictionary<string, Func<IMessage>> _replies = new()
     {
-        ["ls"] = FilledMessage.Of<ListReply>,
-        ["show m"] = FilledMessage.Of<ShowReply>,
-        ["show m --proof"] = FilledMessage.Of<ShowReply>,
-        ["health"] = FilledMessage.Of<HealthReply>,
-        ["status"] = FilledMessage.Of<StatusReply>,
-        ["doctor"] = FilledMessage.Of<StatusReply>,
-        ["donate"] = FilledMessage.Of<DonationsReply>,
-        ["donations"] = FilledMessage.Of<DonationsReply>,
-        ["drain show"] = FilledMessage.Of<DrainReply>,
-        ["unshare m"] = FilledMessage.Of<UnshareReply>,
-        ["peers"] = FilledMessage.Of<PeersReply>,
-        ["plan"] = FilledMessage.Of<PlanReply>,
-        ["plan --what-if copies=4"] = FilledMessage.Of<WhatIfReply>,
-        ["why m"] = FilledMessage.Of<WhyReply>,
-        ["jobs"] = FilledMessage.Of<JobsReply>,
-        ["add /m --name a/b"] = FilledMessage.Of<AddEvent>,
-        ["proposals"] = FilledMessage.Of<ProposalsReply>,
-        ["withdraw m"] = FilledMessage.Of<WithdrawReply>,
-        ["network"] = FilledMessage.Of<NetworkReply>,
-        ["network curator list"] = FilledMessage.Of<CuratorsReply>,
-        ["declined"] = FilledMessage.Of<DeclinedReply>,
-        ["accept 12"] = FilledMessage.Of<DeclinedReply>,
-        ["restore m /d"] = FilledMessage.Of<RestoreEvent>,
-        ["restore m /d --verify"] = FilledMessage.Of<RestoreEvent>,
-        ["restore m --drill"] = FilledMessage.Of<RestoreEvent>,
-        ["verify"] = FilledMessage.Of<VerifyEvent>,
-        ["limits"] = FilledMessage.Of<LimitsReply>,
-        ["notify"] = FilledMessage.Of<ReceiversReply>,
-        ["labels"] = FilledMessage.Of<LabelsReply>,
-        ["pause"] = FilledMessage.Of<PauseReply>,
-        ["config"] = FilledMessage.Of<SettingsReply>,
+        ["ls"] = FilledMessage.Create<ListReply>,
+        ["show m"] = FilledMessage.Create<ShowReply>,
+        ["show m --proof"] = FilledMessage.Create<ShowReply>,
+        ["health"] = FilledMessage.Create<HealthReply>,
+        ["status"] = FilledMessage.Create<StatusReply>,
+        ["doctor"] = FilledMessage.Create<StatusReply>,
+        ["donate"] = FilledMessage.Create<DonationsReply>,
+        ["donations"] = FilledMessage.Create<DonationsReply>,
+        ["drain show"] = FilledMessage.Create<DrainReply>,
+        ["unshare m"] = FilledMessage.Create<UnshareReply>,
+        ["peers"] = FilledMessage.Create<PeersReply>,
+        ["plan"] = FilledMessage.Create<PlanReply>,
+        ["plan --what-if copies=4"] = FilledMessage.Create<WhatIfReply>,
+        ["why m"] = FilledMessage.Create<WhyReply>,
+        ["jobs"] = FilledMessage.Create<JobsReply>,
+        ["add /m --name a/b"] = FilledMessage.Create<AddEvent>,
+        ["proposals"] = FilledMessage.Create<ProposalsReply>,
+        ["withdraw m"] = FilledMessage.Create<WithdrawReply>,
+        ["network"] = FilledMessage.Create<NetworkReply>,
+        ["network curator list"] = FilledMessage.Create<CuratorsReply>,
+        ["declined"] = FilledMessage.Create<DeclinedReply>,
+        ["accept 12"] = FilledMessage.Create<DeclinedReply>,
+        ["restore m /d"] = FilledMessage.Create<RestoreEvent>,
+        ["restore m /d --verify"] = FilledMessage.Create<RestoreEvent>,
+        ["restore m --drill"] = FilledMessage.Create<RestoreEvent>,
+        ["verify"] = FilledMessage.Create<VerifyEvent>,
+        ["limits"] = FilledMessage.Create<LimitsReply>,
+        ["notify"] = FilledMessage.Create<ReceiversReply>,
+        ["labels"] = FilledMessage.Create<LabelsReply>,
+        ["pause"] = FilledMessage.Create<PauseReply>,
+        ["config"] = FilledMessage.Create<SettingsReply>,
     };
 
     public static TheoryData<string, int> Screens
@@ -47,21 +47,21 @@ public sealed class NarrowTerminalTests
         get
         {
             var screens = new TheoryData<string, int>();
-            foreach (var verb in _verbs.Keys)
+            foreach (var command in _replies.Keys)
                 foreach (var width in new[] { 40, 80 })
-                    screens.Add(verb, width);
+                    screens.Add(command, width);
             return screens;
         }
     }
 
     [Theory]
     [MemberData(nameof(Screens))]
-    public async Task NoLine_IsLongerThanTheTerminalIsWide(string verb, int width)
+    public async Task Output_FitsTheTerminalWidth(string command, int width)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(_verbs[verb]());
+        daemon.ReplyWith(_replies[command]());
         var run = new CliRun { IsTerminal = true, Width = width, Variables = { ["NO_COLOR"] = "1" } };
-        var result = await daemon.RunAsync(run, verb.Split(' '));
+        var result = await daemon.RunAsync(run, command.Split(' '));
         Assert.True(result.Out.Length > 0, $"exit {result.Code}: {result.Error}");
         foreach (var line in result.Out.Split('\n'))
             Assert.True(TextWrapper.GetWidth(line) <= width,

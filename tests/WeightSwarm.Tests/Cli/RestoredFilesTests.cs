@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Cli;
 
 public sealed class RestoredFilesTests : IDisposable
 {
-    private const uint Somebody = 4321;
+    private const uint OtherUser = 4321;
 
     private readonly TempFolder _temp = new();
     private readonly uint _daemon;
@@ -17,20 +17,20 @@ public sealed class RestoredFilesTests : IDisposable
     public void Dispose() => _temp.Dispose();
 
     [Fact]
-    public void RestoredFiles_AndTheFoldersMadeForThem_BelongToTheCaller()
+    public void RestoredFiles_AndCreatedFolders_BelongToTheCaller()
     {
         // Only root can change a file's owner. For other users, this only checks that the owner is unchanged.
-        var caller = Environment.IsPrivilegedProcess ? Somebody : _daemon;
-        var earlier = Make("models/earlier.bin");
+        var caller = Environment.IsPrivilegedProcess ? OtherUser : _daemon;
+        var earlier = CreateFile("models/earlier.bin");
         var target = Path.Combine(_temp.Root, "models", "org", "tiny");
         var restored = new RestoredFiles(target);
-        var made = new[] { Make("models/org/tiny/a.bin"), Make("models/org/tiny/onnx/b.bin") };
-        var other = Make("models/org/tiny/notes.txt");
+        var created = new[] { CreateFile("models/org/tiny/a.bin"), CreateFile("models/org/tiny/onnx/b.bin") };
+        var other = CreateFile("models/org/tiny/notes.txt");
 
         restored.TransferOwnership(["a.bin", "onnx/b.bin"], _daemon, caller);
 
         Assert.All(
-            [.. made, target, Path.Combine(target, "onnx"), Path.GetDirectoryName(target)!],
+            [.. created, target, Path.Combine(target, "onnx"), Path.GetDirectoryName(target)!],
             path => Assert.Equal(caller, FileOwner.GetUserId(path)));
         Assert.All(
             [earlier, Path.GetDirectoryName(earlier)!, other],
@@ -38,19 +38,19 @@ public sealed class RestoredFilesTests : IDisposable
     }
 
     [Fact]
-    public void RestoredFiles_OfSomebodyElse_StayTheirs()
+    public void Files_NotOwnedByTheDaemon_KeepTheirOwner()
     {
-        var path = Make("a.bin");
-        new RestoredFiles(_temp.Root).TransferOwnership(["a.bin"], daemon: _daemon + 1, caller: Somebody);
+        var path = CreateFile("a.bin");
+        new RestoredFiles(_temp.Root).TransferOwnership(["a.bin"], daemon: _daemon + 1, caller: OtherUser);
         Assert.Equal(_daemon, FileOwner.GetUserId(path));
     }
 
     [Fact]
-    public void Link_InPlaceOfARestoredFile_GivesNothingElseAway()
+    public void Link_InPlaceOfARestoredFile_IsNotFollowed()
     {
-        var secret = Make("private");
+        var secret = CreateFile("private");
         File.CreateSymbolicLink(Path.Combine(_temp.Root, "a.bin"), secret);
-        var caller = Environment.IsPrivilegedProcess ? Somebody : _daemon;
+        var caller = Environment.IsPrivilegedProcess ? OtherUser : _daemon;
         new RestoredFiles(_temp.Root).TransferOwnership(["a.bin"], _daemon, caller);
         Assert.Equal(_daemon, FileOwner.GetUserId(secret));
     }
@@ -59,15 +59,15 @@ public sealed class RestoredFilesTests : IDisposable
     [InlineData(null, 0)]
     [InlineData("", 0)]
     [InlineData("1000", 1000)]
-    public void Caller_IsWhoCalledSudo_ElseRoot(string? sudoUser, uint expected) =>
+    public void InvokingUser_IsTheSudoUser_OrRoot(string? sudoUser, uint expected) =>
         Assert.Equal(expected, RestoredFiles.GetInvokingUser(_ => sudoUser));
 
     [Fact]
-    public void Caller_WhoIsNoNumber_IsRefused() =>
+    public void InvokingUser_NotNumeric_IsRejected() =>
         Assert.Equal(
             ExitCode.Usage, Assert.Throws<CliException>(() => RestoredFiles.GetInvokingUser(_ => "me")).ExitCode);
 
-    private string Make(string path)
+    private string CreateFile(string path)
     {
         var full = Path.Combine(_temp.Root, path);
         Directory.CreateDirectory(Path.GetDirectoryName(full)!);

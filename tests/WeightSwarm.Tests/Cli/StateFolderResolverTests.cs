@@ -12,12 +12,12 @@ public class StateFolderResolverTests
     [InlineData(null, null, "relative", "/h", false, "/h/.local/state/weightswarm")]
     [InlineData(null, null, null, "/h", false, "/h/.local/state/weightswarm")]
     [InlineData(null, "", null, "/h", false, "/h/.local/state/weightswarm")]
-    public void StateFolder_IsChosen_InThisOrder(
-        string? option, string? named, string? xdg, string? home, bool isRoot, string expected)
+    public void Resolve_FollowsPrecedenceOrder(
+        string? option, string? variable, string? xdg, string? home, bool isRoot, string expected)
     {
         var variables = new Dictionary<string, string?>
         {
-            ["WEIGHTSWARM_STATE"] = named,
+            ["WEIGHTSWARM_STATE"] = variable,
             ["XDG_STATE_HOME"] = xdg,
             ["HOME"] = home,
         };
@@ -31,16 +31,16 @@ public class StateFolderResolverTests
     [InlineData("/opt/s", null, false, "/var/lib/weightswarm", "/opt/s")]
     [InlineData(null, "/e", false, "/var/lib/weightswarm", "/e")]
     [InlineData(null, null, true, "", "/var/lib/weightswarm")]
-    public void Command_WithoutAStateFolderOfItsOwn_TalksToTheSystemsDaemon(
-        string? option, string? named, bool isRoot, string folders, string expected)
+    public void ResolveForClient_WithoutUserFolder_FallsBackToSystemService(
+        string? option, string? variable, bool isRoot, string folders, string expected)
     {
-        var variables = new Dictionary<string, string?> { ["WEIGHTSWARM_STATE"] = named, ["HOME"] = "/h" };
+        var variables = new Dictionary<string, string?> { ["WEIGHTSWARM_STATE"] = variable, ["HOME"] = "/h" };
         Assert.Equal(expected, StateFolderResolver.ResolveForClient(
             option, variables.GetValueOrDefault, isRoot, folders.Split(' ').Contains));
     }
 
     [Fact]
-    public void StateFolder_WithoutHome_IsAskedFor()
+    public void Resolve_WithoutHome_RequiresStateOption()
     {
         var error = Assert.Throws<CliException>(() => StateFolderResolver.Resolve(null, _ => null, isRoot: false));
         Assert.Equal(ExitCode.Usage, error.ExitCode);

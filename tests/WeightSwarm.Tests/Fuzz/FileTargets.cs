@@ -58,7 +58,7 @@ internal static class FileTargets
             Weights(folder, "w.safetensors", WeightBytes.SmallSafetensors()),
             Weights(folder, "w.gguf", GgufWriter.Small(3, false), GgufWriter.Small(2, true)),
             Weights(folder, "w.onnx", OnnxBytes.Model()),
-            Weights(folder, "w.pt", ZipBytes.Archive(false), ZipBytes.Archive(true), WeightBytes.OldTorch()),
+            Weights(folder, "w.pt", ZipBytes.Archive(false), ZipBytes.Archive(true), WeightBytes.LegacyTorch()),
             Weights(folder, "w.npz", ZipBytes.Archive(true, ("a.npy", numpy)),
                 ZipBytes.Archive(false, ("a.npy", numpy))),
             Weights(folder, "w.keras", ZipBytes.Archive(false, ("config.json", """{"class_name":"A"}"""u8.ToArray()))),

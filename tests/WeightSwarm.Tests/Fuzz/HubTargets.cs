@@ -30,9 +30,9 @@ internal static class HubTargets
     ];
 
     private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
-    private static readonly HubModelReference _asked = new(Hub.Public, "org/m", "");
+    private static readonly HubModelReference _reference = new(Hub.Public, "org/m", "");
     private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
-    private static readonly HubAddRequest _order = new("org/m", "", "", "", [], "", 0, false, "");
+    private static readonly HubAddRequest _request = new("org/m", "", "", "", [], "", 0, false, "");
 
     public static IEnumerable<FuzzTarget> Create() =>
     [
@@ -117,8 +117,10 @@ internal static class HubTargets
     }
 
     private static void ReadModel(JsonElement json) => HubPlan.Create(
-        _order, _asked, HubJson.ReadModel(json, _asked, hasToken: true) with { Files = [new("w.bin", 1, "", "")] });
+        _request, _reference,
+        HubJson.ReadModel(json, _reference, hasToken: true) with { Files = [new("w.bin", 1, "", "")] });
 
     private static void ReadFiles(JsonElement json) =>
-        HubPlan.Create(_order, _asked, new HubModel("org/m", Commit, [], "", false, HubJson.ReadFiles(json, _asked)));
+        HubPlan.Create(
+            _request, _reference, new HubModel("org/m", Commit, [], "", false, HubJson.ReadFiles(json, _reference)));
 }

@@ -22,7 +22,7 @@ public sealed class ParserFuzzTests(ITestOutputHelper output) : IDisposable
         var target = Create(_folder.Root).Single(one => one.Name == name);
         Assert.All(target.Samples, sample => Assert.True(target.Read(sample), $"{name} rejects a sample"));
 
-        var result = FuzzRun.Of(target, inputs, (ulong)seed);
+        var result = FuzzRun.RunTarget(target, inputs, (ulong)seed);
 
         output.WriteLine($"{result.Accepted} accepted; at most {result.WorstBytes} bytes for one input");
         Assert.True(result.Crash is null, result.Crash);
@@ -32,7 +32,7 @@ public sealed class ParserFuzzTests(ITestOutputHelper output) : IDisposable
     private static IEnumerable<FuzzTarget> Create(string folder) =>
         [.. HubTargets.Create(), .. FileTargets.Create(folder)];
 
-    private static long ReadVariable(string name, long standard) =>
+    private static long ReadVariable(string name, long defaultValue) =>
         Environment.GetEnvironmentVariable(name) is { } text
-            ? long.Parse(text, CultureInfo.InvariantCulture) : standard;
+            ? long.Parse(text, CultureInfo.InvariantCulture) : defaultValue;
 }

@@ -19,7 +19,7 @@ public sealed class AuditVectorTests
     private readonly TestModel _model = new();
 
     [Fact]
-    public void Duties_AreTheVectors()
+    public void AuditAssignments_MatchVectors()
     {
         var members = _file.GetProperty("members").EnumerateArray()
             .Select(m => new NodeId(new Hash256(Vectors.Bytes(m)))).ToList();
@@ -48,7 +48,7 @@ public sealed class AuditVectorTests
     }
 
     [Fact]
-    public void Draws_AreTheVectors()
+    public void LeafDraws_MatchVectors()
     {
         Assert.True(Nonce.TryRead(_file.Bytes("nonce"), out var nonce));
         foreach (var vector in _file.All("draws"))
@@ -58,22 +58,23 @@ public sealed class AuditVectorTests
     }
 
     [Fact]
-    public void Answers_AreSignedAndJudgedAsTheVectorsSay()
+    public void AnswerSignaturesAndVerdicts_MatchVectors()
     {
         foreach (var vector in _file.All("answers"))
         {
             var challenge = PossessionChallenge.Read(V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge)!;
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
-            var signer = new Quoting(answer);
+            var signer = new ReplaySigner(answer);
             var proofs = answer.State == V1.AnswerState.Held ? _held : [];
-            var made = PossessionAnswer.Create(
+            var created = PossessionAnswer.Create(
                 signer, _network, challenge, answer.State, proofs, (long)vector.Number("ticket_ms"));
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
-            Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = made }.ToByteArray());
+            Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = created }.ToByteArray());
             var verdict = PossessionAnswer.Check(
                 answer, NodeId.FromPublicKey(signer.PublicKey), _network, new EcdsaVerifier(), challenge,
                 _model.Leaves);
-            Assert.Equal(new ChallengeVerdict(OutcomeOf(vector), (long)vector.Number("ticket_ms"), FaultOf(vector)),
+            Assert.Equal(new ChallengeVerdict(
+                GetExpectedOutcome(vector), (long)vector.Number("ticket_ms"), GetExpectedFault(vector)),
                 verdict);
         }
     }
@@ -81,16 +82,16 @@ public sealed class AuditVectorTests
     // Slice 0 starts with a one-byte file, whose only leaf is its root.
     private static readonly LeafProof[] _held = [new(new TestModel().Contents[0], [])];
 
-    private static ChallengeOutcome OutcomeOf(JsonElement vector) => vector.Int("state") switch
+    private static ChallengeOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
     {
         1 => ChallengeOutcome.Proven,
         3 => ChallengeOutcome.NotHeld,
         _ => ChallengeOutcome.Unknown,
     };
 
-    private static string FaultOf(JsonElement vector) => vector.Int("state") == 0 ? "it is busy" : "";
+    private static string GetExpectedFault(JsonElement vector) => vector.Int("state") == 0 ? "it is busy" : "";
 
-    private sealed class Quoting(V1.Answer answer) : ISigner
+    private sealed class ReplaySigner(V1.Answer answer) : ISigner
     {
         public byte[] Signed { get; private set; } = [];
         public byte[] PublicKey => answer.Author.ToByteArray();

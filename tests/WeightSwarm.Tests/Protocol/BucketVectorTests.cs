@@ -9,14 +9,14 @@ public sealed class BucketVectorTests
     private static readonly JsonElement _file = Vectors.Load("buckets");
 
     [Fact]
-    public void Models_HaveTheirBuckets()
+    public void ModelBuckets_MatchVectors()
     {
         foreach (var vector in _file.All("models"))
             Assert.Equal(vector.Int("bucket"), Bucket.Compute(vector.Hash("model")));
     }
 
     [Fact]
-    public void Duties_AreTheVectors()
+    public void BucketAssignments_MatchVectors()
     {
         foreach (var vector in _file.All("duties"))
         {

@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Protocol;
 public sealed class CommitVectorTests
 {
     [Fact]
-    public void Proof_LeadsToTheVectorsFiles()
+    public void CommitProof_YieldsTheFilesInTheVector()
     {
         var vector = Vectors.Load("commits");
         var proof = CommitProof.Parse(vector.Bytes("proof"))!;

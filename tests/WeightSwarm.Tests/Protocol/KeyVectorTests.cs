@@ -12,7 +12,7 @@ public sealed class KeyVectorTests
     private static NetworkId Network => new(_file.Hash("network"));
 
     [Fact]
-    public void Keys_HaveTheirIds()
+    public void NodeIds_MatchVectors()
     {
         foreach (var vector in _file.All("keys"))
         {
@@ -33,7 +33,7 @@ public sealed class KeyVectorTests
             .Hash("id"), Network.Hash);
 
     [Fact]
-    public void Base32_OfEachLength_IsTheVectors()
+    public void Base32_MatchesVectorsForEachLength()
     {
         foreach (var vector in _file.All("base32"))
         {
@@ -44,7 +44,7 @@ public sealed class KeyVectorTests
     }
 
     [Fact]
-    public void Invites_AreWrittenAndRead()
+    public void Invites_RoundTrip()
     {
         foreach (var vector in _file.All("invites"))
         {

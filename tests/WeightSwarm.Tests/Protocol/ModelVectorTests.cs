@@ -11,7 +11,7 @@ public sealed class ModelVectorTests
     private readonly TestModel _model = new();
 
     [Fact]
-    public void Files_HaveTheirHashesAndTrees()
+    public void FileHashesAndTrees_MatchVectors()
     {
         foreach (var (vector, index) in _model.Vector.All("files").Select((vector, index) => (vector, index)))
         {
@@ -27,7 +27,7 @@ public sealed class ModelVectorTests
     }
 
     [Fact]
-    public void Torrent_HasTheVectorsHashes()
+    public void TorrentHashes_MatchVectors()
     {
         Assert.Equal(_model.Vector.Bytes("info_hash_v1"), _model.Metainfo.InfoHashV1.ToArray());
         Assert.Equal(_model.Vector.Hash("info_hash_v2"), _model.Metainfo.InfoHashV2);
@@ -36,7 +36,7 @@ public sealed class ModelVectorTests
     }
 
     [Fact]
-    public void Manifest_IsTheVectorsBytes()
+    public void ManifestBytes_MatchVector()
     {
         Assert.Equal(_model.Vector.Bytes("manifest"), _model.Manifest.ToBytes().ToArray());
         Assert.Equal(_model.Vector.Hash("manifest_hash"), _model.Manifest.Hash);
@@ -45,7 +45,7 @@ public sealed class ModelVectorTests
     }
 
     [Fact]
-    public void Slices_HaveTheVectorsLeaves()
+    public void SliceLeaves_MatchVectors()
     {
         ImmutableArray<int> leaves =
             [.. _model.Vector.All("slice_leaves").Select(count => (int)Vectors.Number(count))];
@@ -61,18 +61,18 @@ public sealed class ModelVectorTests
     }
 
     [Fact]
-    public void Proofs_HaveTheVectorsUncles()
+    public void ProofUncles_MatchVectors()
     {
         foreach (var vector in _model.Vector.All("proofs"))
         {
             var place = new LeafPosition(vector.Int("file"), vector.Int("leaf"));
-            var proof = PossessionProof.Prove(_model.Metainfo, _model.Leaves, place, PieceOf(place));
+            var proof = PossessionProof.Prove(_model.Metainfo, _model.Leaves, place, GetPiece(place));
             Assert.Equal(vector.Bytes("uncles"), proof.Uncles.SelectMany(uncle => uncle.ToArray()).ToArray());
             Assert.Null(PossessionProof.FindFault(_model.Leaves, [place], [proof]));
         }
     }
 
-    private ReadOnlyMemory<byte> PieceOf(LeafPosition place)
+    private ReadOnlyMemory<byte> GetPiece(LeafPosition place)
     {
         var from = (int)place.Leaf * PieceLength.LeafBytes / _model.PieceLength * _model.PieceLength;
         var content = _model.Contents[place.File];

@@ -14,7 +14,7 @@ public sealed class ProgressVectorTests
     private static readonly NetworkId _network = new(Vectors.Load("keys").Hash("network"));
 
     [Fact]
-    public void Draws_AreTheVectors()
+    public void LeafDraws_MatchVectors()
     {
         Assert.True(Nonce.TryRead(_file.Bytes("nonce"), out var nonce));
         foreach (var vector in _file.All("draws"))
@@ -22,14 +22,14 @@ public sealed class ProgressVectorTests
             var parts = SliceProgressMap.FromBitmap(vector.Bytes("parts"));
             Assert.Equal(vector.Bytes("parts"), parts.ToArray());
             var drawn = LeafDraw.SelectWithin(
-                LayoutOf(vector.Int("pieces_per_slice")), nonce, _file.Hash("model"), vector.Int("slice"), parts);
+                CreateLayout(vector.Int("pieces_per_slice")), nonce, _file.Hash("model"), vector.Int("slice"), parts);
             LeafPosition[] one = drawn is { } place ? [place] : [];
             Assert.Equal(vector.All("drawn").Select(d => new LeafPosition(d.Int("file"), d.Int("leaf"))), one);
         }
     }
 
     [Fact]
-    public void Answers_AreSignedAndJudgedAsTheVectorsSay()
+    public void AnswerSignaturesAndVerdicts_MatchVectors()
     {
         var model = new TestModel();
         foreach (var vector in _file.All("answers"))
@@ -40,21 +40,22 @@ public sealed class ProgressVectorTests
             Assert.Null(TimedChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
-            var signer = new Quoting(answer);
+            var signer = new ReplaySigner(answer);
             var proof = answer.State == V1.AnswerState.Held
                 ? PossessionProof.Prove(model.Metainfo, model.Leaves, challenge.SelectLeaf(model.Leaves)!.Value,
                     model.Contents[0])
                 : null;
-            var made = ProgressAnswer.Create(signer, _network, challenge, answer.State, proof);
+            var created = ProgressAnswer.Create(signer, _network, challenge, answer.State, proof);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
-            Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = made }.ToByteArray());
+            Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = created }.ToByteArray());
             Assert.Equal(
-                OutcomeOf(vector), ProgressAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
+                GetExpectedOutcome(vector),
+                ProgressAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
                 new EcdsaVerifier(), challenge, model.Leaves).Outcome);
         }
     }
 
-    private static SliceLeafMap LayoutOf(int piecesPerSlice)
+    private static SliceLeafMap CreateLayout(int piecesPerSlice)
     {
         var manifest = new V1.Manifest();
         manifest.Files.AddRange(_file.GetProperty("sizes").EnumerateArray().Select((size, i) => new V1.ManifestFile
@@ -71,14 +72,14 @@ public sealed class ProgressVectorTests
         });
     }
 
-    private static ChallengeOutcome OutcomeOf(JsonElement vector) => vector.Int("state") switch
+    private static ChallengeOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
     {
         1 => ChallengeOutcome.Proven,
         3 => ChallengeOutcome.NotHeld,
         _ => ChallengeOutcome.Unknown,
     };
 
-    private sealed class Quoting(V1.Answer answer) : ISigner
+    private sealed class ReplaySigner(V1.Answer answer) : ISigner
     {
         public byte[] Signed { get; private set; } = [];
         public byte[] PublicKey => answer.Author.ToByteArray();

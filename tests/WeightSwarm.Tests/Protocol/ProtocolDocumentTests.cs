@@ -50,24 +50,27 @@ public sealed class ProtocolDocumentTests
     [Fact]
     public void Document_HasTheLimitsOfTheCode() => AssertHas(
     [
-        $"| {Kib(AdmissionLimits.BulkFrameBytes)}; {Kib(AdmissionLimits.FrameBytes)}; "
-            + $"{Kib(AdmissionLimits.BulkFrameBytes)} |",
-        $"| {Kib(EnvelopeCodec.MaxBytes)}; {EnvelopeCodec.MaxSubjectBytes}; {EnvelopeCodec.MaxAuthorBytes}; 128 |",
-        $"| {N(ReconcileLimits.MaxMessageBytes)}; {N(ReconcileLimits.MaxRanges)}; {N(ReconcileLimits.MaxListedIds)} |",
-        $"| {ReconcileLimits.MaxRounds}; {N(ReconcileLimits.MaxPushPerStep)} |",
+        $"| {FormatKib(AdmissionLimits.BulkFrameBytes)}; {FormatKib(AdmissionLimits.FrameBytes)}; "
+            + $"{FormatKib(AdmissionLimits.BulkFrameBytes)} |",
+        $"| {FormatKib(EnvelopeCodec.MaxBytes)}; {EnvelopeCodec.MaxSubjectBytes}; {EnvelopeCodec.MaxAuthorBytes}; " +
+        "128 |",
+        $"| {FormatNumber(ReconcileLimits.MaxMessageBytes)}; {FormatNumber(ReconcileLimits.MaxRanges)}; " +
+        $"{FormatNumber(ReconcileLimits.MaxListedIds)} |",
+        $"| {ReconcileLimits.MaxRounds}; {FormatNumber(ReconcileLimits.MaxPushPerStep)} |",
         $"| {RecordBodies.MaxCurators}; {Proposal.MaxPerProposer}; 4 |",
-        $"| {N(Renewals.MaxListed)}; {Renewals.MaxPages} |",
-        $"at most {DeclineRule.MaxRules} rules, {N(DeclineRule.MaxBytes)}",
-        $"| {Manifest.MaxBytes >> 20} MiB; {N(Metainfo.MaxFiles)}; {N(SliceLayout.MaxSlices)}; 2^50 |",
+        $"| {FormatNumber(Renewals.MaxListed)}; {Renewals.MaxPages} |",
+        $"at most {DeclineRule.MaxRules} rules, {FormatNumber(DeclineRule.MaxBytes)}",
+        $"| {Manifest.MaxBytes >> 20} MiB; {FormatNumber(Metainfo.MaxFiles)}; {FormatNumber(SliceLayout.MaxSlices)}; " +
+        "2^50 |",
         $"| {LeafDraw.MaxLeaves}; 8 |",
-        $"| {SpanDraw.MaxSpans}; {SpanDraw.LeavesPerSpan}; {N(SliceProgressMap.MaxParts)} |",
+        $"| {SpanDraw.MaxSpans}; {SpanDraw.LeavesPerSpan}; {FormatNumber(SliceProgressMap.MaxParts)} |",
         $"| 6; 12; 24; {Monitors.PerNode} |",
         $"| {Timings.Real.ClockSkewMs / 60_000} min ({Timings.Drill.ClockSkewMs / 1000} s) |",
     ]);
 
-    private static string Kib(int bytes) => $"{bytes >> 10} KiB";
+    private static string FormatKib(int bytes) => $"{bytes >> 10} KiB";
 
-    private static string N(int number) => number.ToString("N0", CultureInfo.InvariantCulture);
+    private static string FormatNumber(int number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
     private static void AssertHas(IEnumerable<string> words) =>
         Assert.All(words, word => Assert.Contains(word, _text, StringComparison.Ordinal));

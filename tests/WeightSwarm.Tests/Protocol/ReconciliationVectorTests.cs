@@ -16,7 +16,7 @@ public sealed class ReconciliationVectorTests
         new(20_800 + (uint)number / 200, Hash256.Compute(Encoding.ASCII.GetBytes($"weightswarm item {number}")));
 
     [Fact]
-    public void Key_OfTheSalt_IsTheVectors()
+    public void KeyFromSalt_MatchesVector()
     {
         var key = FingerprintKey.From(_file.Bytes("salt"));
         Assert.Equal(BinaryPrimitives.ReadUInt128BigEndian(_file.Bytes("y")), key.Y);
@@ -24,23 +24,23 @@ public sealed class ReconciliationVectorTests
     }
 
     [Fact]
-    public void Fingerprints_AreTheVectors()
+    public void Fingerprints_MatchVectors()
     {
         var key = FingerprintKey.From(_file.Bytes("salt"));
         foreach (var vector in _file.All("fingerprints"))
         {
-            var index = Items.Index(Enumerable.Range(0, vector.Int("items")).Select(Item));
+            var index = Items.CreateIndex(Enumerable.Range(0, vector.Int("items")).Select(Item));
             Assert.Equal(vector.Bytes("fingerprint"), index.ComputeFingerprint(0, index.Count, key).ToArray());
         }
     }
 
     [Fact]
-    public void Transcripts_AreTheVectorsByteForByte()
+    public void Transcripts_MatchVectorsByteForByte()
     {
         foreach (var vector in _file.All("transcripts"))
         {
-            var initiator = new Reconciler(IndexOf(vector, lacking: "only_responder"));
-            var responder = new Reconciler(IndexOf(vector, lacking: "only_initiator"));
+            var initiator = new Reconciler(BuildIndex(vector, lacking: "only_responder"));
+            var responder = new Reconciler(BuildIndex(vector, lacking: "only_initiator"));
             var next = initiator.Start(vector.Number("session"), vector.Bytes("salt"));
             foreach (var step in vector.All("steps"))
             {
@@ -51,8 +51,8 @@ public sealed class ReconciliationVectorTests
                 var (sender, receiver) = sent.Answer ? ("responder", initiator) : ("initiator", responder);
                 Assert.Equal(step.Text("sender"), sender);
                 var done = receiver.Handle(sent);
-                Assert.Equal(HashesOf(step.Bytes("receiver_pushes")), done.ToPush);
-                Assert.Equal(HashesOf(step.Bytes("receiver_wants")), done.ToWant);
+                Assert.Equal(SplitHashes(step.Bytes("receiver_pushes")), done.ToPush);
+                Assert.Equal(SplitHashes(step.Bytes("receiver_wants")), done.ToWant);
                 next = done.Reply;
             }
             Assert.Null(next);
@@ -60,11 +60,12 @@ public sealed class ReconciliationVectorTests
         }
     }
 
-    private static RecordIndex IndexOf(JsonElement vector, string lacking)
+    private static RecordIndex BuildIndex(JsonElement vector, string lacking)
     {
         var absent = vector.All(lacking).Select(number => (int)Vectors.Number(number)).ToHashSet();
-        return Items.Index(Enumerable.Range(0, vector.Int("items")).Where(n => !absent.Contains(n)).Select(Item));
+        return Items.CreateIndex(Enumerable.Range(0, vector.Int("items")).Where(n => !absent.Contains(n)).Select(Item));
     }
 
-    private static IEnumerable<Hash256> HashesOf(byte[] ids) => ids.Chunk(Hash256.Size).Select(id => new Hash256(id));
+    private static IEnumerable<Hash256> SplitHashes(byte[] ids) =>
+        ids.Chunk(Hash256.Size).Select(id => new Hash256(id));
 }

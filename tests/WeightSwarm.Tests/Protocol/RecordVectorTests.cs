@@ -13,10 +13,10 @@ public sealed class RecordVectorTests
 
     public static IEnumerable<JsonElement> Accepted => _files.SelectMany(file => Vectors.Load(file).All("accepted"));
 
-    private static Instant NowOf(string file) => new(5_000_000, (long)Vectors.Load(file).Number("now_ms"));
+    private static Instant GetNow(string file) => new(5_000_000, (long)Vectors.Load(file).Number("now_ms"));
 
     /// <summary>Returns the vector's signature, because ECDSA signatures are randomised.</summary>
-    private sealed class Quoting(JsonElement vector) : ISigner
+    private sealed class ReplaySigner(JsonElement vector) : ISigner
     {
         public byte[] Signed { get; private set; } = [];
 
@@ -31,13 +31,13 @@ public sealed class RecordVectorTests
     }
 
     [Fact]
-    public void Accepted_OneByOne_AreSignedAndWrittenAsTheVectorsSay()
+    public void AcceptedRecords_SignedBytesAndEnvelopes_MatchVectors()
     {
         foreach (var vector in Accepted)
         {
-            var signer = new Quoting(vector);
+            var signer = new ReplaySigner(vector);
             var record = EnvelopeCodec.Write(
-                signer, _network, (RecordKind)vector.Int("kind"), vector.Bytes("subject"), BodyOf(vector),
+                signer, _network, (RecordKind)vector.Int("kind"), vector.Bytes("subject"), GetBody(vector),
                 vector.Number("seq"), (long)vector.Number("issued_ms"), vector.Int("ttl_s") * 1000L);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Hash("id"), record.Id);
@@ -47,19 +47,19 @@ public sealed class RecordVectorTests
     }
 
     [Fact]
-    public void Accepted_Bodies_AreTheFieldsThatTheVectorsName()
+    public void AcceptedRecords_Bodies_MatchVectorFields()
     {
         foreach (var vector in Accepted.Where(v => v.Text("message").Length > 0))
         {
-            var type = VectorMessages.TypeOf(vector.Text("message"));
-            byte[] fields = [.. VectorMessages.Of(type, vector.GetProperty("fields")).ToByteArray(),
+            var type = VectorMessages.FindType(vector.Text("message"));
+            byte[] fields = [.. VectorMessages.Create(type, vector.GetProperty("fields")).ToByteArray(),
                 .. vector.Bytes("unknown_fields")];
             Assert.Equal(Convert.ToHexStringLower(vector.Bytes("body")), Convert.ToHexStringLower(fields));
         }
     }
 
     [Fact]
-    public void Accepted_InOrder_AreAcceptedAndKeptAsTheyCame()
+    public void AcceptedRecords_OfferedInOrder_AreStoredUnchanged()
     {
         var (set, now) = Fill();
         foreach (var vector in Accepted)
@@ -72,12 +72,12 @@ public sealed class RecordVectorTests
     }
 
     [Fact]
-    public void Refused_InOrder_GetTheVectorsVerdicts()
+    public void RejectedRecords_Verdicts_MatchVectors()
     {
         var (set, _) = Fill();
         foreach (var vector in Vectors.Load("refusals").All("offered"))
         {
-            var verdict = set.Offer(vector.Bytes("envelope"), NowOf("refusals"), out _);
+            var verdict = set.Offer(vector.Bytes("envelope"), GetNow("refusals"), out _);
             Assert.True(verdict.ToString() == vector.Text("verdict"), $"'{vector.Text("name")}' is {verdict}");
         }
         Assert.Single(set.Equivocators);
@@ -89,14 +89,14 @@ public sealed class RecordVectorTests
         foreach (var file in _files)
             foreach (var vector in Vectors.Load(file).All("accepted"))
             {
-                var verdict = set.Offer(vector.Bytes("envelope"), NowOf(file), out _);
+                var verdict = set.Offer(vector.Bytes("envelope"), GetNow(file), out _);
                 Assert.True(verdict == Acceptance.Accepted, $"'{vector.Text("name")}' is {verdict}");
             }
-        return (set, NowOf("node-records"));
+        return (set, GetNow("node-records"));
     }
 
     /// <summary>
     /// Returns a message that serialises to the vector's body: an empty message type keeps all fields as unknown.
     /// </summary>
-    private static V1.Prune BodyOf(JsonElement vector) => V1.Prune.Parser.ParseFrom(vector.Bytes("body"));
+    private static V1.Prune GetBody(JsonElement vector) => V1.Prune.Parser.ParseFrom(vector.Bytes("body"));
 }

@@ -15,26 +15,26 @@ public sealed class ScoreVectorTests
     private static readonly JsonElement _file = Vectors.Load("scores");
 
     [Fact]
-    public void NegLog2_IsTheVectorsToTheLastBit()
+    public void NegLog2_MatchesVectorsExactly()
     {
         foreach (var vector in _file.All("neg_log2"))
             Assert.Equal(vector.Number("value"), NegLog2.Compute(vector.Number("uniform")));
     }
 
     [Fact]
-    public void Weights_AreTheVectors()
+    public void Weights_MatchVectors()
     {
         foreach (var vector in _file.All("weights"))
             Assert.Equal(vector.Number("weight"), Rendezvous.GetWeight((long)vector.Number("free_bytes")));
     }
 
     [Fact]
-    public void Scores_AreTheVectorsAtEachStep()
+    public void Scores_MatchVectorsAtEachStep()
     {
         var salt = _file.Hash("epoch_salt");
         foreach (var vector in _file.All("scores"))
         {
-            var entry = EntryOf(vector);
+            var entry = CreateEntry(vector);
             var (node, slice) = (new NodeId(vector.Hash("node")), vector.Int("slice"));
             var group = Rendezvous.GetGroupKey(entry, slice);
             var weight = Rendezvous.GetWeight((long)vector.Number("free_bytes"));
@@ -47,7 +47,7 @@ public sealed class ScoreVectorTests
     }
 
     [Fact]
-    public void Epoch_IsTheOneThatViewsHave()
+    public void ViewEpoch_MatchesVector()
     {
         var views = new SwarmViewBuilder(TestRecords.Alice.Id);
         views.OnAccepted(TestRecords.Charter(TestRecords.Founder, Policy.Default), TestRecords.Now);
@@ -57,17 +57,18 @@ public sealed class ScoreVectorTests
     }
 
     [Fact]
-    public void Monitors_AreTheVectorsInTheirOrder()
+    public void Monitors_MatchVectorsInOrder()
     {
-        var members = _file.All("members").Select(NodeOf).ToList();
+        var members = _file.All("members").Select(ReadNodeId).ToList();
         foreach (var vector in _file.All("monitors"))
             Assert.Equal(
-                vector.All("monitors").Select(NodeOf), Monitors.Select(new NodeId(vector.Hash("subject")), members));
+                vector.All("monitors").Select(ReadNodeId),
+                Monitors.Select(new NodeId(vector.Hash("subject")), members));
     }
 
-    private static NodeId NodeOf(JsonElement id) => new(new Hash256(Vectors.Bytes(id)));
+    private static NodeId ReadNodeId(JsonElement id) => new(new Hash256(Vectors.Bytes(id)));
 
-    private static Entry EntryOf(JsonElement vector) => TestRecords.EntryValue("org/model") with
+    private static Entry CreateEntry(JsonElement vector) => TestRecords.EntryValue("org/model") with
     {
         ModelId = vector.Hash("model"),
         Bytes = (long)vector.Number("model_bytes"),

@@ -16,10 +16,10 @@ public sealed class TimedVectorTests
     private static readonly NetworkId _network = new(Vectors.Load("keys").Hash("network"));
 
     [Fact]
-    public void Draws_AreTheVectors()
+    public void SpanDraws_MatchVectors()
     {
         Assert.True(Nonce.TryRead(_file.Bytes("nonce"), out var nonce));
-        var layout = LayoutOf([.. _file.GetProperty("sizes").EnumerateArray().Select(s => s.GetInt64())]);
+        var layout = CreateLayout([.. _file.GetProperty("sizes").EnumerateArray().Select(s => s.GetInt64())]);
         foreach (var vector in _file.All("draws"))
             Assert.Equal(
                 vector.All("runs").Select(r => new LeafRun(r.Int("file"), r.Int("first_leaf"), r.Int("leaves"))),
@@ -27,7 +27,7 @@ public sealed class TimedVectorTests
     }
 
     [Fact]
-    public void Answers_AreSignedAndJudgedAsTheVectorsSay()
+    public void AnswerSignaturesAndVerdicts_MatchVectors()
     {
         var model = new TestModel();
         foreach (var vector in _file.All("answers"))
@@ -37,18 +37,19 @@ public sealed class TimedVectorTests
             Assert.Null(PossessionChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
-            var expected = HashOf(model, challenge);
-            var signer = new Quoting(answer);
+            var expected = ComputeExpectedHash(model, challenge);
+            var signer = new ReplaySigner(answer);
             var held = answer.State == V1.AnswerState.Held;
-            var made = TimedAnswer.Create(signer, _network, challenge, answer.State, held ? expected : null);
+            var created = TimedAnswer.Create(signer, _network, challenge, answer.State, held ? expected : null);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
-            Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = made }.ToByteArray());
-            Assert.Equal(OutcomeOf(vector), TimedAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
+            Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = created }.ToByteArray());
+            Assert.Equal(
+                GetExpectedOutcome(vector), TimedAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
                 new EcdsaVerifier(), challenge, expected, isLate: false));
         }
     }
 
-    private static Hash256 HashOf(TestModel model, TimedChallenge challenge)
+    private static Hash256 ComputeExpectedHash(TestModel model, TimedChallenge challenge)
     {
         List<byte> hashed = [.. challenge.Nonce.ToArray()];
         foreach (var run in SpanDraw.Select(
@@ -58,7 +59,7 @@ public sealed class TimedVectorTests
         return Hash256.Compute([.. hashed]);
     }
 
-    private static SliceLeafMap LayoutOf(ImmutableArray<long> sizes)
+    private static SliceLeafMap CreateLayout(ImmutableArray<long> sizes)
     {
         var manifest = new V1.Manifest();
         manifest.Files.AddRange(sizes.Select((size, i) => new V1.ManifestFile
@@ -75,14 +76,14 @@ public sealed class TimedVectorTests
         });
     }
 
-    private static TimedOutcome OutcomeOf(JsonElement vector) => vector.Int("state") switch
+    private static TimedOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
     {
         1 => TimedOutcome.InTime,
         3 => TimedOutcome.NotHeld,
         _ => TimedOutcome.Unknown,
     };
 
-    private sealed class Quoting(V1.Answer answer) : ISigner
+    private sealed class ReplaySigner(V1.Answer answer) : ISigner
     {
         public byte[] Signed { get; private set; } = [];
         public byte[] PublicKey => answer.Author.ToByteArray();

@@ -9,11 +9,11 @@ namespace WeightSwarm.Tests.Protocol;
 internal static class VectorMessages
 {
     /// <summary>Finds a message type by name in records.proto or gossip.proto.</summary>
-    public static MessageDescriptor TypeOf(string name) =>
+    public static MessageDescriptor FindType(string name) =>
         V1.RecordsReflection.Descriptor.MessageTypes.Concat(V1.GossipReflection.Descriptor.MessageTypes)
             .Single(type => type.Name == name);
 
-    public static IMessage Of(MessageDescriptor type, JsonElement fields)
+    public static IMessage Create(MessageDescriptor type, JsonElement fields)
     {
         var message = type.Parser.ParseFrom(ByteString.Empty);
         foreach (var named in fields.EnumerateObject())
@@ -23,19 +23,19 @@ internal static class VectorMessages
             if (field.IsRepeated)
             {
                 var list = (IList)field.Accessor.GetValue(message);
-                foreach (var item in named.Value.EnumerateArray()) list.Add(ValueOf(field, item));
+                foreach (var item in named.Value.EnumerateArray()) list.Add(ReadValue(field, item));
             }
             else
             {
-                field.Accessor.SetValue(message, ValueOf(field, named.Value));
+                field.Accessor.SetValue(message, ReadValue(field, named.Value));
             }
         }
         return message;
     }
 
-    private static object ValueOf(FieldDescriptor field, JsonElement value) => field.FieldType switch
+    private static object ReadValue(FieldDescriptor field, JsonElement value) => field.FieldType switch
     {
-        FieldType.Message => Of(field.MessageType, value),
+        FieldType.Message => Create(field.MessageType, value),
         FieldType.Bytes => ByteString.CopyFrom(Vectors.Bytes(value)),
         FieldType.String => value.GetString()!,
         FieldType.Bool => value.GetBoolean(),

@@ -17,7 +17,7 @@ internal static class Vectors
         return document.RootElement.Clone();
     }
 
-    public static JsonElement Of(string file, string part) => Load(file).GetProperty(part);
+    public static JsonElement LoadSection(string file, string section) => Load(file).GetProperty(section);
 
     public static IEnumerable<JsonElement> All(this JsonElement element, string property) =>
         element.GetProperty(property).EnumerateArray();

@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>Allowed dependencies between projects and folders. Changing these changes the design.</summary>
 public class ArchitectureTests
 {
-    private static readonly Dictionary<string, (string[] References, string Why)> _arrows = new()
+    private static readonly Dictionary<string, (string[] References, string Why)> _allowedReferences = new()
     {
         ["WeightSwarm"] = (["WeightSwarm.Core", "WeightSwarm.Node"],
             "the CLI is a thin shell around Node, and shares value types and formatters with Core"),
@@ -18,11 +18,11 @@ public class ArchitectureTests
     };
 
     [Fact]
-    public void Projects_ReferenceEachOther_ExactlyAlongTheArrows()
+    public void ProjectReferences_MatchTheDesign()
     {
-        foreach (var (project, (expected, why)) in _arrows)
+        foreach (var (project, (expected, why)) in _allowedReferences)
         {
-            var actual = Items(project, "ProjectReference")
+            var actual = GetItems(project, "ProjectReference")
                 .Select(item => Path.GetFileNameWithoutExtension((string)item.Attribute("Include")!)).Order();
             Assert.True(expected.SequenceEqual(actual),
                 $"{project} must reference [{string.Join(", ", expected)}], not [{string.Join(", ", actual)}]: {why}");
@@ -30,25 +30,26 @@ public class ArchitectureTests
     }
 
     [Fact]
-    public void Projects_BelowSrc_AllHaveArrows() => RepositoryFiles.AssertNone(
+    public void EveryProjectInSrc_HasAllowedReferences() => RepositoryFiles.AssertNone(
         "a project in src/ is missing from the table of allowed references",
         RepositoryFiles.Below("src", ".csproj")
-            .Where(path => !_arrows.ContainsKey(Path.GetFileNameWithoutExtension(path))));
+            .Where(path => !_allowedReferences.ContainsKey(Path.GetFileNameWithoutExtension(path))));
 
     [Theory]
     [InlineData("WeightSwarm.Core", "Google.Protobuf")]
     [InlineData("WeightSwarm.Torrent")]
-    public void Project_ReferencesPackages_OnlyThoseOfTheDesign(string project, params string[] packages)
+    public void PackageReferences_MatchTheDesign(string project, params string[] packages)
     {
         // PrivateAssets="all" marks build-time tools.
-        var actual = Items(project, "PackageReference").Where(item => (string?)item.Attribute("PrivateAssets") != "all")
+        var actual = GetItems(project, "PackageReference")
+            .Where(item => (string?)item.Attribute("PrivateAssets") != "all")
             .Select(item => (string)item.Attribute("Include")!);
         Assert.True(packages.SequenceEqual(actual),
             $"{project} may use the packages [{string.Join(", ", packages)}], not [{string.Join(", ", actual)}]");
     }
 
     [Fact]
-    public void Core_ReferencesFrameworks_None() => Assert.Empty(Items("WeightSwarm.Core", "FrameworkReference"));
+    public void Core_HasNoFrameworkReference() => Assert.Empty(GetItems("WeightSwarm.Core", "FrameworkReference"));
 
     [Theory]
     [InlineData("WeightSwarm", "WeightSwarm.Cli")]
@@ -72,10 +73,10 @@ public class ArchitectureTests
         string.Concat(new FolderDependencies("P", [(firstPath, firstCode), (secondPath, secondCode)]).FindCycles()));
 
     [Fact]
-    public void Types_AreWritten_InOneFileEach() => RepositoryFiles.AssertNone(
+    public void Types_AreNotSplitAcrossFiles() => RepositoryFiles.AssertNone(
         "a type spread over several files has several jobs: give each job its own type",
         RepositoryFiles.Below("src", ".cs").Concat(RepositoryFiles.Below("tests", ".cs"))
-            .SelectMany(path => PartialTypes(path).Select(type => (Type: type, Path: path)))
+            .SelectMany(path => GetPartialTypes(path).Select(type => (Type: type, Path: path)))
             .Distinct().GroupBy(part => part.Type, part => part.Path).Where(type => type.Count() > 1)
             .Select(type => $"{type.Key}: {string.Join(", ", type)}"));
 
@@ -85,7 +86,7 @@ public class ArchitectureTests
         RepositoryFiles.Below("src", ".cs").Where(path => RepositoryFiles.Lines(path).Length > 500));
 
     [Fact]
-    public void UnsafeCode_IsAllowed_InTorrentAlone() => RepositoryFiles.AssertNone(
+    public void UnsafeCode_IsOnlyInTorrent() => RepositoryFiles.AssertNone(
         "only WeightSwarm.Torrent may contain unsafe code, so that a bug elsewhere cannot corrupt memory",
         RepositoryFiles.All
             .Where(path => Path.GetExtension(path) is ".csproj" or ".props" or ".targets")
@@ -93,7 +94,7 @@ public class ArchitectureTests
             .Where(path => RepositoryFiles.Text(path).Contains("AllowUnsafeBlocks", StringComparison.Ordinal)));
 
     [Fact]
-    public void Clocks_AreRead_OnlyWhereTheyAreGivenOut() => RepositoryFiles.AssertNone(
+    public void SystemClock_IsOnlyUsedInCompositionRoots() => RepositoryFiles.AssertNone(
         "take a TimeProvider or an Instant as an argument so that tests can control time; only composition roots use " +
         "the system clock",
         RepositoryFiles.Matches(
@@ -103,7 +104,7 @@ public class ArchitectureTests
             new Regex(@"\bDateTime(Offset)?\.(UtcNow|Now|Today)\b|\bTimeProvider\.System\b")));
 
     [Fact]
-    public void Sql_IsWritten_InStoreAlone() => RepositoryFiles.AssertNone(
+    public void Sql_IsOnlyInStore() => RepositoryFiles.AssertNone(
         "SQL belongs in Node/State/Store: add a method to the store",
         RepositoryFiles.Matches(
             RepositoryFiles.Below("src", ".cs").Where(path =>
@@ -111,7 +112,7 @@ public class ArchitectureTests
             new Regex(@"\bSqlite(Command|Connection|DataReader|Transaction)\b")));
 
     /// <summary>Returns the full names of a file's partial types, which source generators may complete.</summary>
-    private static IEnumerable<string> PartialTypes(string path)
+    private static IEnumerable<string> GetPartialTypes(string path)
     {
         var text = RepositoryFiles.Text(path);
         var space = Regex.Match(text, @"^namespace ([\w.]+);", RegexOptions.Multiline).Groups[1].Value;
@@ -121,7 +122,7 @@ public class ArchitectureTests
             .Select(type => $"{space}.{type.Groups[1].Value}");
     }
 
-    private static IEnumerable<XElement> Items(string project, string kind)
+    private static IEnumerable<XElement> GetItems(string project, string kind)
     {
         var path = RepositoryFiles.All.Single(path => Path.GetFileName(path) == project + ".csproj");
         return XDocument.Load(RepositoryFiles.Absolute(path)).Descendants(kind);

@@ -9,7 +9,7 @@ public class ConfigurationPageTests
     private const string Page = "docs/reference/configuration.md";
 
     [Fact]
-    public void Page_HasTheTable_OfAllSettings() => AssertOnPage(string.Join('\n', [
+    public void Page_ListsAllSettings() => AssertOnPage(string.Join('\n', [
         "| setting | option | variable | default | change |",
         "|---|---|---|---|---|",
         .. SettingTable.All.Select(Row),
@@ -17,7 +17,7 @@ public class ConfigurationPageTests
     ]));
 
     [Fact]
-    public void Page_HasTheSampleFile_AsItIsPrinted() => AssertOnPage($"```toml\n{SampleConfig.Generate()}```\n");
+    public void Page_ContainsTheSampleFile() => AssertOnPage($"```toml\n{SampleConfig.Generate()}```\n");
 
     private static void AssertOnPage(string text) => Assert.True(
         RepositoryFiles.Text(Page).Contains(text, StringComparison.Ordinal), $"{Page} must contain:\n{text}");

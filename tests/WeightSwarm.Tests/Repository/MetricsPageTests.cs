@@ -17,7 +17,7 @@ public class MetricsPageTests
     ];
 
     [Fact]
-    public void Table_OfThePage_HasARowForEachMetric()
+    public void Page_ListsAllMetrics()
     {
         var expected = MetricTable.All.Select(metric => $"| `{metric.Name}`{Labels(metric)} | {metric.Unit} | "
             + $"{metric.Meaning} |");
@@ -27,11 +27,11 @@ public class MetricsPageTests
     }
 
     [Fact]
-    public void Names_OfTheReleasedVersion_AreKept() =>
+    public void ReleasedMetrics_StillExist() =>
         Assert.Empty(_released.Except(MetricTable.All.Select(metric => metric.Name)));
 
     [Fact]
-    public void Rules_NameMetrics_ThatThereAre() => RepositoryFiles.AssertNone(
+    public void AlertRules_UseExistingMetrics() => RepositoryFiles.AssertNone(
         "an alert rule uses a metric that does not exist, so it never fires",
         Regex.Matches(RepositoryFiles.Text(Rules), @"\bweightswarm_\w+").Select(match => match.Value)
             .Except(MetricTable.All.Select(metric => metric.Name)));

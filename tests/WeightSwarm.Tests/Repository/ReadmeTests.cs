@@ -11,10 +11,10 @@ public class ReadmeTests
     private static readonly string _readme = RepositoryFiles.Text("README.md");
 
     [Fact]
-    public void Verbs_NamedInReadmeAndDocs_AreVerbsOfTheProgram()
+    public void DocumentedCommands_Exist()
     {
         using var recording = new RecordingTerminal();
-        var root = new CommandLine(recording.Terminal, FakeMachine.Bare(), (_, _, _) => Task.FromResult(0)).Root;
+        var root = new CommandLine(recording.Terminal, FakeMachine.CreateEmpty(), (_, _, _) => Task.FromResult(0)).Root;
         var named = Pages().SelectMany(Code)
             .SelectMany(code => Regex.Matches(code, @"\bweightswarm((?: --?[\w-]+(?: [A-Z]+)?)*(?: [a-z]+)+)"))
             .Select(match => Regex.Matches(match.Groups[1].Value, "(?<= )[a-z]+(?= |$)").Select(word => word.Value))
@@ -25,7 +25,7 @@ public class ReadmeTests
     }
 
     [Fact]
-    public void Paths_NamedInReadme_ExistAndCommandsCanBeRun()
+    public void ReadmeScripts_ExistAndAreExecutable()
     {
         var named = Code("README.md").SelectMany(code => Regex.Matches(code, @"(?<![\w/.])\./([\w./-]+)"))
             .Select(match => match.Groups[1].Value).Distinct().ToArray();
@@ -37,7 +37,7 @@ public class ReadmeTests
     }
 
     [Fact]
-    public void Links_OfReadmeAndDocs_LeadToFiles()
+    public void Links_PointToExistingFiles()
     {
         var links = Pages().SelectMany(page => Regex.Matches(RepositoryFiles.Text(page), @"\]\(([\w./-]+)\)")
             .Select(match => (Page: page, Target: Path.Combine(Path.GetDirectoryName(page)!, match.Groups[1].Value))))
@@ -49,11 +49,11 @@ public class ReadmeTests
     }
 
     [Fact]
-    public void Readme_IsShort_SoThatItsFirstScreenRunsANewUser() =>
+    public void Readme_IsShort() =>
         Assert.InRange(_readme.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length, 100, 700);
 
     [Fact]
-    public void Pages_OfDocs_AreReachableFromReadme()
+    public void AllPages_AreReachableFromReadme()
     {
         var reached = new HashSet<string>(StringComparer.Ordinal);
         var open = new Stack<string>(["README.md"]);
@@ -86,6 +86,7 @@ public class ReadmeTests
         if (command.Subcommands.Count == 0) return true;
         if (words.Length == 0) return command is not RootCommand;
         var first = words[0];
-        return command.Subcommands.FirstOrDefault(verb => verb.Name == first) is { } found && Exists(found, words[1..]);
+        return command.Subcommands.FirstOrDefault(subcommand => subcommand.Name == first) is { } found
+            && Exists(found, words[1..]);
     }
 }

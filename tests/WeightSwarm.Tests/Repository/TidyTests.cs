@@ -5,8 +5,8 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>Repository conventions that would otherwise need manual review.</summary>
 public class TidyTests
 {
-    private const int WidestLine = 120;
-    private const int LongestFile = 500;
+    private const int MaxLineLength = 120;
+    private const int MaxFileLines = 500;
 
     // Generated or third-party files.
     private static readonly string[] _notOurs =
@@ -14,7 +14,7 @@ public class TidyTests
     private static readonly string[] _binary = [".png", ".torrent", ".gguf", ".safetensors", ".bin", ".gz"];
 
     // Written without slashes so that this file does not match itself.
-    private static readonly string[] _foldersOfOneMachine = ["work", "root", "tmp/ws"];
+    private static readonly string[] _machineFolders = ["work", "root", "tmp/ws"];
 
     private static IEnumerable<string> Texts =>
         RepositoryFiles.All.Where(path => !_binary.Contains(Path.GetExtension(path)));
@@ -24,36 +24,36 @@ public class TidyTests
     private static IEnumerable<string> TestSources => RepositoryFiles.Below("tests", ".cs");
 
     [Fact]
-    public void Lines_AreNoWider_ThanTheHouseAllows() => RepositoryFiles.AssertNone(
-        $"a line has at most {WidestLine} columns",
-        RepositoryFiles.Matches(OurTexts, new Regex($"^.{{{WidestLine + 1},}}$")));
+    public void Lines_FitTheLimit() => RepositoryFiles.AssertNone(
+        $"a line has at most {MaxLineLength} columns",
+        RepositoryFiles.Matches(OurTexts, new Regex($"^.{{{MaxLineLength + 1},}}$")));
 
     [Fact]
-    public void Files_AreNoLonger_ThanTheHouseAllows() => RepositoryFiles.AssertNone(
-        $"a file has at most {LongestFile} lines: split it by responsibility",
+    public void Files_FitTheLimit() => RepositoryFiles.AssertNone(
+        $"a file has at most {MaxFileLines} lines: split it by responsibility",
         OurTexts.Select(path => (Path: path, Count: RepositoryFiles.Lines(path).Length))
-            .Where(file => file.Count > LongestFile).Select(file => $"{file.Path}: {file.Count} lines"));
+            .Where(file => file.Count > MaxFileLines).Select(file => $"{file.Path}: {file.Count} lines"));
 
     [Fact]
-    public void Leftovers_AreNone() => RepositoryFiles.AssertNone(
+    public void UnfinishedWorkMarkers_AreAbsent() => RepositoryFiles.AssertNone(
         "finish the work or remove the marker",
         RepositoryFiles.Matches(
             OurTexts, AnyOf("TO" + "DO", "FIX" + "ME", "HA" + "CK", "X" + "XX", "NotImplemented" + "Exception")));
 
     [Fact]
-    public void Paths_OfOneMachine_AreNone() => RepositoryFiles.AssertNone(
+    public void MachineSpecificPaths_AreAbsent() => RepositoryFiles.AssertNone(
         "do not commit machine-specific paths",
         RepositoryFiles.Matches(
-            Texts, new Regex(string.Join('|', _foldersOfOneMachine.Select(folder => $@"(?<![\w.\-*$}}])/{folder}/")))));
+            Texts, new Regex(string.Join('|', _machineFolders.Select(folder => $@"(?<![\w.\-*$}}])/{folder}/")))));
 
     [Fact]
-    public void Scripts_CanBeRun() => RepositoryFiles.AssertNone(
+    public void Scripts_AreExecutable() => RepositoryFiles.AssertNone(
         "a file that starts with #! is a command: chmod +x it",
         OurTexts.Where(path => RepositoryFiles.Text(path).StartsWith("#!", StringComparison.Ordinal))
             .Where(path => !RepositoryFiles.IsExecutable(path)));
 
     [Fact]
-    public void Protos_NameTheirPackage_AsTheirFolderDoes()
+    public void ProtoPackages_MatchTheirFolders()
     {
         var protos = RepositoryFiles.Below("protos", ".proto").ToArray();
         Assert.NotEmpty(protos);
@@ -93,7 +93,7 @@ public class TidyTests
             new Regex(@"\bThread\.Sleep\(|\bPeriodicTimer\b|\bTask\.Delay\((?!Timeout\.Infinite|-1)")));
 
     [Fact]
-    public void Tests_AreSkipped_Never() => RepositoryFiles.AssertNone(
+    public void Tests_AreNeverSkipped() => RepositoryFiles.AssertNone(
         "a skipped test tests nothing: fix it or remove it",
         RepositoryFiles.Matches(TestSources, new Regex(@"\[(Fact|Theory)\(.*\bSkip\s*=")));
 

@@ -12,10 +12,10 @@ namespace WeightSwarm.Tests.Simulation;
 /// <summary>Replication under churn. Use `tests/simulate churn` for larger networks.</summary>
 public sealed class ChurnTests
 {
-    private static readonly ChurnSetting _small = new() { Nodes = 100, Slices = 1_000, Days = 60 };
+    private static readonly ChurnSettings _small = new() { Nodes = 100, Slices = 1_000, Days = 60 };
 
     [Fact]
-    public void Rules_SixtyDaysOfChurn_LoseNothingAtLeastTraffic()
+    public void SixtyDaysOfChurn_LosesNothing_WithTheLeastTraffic()
     {
         var ours = Measure(_small, "ours");
         var atOnce = Measure(_small with { Slices = 100, Days = 20 }, "at-once");
@@ -33,9 +33,9 @@ public sealed class ChurnTests
     }
 
     [Fact]
-    public void Rules_ThirtyPercentGoneForGood_LoseOnlyWhatHadNoHolderLeft()
+    public void ThirtyPercentLeavePermanently_OnlySlicesWithoutHoldersAreLost()
     {
-        var setting = _small with { Story = ChurnStory.Lose30, Days = 24 };
+        var setting = _small with { Scenario = ChurnScenario.Lose30, Days = 24 };
 
         var figures = Measure(setting, "ours");
 
@@ -45,52 +45,53 @@ public sealed class ChurnTests
     }
 
     [Fact]
-    public void World_AtAnyMoment_CountsAsTheDaemonDoes()
+    public void ChurnWorld_CountsCopiesLikeTheDaemon()
     {
-        var setting = _small with { Slices = 400, Story = ChurnStory.Outage, Days = 12 };
-        OwnPolicy? policy = null;
-        var world = new ChurnWorld(setting, 7, w => policy = new OwnPolicy(w));
+        var setting = _small with { Slices = 400, Scenario = ChurnScenario.Outage, Days = 12 };
+        DaemonPolicy? policy = null;
+        var world = new ChurnWorld(setting, 7, w => policy = new DaemonPolicy(w));
         var (deficits, struck) = (0, 0);
         // Sample normal operation, the hours after the outage, and the hours after nodes have been offline for a day.
-        var blow = setting.StoryMs / ChurnSetting.Hour;
-        foreach (var ms in Moments(0, 100, 7).Concat(Moments(blow, 30, 1)).Concat(Moments(blow + 24, 30, 1)))
+        var outageHour = setting.IncidentMs / ChurnSettings.Hour;
+        foreach (var ms in GetSampleTimes(0, 100, 7).Concat(GetSampleTimes(outageHour, 30, 1))
+            .Concat(GetSampleTimes(outageHour + 24, 30, 1)))
         {
             world.RunTo(ms);
             deficits += Compare(world, policy!);
-            struck += world.Slices.Sum(s => s.Struck);
+            struck += world.Slices.Sum(s => s.InCorrelatedFailure);
         }
 
         Assert.True(deficits > 20, $"only {deficits} deficits were seen");
         Assert.True(struck > 200, $"only {struck} copies were affected by a correlated failure");
     }
 
-    private static IEnumerable<long> Moments(long hour, int count, int tenths) => Enumerable.Range(1, count)
-        .Select(i => hour * ChurnSetting.Hour + i * tenths * 6 * ChurnSetting.Minute);
+    private static IEnumerable<long> GetSampleTimes(long hour, int count, int tenths) => Enumerable.Range(1, count)
+        .Select(i => hour * ChurnSettings.Hour + i * tenths * 6 * ChurnSettings.Minute);
 
     /// <summary>
     /// Compares every slice with Core's counter, and the ranks of the top candidates for each open deficit.
     /// </summary>
-    private static int Compare(ChurnWorld world, OwnPolicy policy)
+    private static int Compare(ChurnWorld world, DaemonPolicy policy)
     {
-        var view = ViewOf(world);
+        var view = BuildView(world);
         var counter = new SliceCounter(view, world.Now);
-        var orders = new TakerOrders(world);
+        var orders = new RendezvousOrderCache(world);
         foreach (var model in view.Models)
             for (var slice = 0; slice < model.Entry.Slices; slice++)
             {
-                var number = world.Catalogue.NumberOf(model.Entry.ModelId) * world.Setting.SlicesPerModel + slice;
-                var (counted, own) = (counter.TallySlice(model, slice), policy.TallyOf(number));
+                var number = world.Catalogue.GetModelNumber(model.Entry.ModelId) * world.Setting.SlicesPerModel + slice;
+                var (counted, own) = (counter.TallySlice(model, slice), policy.GetTally(number));
                 Assert.Equal((counted.Counts, counted.Need, counted.Urgency), (own.Counts, own.Need, own.Urgency));
                 Assert.Equal(counted.Need > 0, policy.Open.ContainsKey(number));
             }
-        foreach (var number in policy.Open.Keys) ComparePlaces(world, policy, orders, view, number);
+        foreach (var number in policy.Open.Keys) CompareRanks(world, policy, orders, view, number);
         return policy.Open.Count;
     }
 
-    private static void ComparePlaces(
-        ChurnWorld world, OwnPolicy policy, TakerOrders orders, SwarmView view, int number)
+    private static void CompareRanks(
+        ChurnWorld world, DaemonPolicy policy, RendezvousOrderCache orders, SwarmView view, int number)
     {
-        var order = orders.Of(number).Where(n => policy.IsEligible(world.Nodes[n], number)).Take(3).ToList();
+        var order = orders.GetOrder(number).Where(n => policy.IsEligible(world.Nodes[n], number)).Take(3).ToList();
         for (var rank = 0; rank < order.Count; rank++)
         {
             var own = new LocalSituation
@@ -101,21 +102,21 @@ public sealed class ChurnTests
                 Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
             };
             var index = new NodeIndex(view with { Self = world.Nodes[order[rank]].Id }, world.Now);
-            var entry = world.Catalogue.EntryOf(number);
+            var entry = world.Catalogue.GetEntry(number);
             var model = view.Models.Single(m => m.Entry.ModelId == entry.ModelId);
             var slice = number % world.Setting.SlicesPerModel;
             new ModelTally(index, model).Count(slice, withOwnClaim: false);
             var takers = new CandidateRanking(index, own);
             takers.SelectGroup(entry, slice);
-            Assert.Equal(rank, takers.Count(ChurnSetting.SliceBytes).Rank);
+            Assert.Equal(rank, takers.Count(ChurnSettings.SliceBytes).Rank);
         }
     }
 
-    private static SortedDictionary<string, long> Measure(ChurnSetting setting, string policy) =>
+    private static SortedDictionary<string, long> Measure(ChurnSettings setting, string policy) =>
         ChurnRun.Measure(setting, 1, policy, ChurnRun.Policies.Single(p => p.Name == policy).Make).Figures;
 
     /// <summary>Builds the view that any node in the world would have.</summary>
-    private static SwarmView ViewOf(ChurnWorld world) => new()
+    private static SwarmView BuildView(ChurnWorld world) => new()
     {
         Version = 1,
         Self = new NodeId(Hash256.Compute("nobody"u8)),
@@ -125,21 +126,21 @@ public sealed class ChurnTests
         {
             Id = n.Id,
             DonatedBytes = n.DonatedBytes,
-            FreeBytes = n.ShownBytes,
+            FreeBytes = n.PublishedFreeBytes,
             AbsentSinceMs = n.IsPresent ? null : n.OffSinceMs,
         }),
-        Models = [.. world.Catalogue.Entries.OrderBy(e => e.ModelId).Select(e => ModelOf(world, e))],
+        Models = [.. world.Catalogue.Entries.OrderBy(e => e.ModelId).Select(e => BuildModelView(world, e))],
     };
 
-    private static ModelView ModelOf(ChurnWorld world, Entry entry)
+    private static ModelView BuildModelView(ChurnWorld world, Entry entry)
     {
-        var first = world.Catalogue.NumberOf(entry.ModelId) * world.Setting.SlicesPerModel;
+        var first = world.Catalogue.GetModelNumber(entry.ModelId) * world.Setting.SlicesPerModel;
         var slices = Enumerable.Range(0, entry.Slices).ToList();
         var holders = slices.SelectMany(s => world.Slices[first + s].Holders.Select(h => (Holder: h, Slice: s)))
             .GroupBy(h => world.Nodes[h.Holder].Id).OrderBy(g => g.Key)
             .Select(g => new Holder(g.Key, SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, InPlace: false));
         var claims = slices.SelectMany(s => world.Slices[first + s].Claims
-            .Select(c => new SliceClaim(world.Nodes[c.Taker].Id, s, 0, c.Score, c.Percent,
+            .Select(c => new SliceClaim(world.Nodes[c.Fetcher].Id, s, 0, c.Score, c.Percent,
                 c.Source >= 0 ? world.NowMs : c.ProgressAtMs))
             .OrderBy(c => c.Node));
         return new ModelView(entry, [.. holders], [.. claims]);

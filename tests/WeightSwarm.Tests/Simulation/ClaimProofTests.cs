@@ -13,7 +13,7 @@ public sealed class ClaimProofTests
 {
     private const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute, MiB = 1 << 20;
 
-    private static SimWorld World(ulong seed, int copies, long bytesPerSecond, long sliceBytes) =>
+    private static SimWorld CreateWorld(ulong seed, int copies, long bytesPerSecond, long sliceBytes) =>
         new(seed, 8, new Policy(copies, Timings.Real, DomainRule.Node, sliceBytes), null)
         {
             FetchStepMs = 10 * Second,
@@ -25,7 +25,7 @@ public sealed class ClaimProofTests
     /// <summary>
     /// Starts a network in which the given number of nodes hold a one-slice model that needs one more copy.
     /// </summary>
-    private static Entry Begin(SimWorld world, int holders, long sliceBytes)
+    private static Entry StartNetwork(SimWorld world, int holders, long sliceBytes)
     {
         foreach (var node in world.Nodes) node.Disk.QuotaBytes = 1L << 40;
         world.Start(0);
@@ -41,13 +41,13 @@ public sealed class ClaimProofTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void LastCopy_ThatTakesLongToFetch_IsFetchedByOne(int seed)
+    public void LastCopy_SlowFetch_IsNotDuplicated(int seed)
     {
         // The fetch takes 40 minutes: eight times the claim timeout for a last copy.
-        using var world = World((ulong)seed, copies: 2, 56_000, 128 * MiB);
-        var entry = Begin(world, holders: 1, 128 * MiB);
+        using var world = CreateWorld((ulong)seed, copies: 2, 56_000, 128 * MiB);
+        var entry = StartNetwork(world, holders: 1, 128 * MiB);
         world.RunUntil("a second copy", Hour, 10 * Second,
-            () => world.Oracle.Holders(entry.ModelId, 0).Count == 2, world.CopiesInWords);
+            () => world.Oracle.GetHolders(entry.ModelId, 0).Count == 2, world.DescribeCopies);
         Assert.Equal(1, world.Metrics.FetchesStarted);
         Assert.Equal([ChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
         // Three challengers, each sending at most four challenges per timeout, usually two.
@@ -57,11 +57,11 @@ public sealed class ClaimProofTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Slice_OnALineOfTwentyKilobytes_IsFetchedByOne(int seed)
+    public void Fetch_AtTwentyKilobytesPerSecond_IsNotDuplicated(int seed)
     {
         // One percent takes nine minutes, and one piece takes one minute.
-        using var world = World((ulong)seed, copies: 3, 20_000, 1024 * MiB);
-        Begin(world, holders: 2, 1024 * MiB);
+        using var world = CreateWorld((ulong)seed, copies: 3, 20_000, 1024 * MiB);
+        StartNetwork(world, holders: 2, 1024 * MiB);
         world.RunFor(5 * Hour + Hour / 2);
         Assert.Equal(1, world.Metrics.FetchesStarted);
         Assert.Equal([ChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
@@ -69,11 +69,11 @@ public sealed class ClaimProofTests
     }
 
     [Fact]
-    public void LastCopy_OfWhichNoProofCanBeHad_IsFetchedByAnotherAsIfNothingWereSaid_AndNobodyIsBlamed()
+    public void LastCopy_ClaimantUnreachable_IsFetchedByAnotherAfterTimeout_WithoutPenalty()
     {
-        using var world = World(1, copies: 2, 56_000, 128 * MiB);
+        using var world = CreateWorld(1, copies: 2, 56_000, 128 * MiB);
         world.Progress.LostPerMille = 1000;
-        Begin(world, holders: 1, 128 * MiB);
+        StartNetwork(world, holders: 1, 128 * MiB);
         world.RunFor(5 * Minute);
         Assert.Equal(1, world.Metrics.FetchesStarted);
         world.RunFor(3 * Minute);

@@ -8,14 +8,15 @@ public sealed class DurabilityTests
 {
     /// <summary>For more seeds and settings: tests/simulate durability --seeds 1..4.</summary>
     [Fact]
-    public void Chain_WithTheDaysThatRepairsTook_SaysWhatIsLost()
+    public void MarkovChain_WithMeasuredRepairTimes_PredictsLosses()
     {
-        var result = DurabilityTrial.Run(new DurabilitySetting(3, 10, 40, 500, 100), 1, 2, jobs: 1);
+        var result = DurabilityTrial.Run(new DurabilitySettings(3, 10, 40, 500, 100), 1, 2, jobs: 1);
 
         Assert.True(result.Counted >= 20, $"{result.Counted} slices were lost: too few for a comparison");
-        Assert.True(result.IsNear, string.Create(CultureInfo.InvariantCulture,
-            $"seeds 1 to 2: {result.Counted} slices were lost on average; the chain predicts {result.ByStays:0.0}"));
+        Assert.True(result.MatchesPrediction, string.Create(CultureInfo.InvariantCulture,
+            $"seeds 1 to 2: {result.Counted} slices were lost on average; the chain predicts " +
+            $"{result.PredictedFromMeasured:0.0}"));
         // The estimate shown to users may be up to four times the actual loss, but never less than half of it.
-        Assert.InRange(result.Counted / result.ByTable, 0.25, 2);
+        Assert.InRange(result.Counted / result.PredictedFromTable, 0.25, 2);
     }
 }

@@ -15,21 +15,21 @@ public class HelpTests
     [InlineData("trims", "--trials")]
     [InlineData("proofs", "--trials")]
     [InlineData("fuzz", "--only")]
-    public void Verb_AskedForHelp_NamesItsOptions_AndRunsNothing(string verb, params string[] words)
+    public void CommandHelp_ListsOptions_AndRunsNothing(string command, params string[] words)
     {
         var (output, errors) = (new StringWriter(), new StringWriter());
-        Assert.Equal(0, CommandLine.Run([verb, "--help"], output, errors));
-        Assert.StartsWith($"usage: tests/simulate {verb}", output.ToString(), StringComparison.Ordinal);
+        Assert.Equal(0, CommandLine.Run([command, "--help"], output, errors));
+        Assert.StartsWith($"usage: tests/simulate {command}", output.ToString(), StringComparison.Ordinal);
         Assert.All(words, word => Assert.Contains(word, output.ToString(), StringComparison.Ordinal));
         Assert.Empty(errors.ToString());
     }
 
     [Fact]
-    public void Simulate_WithoutAVerb_NamesThemAll()
+    public void Simulate_WithoutCommand_ListsAllCommands()
     {
         var output = new StringWriter();
         Assert.Equal(0, CommandLine.Run([], output, TextWriter.Null));
-        foreach (var verb in new[] { "list", "run", "compare", "overlay", "churn", "trims", "proofs", "fuzz" })
-            Assert.Contains($"\n  {verb}", output.ToString(), StringComparison.Ordinal);
+        foreach (var command in new[] { "list", "run", "compare", "overlay", "churn", "trims", "proofs", "fuzz" })
+            Assert.Contains($"\n  {command}", output.ToString(), StringComparison.Ordinal);
     }
 }

@@ -16,12 +16,12 @@ public sealed class OverlayTests
     [Theory]
     [InlineData(100, 5, 1_000)]
     [InlineData(1_000, 2, 2_000)]
-    public void Broadcast_ReachesAllInTime_AndTheLivingAfterACrash(int nodes, int seeds, long p99Ms)
+    public void Broadcast_ReachesAllNodesInTime_AndSurvivorsAfterACrash(int nodes, int seeds, long p99Ms)
     {
         var reached = 0L;
         for (var seed = 1; seed <= seeds; seed++)
         {
-            var figures = Figures();
+            var figures = CreateFigures();
             SpreadTrial.Run((ulong)seed, nodes, 30, figures, null);
             Assert.InRange(figures["broadcast p99 ms"], 1, p99Ms);
             Assert.Equal(Million, figures["broadcast reached in 5 s, per million"]);
@@ -33,17 +33,17 @@ public sealed class OverlayTests
     }
 
     [Fact]
-    public void Broadcast_AfterHalfOfTheNodesCrash_ReachesTheLiving()
+    public void Broadcast_AfterHalfOfTheNodesCrash_ReachesSurvivors()
     {
-        var figures = Figures();
+        var figures = CreateFigures();
         SpreadTrial.Run(1, 100, 50, figures, null);
         Assert.Equal(Million, figures["after 50 % crash: reached in 5 min, per million"]);
     }
 
     [Fact]
-    public void Halves_ApartForADay_AreEqualWithinFiveMinutes()
+    public void PartitionOfOneDay_ConvergesWithinFiveMinutes()
     {
-        var figures = Figures();
+        var figures = CreateFigures();
         HealTrial.Run(1, 60, figures, null);
         Assert.InRange(figures["s to equal views"], 0, 300);
         // The target is 1200, which most seeds meet. Peers that push concurrently instead of in turn reach 3500.
@@ -55,19 +55,19 @@ public sealed class OverlayTests
     [Fact]
     public void Newcomer_InAShardedNetwork_IsSentTheNodesAndItsBuckets()
     {
-        var (whole, sharded) = (Figures(), Figures());
-        JoinTrial.Run(1, 1_000, false, whole, null);
+        var (unsharded, sharded) = (CreateFigures(), CreateFigures());
+        JoinTrial.Run(1, 1_000, false, unsharded, null);
         JoinTrial.Run(1, 1_000, false, sharded, null, buckets: 17);
         Assert.InRange(sharded["records"], 1_001, 1_001 + 2_000 * 40 / 1024);
-        Assert.InRange(sharded["bytes received until then"], 1, whole["bytes received until then"] / 2);
+        Assert.InRange(sharded["bytes received until then"], 1, unsharded["bytes received until then"] / 2);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Newcomer_KnowsAllSoon_AndIsSentItOnce(bool renewed)
+    public void Newcomer_SyncsQuickly_AndReceivesEachRecordOnce(bool renewed)
     {
-        var figures = Figures();
+        var figures = CreateFigures();
         JoinTrial.Run(1, 3_000, renewed, figures, null);
         Assert.InRange(figures["ms until it knows them"], 1, 30_000);
         var bytes = figures["bytes of the records"];
@@ -77,9 +77,9 @@ public sealed class OverlayTests
     }
 
     [Fact]
-    public void Leases_ThatAreRenewed_CostATenthOfThoseWrittenAgain()
+    public void RenewingLeases_CostsFarLessThanRepublishing()
     {
-        var figures = Figures();
+        var figures = CreateFigures();
         LeaseTrial.Run(1, 12, figures, null);
         Assert.InRange(
             figures["renewed: bytes per node and day"], 1, figures["anew: bytes per node and day"] / 7);
@@ -92,7 +92,7 @@ public sealed class OverlayTests
     [Fact]
     public void Reconciliation_CostsLittle_WhenNothingOrLittleDiffers()
     {
-        var figures = Figures();
+        var figures = CreateFigures();
         ReconcileTrial.Run(1, 10_000, figures);
         Assert.InRange(figures["leases: equal, bytes"], 1, 400);
         Assert.InRange(figures["catalogue: equal, bytes"], 1, 400);
@@ -104,9 +104,9 @@ public sealed class OverlayTests
     /// An active network sends more than an idle one, and none of its traffic counts as a protocol violation.
     /// </summary>
     [Fact]
-    public void Traffic_OfALife_IsMoreThanThatOfSilence()
+    public void Traffic_IsHigherWhenActiveThanWhenIdle()
     {
-        var figures = Figures();
+        var figures = CreateFigures();
         TrafficTrial.Run(3, 24, figures, null);
         const string each = "bytes per node and second";
         Assert.InRange(figures[$"silence: {each}"], 1, figures[$"life: {each}"] - 1);
@@ -115,18 +115,18 @@ public sealed class OverlayTests
 
     /// <summary>The core used for the memory measurement must accept every record it is given.</summary>
     [Fact]
-    public void State_OfANetwork_HasAllOfIt()
+    public void StateTrial_LoadsEveryRecord()
     {
-        var figures = Figures();
+        var figures = CreateFigures();
         StateTrial.Run(3, 200, figures);
         Assert.Equal((201, 20), (figures["nodes in the view"], figures["models in the view"]));
         Assert.Equal(1 + 20 + 200 * 4, figures["records"]);
     }
 
     [Fact]
-    public void Run_OfOneSeedTwice_HasTheSameFigures()
+    public void SameSeed_GivesSameResults()
     {
-        var (first, second, other) = (Figures(), Figures(), Figures());
+        var (first, second, other) = (CreateFigures(), CreateFigures(), CreateFigures());
         SpreadTrial.Run(7, 50, 30, first, null);
         SpreadTrial.Run(7, 50, 30, second, null);
         SpreadTrial.Run(8, 50, 30, other, null);
@@ -138,12 +138,12 @@ public sealed class OverlayTests
     [InlineData("overlay", "--nodes", "5")]
     [InlineData("overlay", "--only", "nothing")]
     [InlineData("overlay", "--seeds")]
-    public void CommandLine_OfNonsense_IsRefused(params string[] args)
+    public void CommandLine_InvalidOptions_AreRejected(params string[] args)
     {
         var (output, errors) = (new StringWriter(), new StringWriter());
         Assert.Equal(2, CommandLine.Run(args, output, errors));
         Assert.Contains("usage: tests/simulate overlay", errors.ToString(), StringComparison.Ordinal);
     }
 
-    private static SortedDictionary<string, long> Figures() => new(StringComparer.Ordinal);
+    private static SortedDictionary<string, long> CreateFigures() => new(StringComparer.Ordinal);
 }

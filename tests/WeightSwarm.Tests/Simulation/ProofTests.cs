@@ -8,9 +8,9 @@ public sealed class ProofTests
     private const ulong Seed = 3;
 
     [Fact]
-    public void Audits_HonestAndMutated_NeverFailAndNeverPass()
+    public void HonestProofsNeverFail_AndMutatedProofsNeverPass()
     {
-        var tally = ProofTally.Of(10_000, Seed);
+        var tally = ProofTally.Run(10_000, Seed);
         Assert.Equal((10_000, 0, 0, null), (tally.Trials, tally.FalseFailures, tally.Accepted, tally.FirstWrong));
         Assert.InRange(tally.Lost, 300, 700);
     }

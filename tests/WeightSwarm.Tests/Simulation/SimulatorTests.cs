@@ -9,15 +9,16 @@ namespace WeightSwarm.Tests.Simulation;
 
 public sealed class SimulatorTests
 {
-    private static Scenario Named(string name) => ScenarioList.All.Single(s => s.Name == name);
+    private static Scenario GetScenario(string name) => ScenarioList.All.Single(s => s.Name == name);
 
     [Fact]
-    public void Run_OfOneSeedTwice_HasOneLog()
+    public void SameSeed_GivesSameLog()
     {
-        var (first, second) = (Runner.Run(Named("five-drill"), 11, null), Runner.Run(Named("five-drill"), 11, null));
+        var (first, second) =
+            (Runner.Run(GetScenario("five-drill"), 11, null), Runner.Run(GetScenario("five-drill"), 11, null));
         Assert.Equal(first.LogHash, second.LogHash);
         Assert.Equal(first.Figures, second.Figures);
-        Assert.NotEqual(first.LogHash, Runner.Run(Named("five-drill"), 12, null).LogHash);
+        Assert.NotEqual(first.LogHash, Runner.Run(GetScenario("five-drill"), 12, null).LogHash);
     }
 
     /// <summary>
@@ -27,10 +28,10 @@ public sealed class SimulatorTests
     [InlineData("five-drill", 21)]
     [InlineData("restart", 22)]
     [InlineData("trim-flap", 23)]
-    public void Run_WithEveryTickAndAllBytes_HasTheSameLog(string name, ulong seed)
+    public void LiteralMode_GivesSameLog(string name, ulong seed)
     {
-        var literal = Runner.Run(Named(name), seed, null, null, literal: true);
-        Assert.Equal(Runner.Run(Named(name), seed, null).LogHash, literal.LogHash);
+        var literal = Runner.Run(GetScenario(name), seed, null, null, literal: true);
+        Assert.Equal(Runner.Run(GetScenario(name), seed, null).LogHash, literal.LogHash);
     }
 
     [Theory]
@@ -41,11 +42,11 @@ public sealed class SimulatorTests
     [InlineData("clock-skew")]
     [InlineData("stolen-key")]
     [InlineData("garbage")]
-    public void Run_OfAScenario_KeepsItsPromises(string name)
+    public void Scenario_Passes(string name)
     {
         for (ulong seed = 1; seed <= 2; seed++)
         {
-            var result = Runner.Run(Named(name), seed, null);
+            var result = Runner.Run(GetScenario(name), seed, null);
             Assert.True(result.Failure is null, $"tests/simulate run {name} --seeds {seed}..{seed}: {result.Failure}");
         }
     }
@@ -56,11 +57,11 @@ public sealed class SimulatorTests
     [Theory]
     [InlineData("small-disks")]
     [InlineData("small-disks-slow")]
-    public void Run_OfSmallDisks_SpreadsTheCopiesEvenly(string name)
+    public void SmallDisks_CopiesAreSpreadEvenly(string name)
     {
         for (ulong seed = 1; seed <= 25; seed++)
         {
-            var result = Runner.Run(Named(name), seed, null);
+            var result = Runner.Run(GetScenario(name), seed, null);
             Assert.True(result.Failure is null, $"tests/simulate run {name} --seeds {seed}..{seed}: {result.Failure}");
         }
     }
@@ -99,29 +100,29 @@ public sealed class SimulatorTests
     [InlineData("drain-30", 20)]
     [InlineData("one-as", 20)]
     [InlineData("buckets-cross", 28)]
-    public void Run_OfDaysOfDiagnostic_KeepsItsPromises(string name, int nodes)
+    public void MultiDayFaultScenario_Passes(string name, int nodes)
     {
-        var result = Runner.Run(Named(name), 1, nodes);
+        var result = Runner.Run(GetScenario(name), 1, nodes);
         Assert.True(
             result.Failure is null, $"tests/simulate run {name} --seeds 1..1 --nodes {nodes}: {result.Failure}");
     }
 
     [Fact]
-    public void CommandLine_OfAFailingRun_SaysHowToReplayIt()
+    public void CommandLine_FailingRun_PrintsReplayCommand()
     {
         var (output, errors) = (new StringWriter(), new StringWriter());
         // Two nodes cannot hold three copies.
         Assert.Equal(1, CommandLine.Run(["run", "five-drill", "--seeds", "3..3", "--nodes", "2"], output, errors));
-        var said = errors.ToString();
-        Assert.Contains("tests/simulate run five-drill --seeds 3..3 --nodes 2", said, StringComparison.Ordinal);
-        Assert.Contains("3 copies of every slice", said, StringComparison.Ordinal);
+        var errorText = errors.ToString();
+        Assert.Contains("tests/simulate run five-drill --seeds 3..3 --nodes 2", errorText, StringComparison.Ordinal);
+        Assert.Contains("3 copies of every slice", errorText, StringComparison.Ordinal);
     }
 
     /// <summary>Parallel worlds share no state and are reported in seed order.</summary>
     [Fact]
-    public void CommandLine_WithJobs_TellsTheSame()
+    public void CommandLine_WithParallelJobs_PrintsSameResults()
     {
-        static string[] Logs(string jobs)
+        static string[] RunWithJobs(string jobs)
         {
             var output = new StringWriter();
             string[] command = ["run", "five-drill", "--seeds", "1..4", "--jobs", jobs];
@@ -130,36 +131,36 @@ public sealed class SimulatorTests
                 .Select(l => l[..l.IndexOf(':', StringComparison.Ordinal)] + l[l.LastIndexOf(' ')..])];
         }
 
-        Assert.Equal(4, Logs("1").Length);
-        Assert.Equal(Logs("1"), Logs("4"));
+        Assert.Equal(4, RunWithJobs("1").Length);
+        Assert.Equal(RunWithJobs("1"), RunWithJobs("4"));
     }
 
     [Fact]
-    public void Run_ForSomeSeconds_EndsThenAndSaysTheSameUntilThen() => EndsThenAndSaysTheSame("five-drill", 11, 40);
+    public void TimeLimitedRun_StopsAtTheLimit_WithSameLog() => AssertSameLogUntil("five-drill", 11, 40);
 
     /// <summary>Runs until all buckets have their copies, a get has succeeded and daemons have restarted.</summary>
     [Fact]
-    public void Run_OfAShardedNetwork_HasItsCopiesAndItsRecords()
+    public void ShardedNetwork_KeepsItsCopiesAndRecords()
     {
-        var result = Runner.Run(Named("buckets"), 1, 44, seconds: 140_000);
+        var result = Runner.Run(GetScenario("buckets"), 1, 44, seconds: 140_000);
         Assert.True(result.Failure is null, $"tests/simulate run buckets --nodes 44 --for 140000: {result.Failure}");
         Assert.Contains("s until a get sees the holders", result.Figures.Keys);
     }
 
     /// <summary>Runs long enough for the network to become sharded.</summary>
     [Fact]
-    public void Run_OfAShardedNetwork_WithEveryTickAndAllBytes_HasTheSameLog() =>
-        Assert.Contains("ms to part", EndsThenAndSaysTheSame("buckets-cross", 24, 150).Figures.Keys);
+    public void ShardedNetwork_LiteralMode_GivesSameLog() =>
+        Assert.Contains("ms to part", AssertSameLogUntil("buckets-cross", 24, 150).Figures.Keys);
 
     /// <summary>When a reconciliation is deferred, the core must request the tick that resumes it.</summary>
     [Fact]
-    public void Run_WhereComparisonsArePutOff_HasTheSameLogWithEveryTick() => EndsThenAndSaysTheSame("one-way", 1, 120);
+    public void DeferredReconciliation_LiteralMode_GivesSameLog() => AssertSameLogUntil("one-way", 1, 120);
 
-    private static RunResult EndsThenAndSaysTheSame(string name, ulong seed, long seconds)
+    private static RunResult AssertSameLogUntil(string name, ulong seed, long seconds)
     {
         var (first, second) = (
-            Runner.Run(Named(name), seed, null, seconds: seconds),
-            Runner.Run(Named(name), seed, null, literal: true, seconds: seconds));
+            Runner.Run(GetScenario(name), seed, null, seconds: seconds),
+            Runner.Run(GetScenario(name), seed, null, literal: true, seconds: seconds));
         Assert.Equal((null, seconds * 1000), (first.Failure, first.SimulatedMs));
         Assert.Equal(first.LogHash, second.LogHash);
         return first;
@@ -172,11 +173,11 @@ public sealed class SimulatorTests
     [InlineData("run", "five-drill", "--seeds", "5..1")]
     [InlineData("run", "five-drill", "--nodes", "0")]
     [InlineData("sing")]
-    public void CommandLine_ThatIsWrong_EndsWithTwo(params string[] args) =>
+    public void CommandLine_InvalidArguments_ExitsWithTwo(params string[] args) =>
         Assert.Equal(2, CommandLine.Run(args, TextWriter.Null, TextWriter.Null));
 
     [Fact]
-    public void Compare_OfAReportWithItself_FindsNoChange()
+    public void Compare_ReportWithItself_FindsNoChange()
     {
         var file = Path.Combine(Path.GetTempPath(), $"weightswarm-{Guid.NewGuid():n}.json");
         try
@@ -194,7 +195,7 @@ public sealed class SimulatorTests
     }
 
     [Fact]
-    public void Oracle_SeesAnAdvertisedSliceThatIsNotThere()
+    public void Oracle_DetectsAdvertisedSliceThatIsMissing()
     {
         using var world = new SimWorld(1, 1, new Policy(1, Timings.Drill, DomainRule.Node, 1 << 20), null);
         world.Start(0);

@@ -13,7 +13,7 @@ public sealed class TimedHashTests
     private const long MiB = 1 << 20;
 
     [Fact]
-    public void Holders_AreInTime_OutsourcersSlow_AndOtherBytesFoundByLeaves()
+    public void HonestHoldersAreInTime_OutsourcersAreSlow_AndCorruptionFailsTheLeafAudit()
     {
         using var world = new SimWorld(1, 4, new Policy(4, Timings.Drill, DomainRule.Node, 64 * MiB), null);
         foreach (var node in world.Nodes) node.Disk.QuotaBytes = 4096 * MiB;
@@ -26,20 +26,20 @@ public sealed class TimedHashTests
             () => world.Nodes.All(n => n.Disk.Intact.Count == 4 || n.Number == 0));
         world.RunFor(2 * Timings.Drill.TimedChallengeMs);
         // 12 pairs, 4 slices, 2 periods.
-        Assert.InRange(world.Audits.Timed.GetValueOrDefault(TimedOutcome.InTime), 80, 110);
-        Assert.Equal([TimedOutcome.InTime], world.Audits.Timed.Keys);
+        Assert.InRange(world.Audits.TimedOutcomes.GetValueOrDefault(TimedOutcome.InTime), 80, 110);
+        Assert.Equal([TimedOutcome.InTime], world.Audits.TimedOutcomes.Keys);
 
         world.Audits.Outsourcers.Add(2);
         world.RunFor(Timings.Drill.TimedChallengeMs + 5_000);
         var slow = world.Nodes[0].Core.TimedHashes.Copies.Where(c => c.Value.WasSlow).ToList();
         Assert.Equal(4, slow.Count);
-        Assert.All(slow, copy => Assert.Equal(2, world.NodeOf(copy.Key.Holder).Number));
+        Assert.All(slow, copy => Assert.Equal(2, world.GetNode(copy.Key.Holder).Number));
         Assert.All(world.Nodes, node => Assert.Empty(node.Core.Audits.Failed));
 
         world.Nodes[3].Disk.Intact.Remove((entry.ModelId, 1));
-        world.Nodes[3].Faults.Hide(entry.ModelId, 1);
+        world.Nodes[3].Faults.AddUndetected(entry.ModelId, 1);
         world.RunFor(Timings.Drill.TimedChallengeMs);
         var failed = world.Nodes.SelectMany(node => node.Core.Audits.Failed.Keys).Distinct().ToList();
-        Assert.Equal((3, 1), failed.Select(c => (world.NodeOf(c.Holder).Number, c.Slice)).Distinct().Single());
+        Assert.Equal((3, 1), failed.Select(c => (world.GetNode(c.Holder).Number, c.Slice)).Distinct().Single());
     }
 }

@@ -12,12 +12,13 @@ public sealed class TrimTests
 
     [Theory]
     [MemberData(nameof(Cells))]
-    public void Ticketed_UnderAllHazards_NeverGoesBelowTheFloor(int drainPercent, int mostSurplus)
+    public void Ticketed_UnderAllHazards_NeverGoesBelowTheFloor(int drainPercent, int maxSurplus)
     {
-        var setting = new TrimSetting { DrainPercent = drainPercent, MaxSurplus = mostSurplus };
-        var tally = TrimTally.Of(setting, 4_000, FirstSeed);
+        var setting = new TrimSetting { DrainPercent = drainPercent, MaxSurplus = maxSurplus };
+        var tally = TrimTally.Run(setting, 4_000, FirstSeed);
         Assert.True(tally.BelowFloor == 0,
-            $"{tally.BelowFloor} of {tally.Trials} trials went below the floor, first with seed {tally.FirstBelow}");
+            $"{tally.BelowFloor} of {tally.Trials} trials went below the floor, first with seed " +
+            $"{tally.FirstFailingSeed}");
         Assert.True(tally.Released > 0, "no replica was released, so the trial proves nothing");
     }
 
@@ -25,25 +26,25 @@ public sealed class TrimTests
     public void Ticketed_ByGossipAlone_HoldsWithinItsAssumptions()
     {
         var setting = new TrimSetting { Rule = TrimRule.TicketedByGossipAlone, PartitionPercent = 0 };
-        Assert.Equal(0, TrimTally.Of(setting, 4_000, FirstSeed).BelowFloor);
+        Assert.Equal(0, TrimTally.Run(setting, 4_000, FirstSeed).BelowFloor);
     }
 
     [Fact]
     public void Ticketed_WaitShorterThanDelayAndSkew_IsCaught()
     {
-        var hurried = new TrimSetting
+        var shortWait = new TrimSetting
         {
             Rule = TrimRule.TicketedByGossipAlone,
             Timings = Timings.Real with { ReleaseWaitMs = 30_000 },
         };
-        Assert.True(TrimTally.Of(hurried, 300, FirstSeed).BelowFloor > 30);
+        Assert.True(TrimTally.Run(shortWait, 300, FirstSeed).BelowFloor > 30);
     }
 
     [Fact]
     public void Naive_UnderTheSameHazards_IsCaught()
     {
-        var tally = TrimTally.Of(new TrimSetting { Rule = TrimRule.Naive }, 300, FirstSeed);
-        Assert.True(tally.BelowFloor > 100 && tally.BelowWanted > 10);
+        var tally = TrimTally.Run(new TrimSetting { Rule = TrimRule.Naive }, 300, FirstSeed);
+        Assert.True(tally.BelowFloor > 100 && tally.BelowTarget > 10);
     }
 
     [Fact]

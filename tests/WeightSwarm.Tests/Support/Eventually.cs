@@ -6,8 +6,8 @@ namespace WeightSwarm.Tests.Support;
 /// <summary>Waits for conditions. This is the only place where tests wait in real time.</summary>
 public static class Eventually
 {
-    private static readonly TimeSpan _shortest = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan _longest = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan _minInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan _maxInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Polls until the condition holds, and fails the test if the deadline passes first.</summary>
     /// <param name="condition">Polled after 10 ms, backing off to 100 ms, because a query can cost a daemon more than
@@ -21,13 +21,13 @@ public static class Eventually
     public static async Task True(Func<Task<bool>> condition, TimeSpan deadline, Func<string> describe)
     {
         var started = Stopwatch.GetTimestamp();
-        var interval = _shortest;
+        var interval = _minInterval;
         while (!await condition())
         {
             if (Stopwatch.GetElapsedTime(started) > deadline)
                 Assert.Fail($"timed out after {deadline.TotalSeconds:0.#} s; current state: {describe()}");
             await Task.Delay(interval);
-            interval = interval * 1.25 < _longest ? interval * 1.25 : _longest;
+            interval = interval * 1.25 < _maxInterval ? interval * 1.25 : _maxInterval;
         }
     }
 
@@ -36,7 +36,7 @@ public static class Eventually
         TimeSpan period, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(period);
-        for (var turn = 0; await timer.WaitForNextTickAsync(cancellation); turn++) yield return turn;
+        for (var tick = 0; await timer.WaitForNextTickAsync(cancellation); tick++) yield return tick;
     }
 
     /// <summary>Awaits the task, and fails the test if it does not complete by the deadline.</summary>

@@ -22,12 +22,12 @@ internal static class ToolStores
     {
         var repository = Path.Combine(cache, "models--" + model.Replace("/", "--", StringComparison.Ordinal));
         var snapshot = Path.Combine(repository, "snapshots", commit);
-        var listed = others.Select(path => Listed(path, Hash(Encoding.UTF8.GetBytes(path)))).ToList();
+        var listed = others.Select(path => FormatTreeEntry(path, Hash(Encoding.UTF8.GetBytes(path)))).ToList();
         foreach (var (path, content) in files)
         {
             var isLarge = Path.GetExtension(path) is ".safetensors" or ".gguf" or ".bin";
             var blob = isLarge ? Hash(content) : Hash(content)[..40];
-            listed.Add(Listed(path, blob));
+            listed.Add(FormatTreeEntry(path, blob));
             WriteBlob(Path.Combine(repository, "blobs", blob), content);
             var up = string.Concat(Enumerable.Repeat("../", 2 + path.Count(c => c == '/')));
             Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(snapshot, path))!);
@@ -74,7 +74,7 @@ internal static class ToolStores
         if (!File.Exists(path)) Write(path, content);
     }
 
-    private static string Listed(string path, string blob) => blob.Length == 64
+    private static string FormatTreeEntry(string path, string blob) => blob.Length == 64
         ? $$""" "{{path}}":{"size":1,"blob_id":"{{blob[..40]}}","lfs_sha256":"{{blob}}"}"""
         : $$""" "{{path}}":{"size":1,"blob_id":"{{blob}}"}""";
 }

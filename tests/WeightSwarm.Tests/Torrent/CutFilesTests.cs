@@ -16,7 +16,7 @@ public sealed class CutFilesTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task FetchedInParts_TheyAreServedWhole(bool toClientsOfVersion1)
+    public async Task FilesStoredInParts_AreServedComplete(bool toV1Clients)
     {
         _torrent.WriteTo(_folder.Make("whole"));
         await using (var owner = NewEngine())
@@ -25,11 +25,11 @@ public sealed class CutFilesTests : IDisposable
             await owner.AddAndCheckAsync(Spec("whole"));
             await FetchAsync(holder, Spec("cut") with { SlicePieces = SlicePieces }, from: owner);
         }
-        AssertCut();
+        AssertStoredInParts();
 
         await using var server = NewEngine();
-        await using var taker = NewEngine();
-        var metainfo = toClientsOfVersion1
+        await using var downloader = NewEngine();
+        var metainfo = toV1Clients
             ? Metainfo.Parse(_torrent.Metainfo).Metainfo!.ToVersion1Bytes()
             : _torrent.Metainfo;
         await server.AddAsync(Spec("cut") with
@@ -39,16 +39,16 @@ public sealed class CutFilesTests : IDisposable
             VerifiedPieces = [.. Enumerable.Repeat(true, _torrent.Pieces)],
             ReadOnly = true,
         });
-        await FetchAsync(taker, Spec("copy") with { Metainfo = metainfo }, from: server);
+        await FetchAsync(downloader, Spec("copy") with { Metainfo = metainfo }, from: server);
         foreach (var (path, content) in _torrent.Files)
-            Assert.Equal(content, File.ReadAllBytes(_torrent.PathOf(_folder.Make("copy"), path)));
+            Assert.Equal(content, File.ReadAllBytes(_torrent.GetPath(_folder.Make("copy"), path)));
     }
 
-    private void AssertCut()
+    private void AssertStoredInParts()
     {
         foreach (var (path, content) in _torrent.Files.Where(file => file.Value.Length > 0))
         {
-            var place = _torrent.PathOf(_folder.Make("cut"), path);
+            var place = _torrent.GetPath(_folder.Make("cut"), path);
             string[] parts = Directory.Exists(place)
                 ? [.. Directory.GetFiles(place).Order(StringComparer.Ordinal)]
                 : [place];
@@ -56,7 +56,7 @@ public sealed class CutFilesTests : IDisposable
                 new FileInfo(part).Length, 1, SlicePieces * _torrent.PieceLength));
             Assert.Equal(content, parts.SelectMany(File.ReadAllBytes));
         }
-        Assert.True(Directory.Exists(_torrent.PathOf(_folder.Make("cut"), "weights-1.safetensors")));
+        Assert.True(Directory.Exists(_torrent.GetPath(_folder.Make("cut"), "weights-1.safetensors")));
     }
 
     private async Task FetchAsync(EngineProbe engine, TorrentSpec spec, EngineProbe from)
@@ -70,5 +70,5 @@ public sealed class CutFilesTests : IDisposable
     private TorrentSpec Spec(string folder) =>
         new() { Metainfo = _torrent.Metainfo, SaveFolder = _folder.Make(folder) };
 
-    private static EngineProbe NewEngine() => new(LibtorrentEngine.Create(LibtorrentMaker.Options));
+    private static EngineProbe NewEngine() => new(LibtorrentEngine.Create(LibtorrentTestFactory.Options));
 }

@@ -5,10 +5,10 @@ namespace WeightSwarm.Tests.Torrent;
 /// <summary>Contract for adding a torrent, with various contents in its folder.</summary>
 /// <inheritdoc cref="EngineContract{TMaker}" path="/typeparam"/>
 public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
-    where TMaker : IEngineMaker, new()
+    where TMaker : ITestEngineFactory, new()
 {
     [Fact]
-    public async Task Add_SameTorrentTwice_AnswersItsKeyAndChangesNothing()
+    public async Task Add_SameTorrentTwice_ReturnsItsKeyAndChangesNothing()
     {
         var engine = await StartAsync();
         var key = await engine.AddAndCheckAsync(Spec("one") with { PiecePriorities = Priorities() });
@@ -21,7 +21,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Add_BytesThatAreNoMetainfo_IsRefused()
+    public async Task Add_InvalidMetainfo_IsRejected()
     {
         var engine = await StartAsync();
 
@@ -30,7 +30,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Add_RelativeFolder_IsRefusedByName()
+    public async Task Add_RelativeFolder_IsRejectedWithThePath()
     {
         var engine = await StartAsync();
 
@@ -41,7 +41,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Add_WrongCounts_AreRefused()
+    public async Task Add_WrongPieceCounts_AreRejected()
     {
         var engine = await StartAsync();
 
@@ -68,14 +68,14 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Add_FilesThere_AnnouncesEveryPieceOnceBeforeTheCheckEnds()
+    public async Task Add_ExistingFiles_AnnouncesEveryPieceOnceBeforeTheCheckEnds()
     {
         var engine = await StartSeederAsync();
 
         Assert.Equal(Enumerable.Range(0, Torrent.Pieces), engine.Verified(Torrent.Key).Order());
         var events = engine.Events.ToList();
-        var lastPiece = events.FindLastIndex(static what => what is PieceVerified);
-        Assert.InRange(lastPiece, 0, events.FindIndex(static what => what is TorrentChecked) - 1);
+        var lastPiece = events.FindLastIndex(static e => e is PieceVerified);
+        Assert.InRange(lastPiece, 0, events.FindIndex(static e => e is TorrentChecked) - 1);
         await engine.WaitForAsync<TorrentFinished>("a complete torrent to finish");
         Assert.Equal(TorrentState.Seeding, (await engine.Engine.GetStatusAsync(Torrent.Key, default))!.State);
     }
@@ -124,7 +124,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Add_NoPieceVerified_TakesNothingFromTheFolder()
+    public async Task Add_NoPieceVerified_IgnoresExistingFiles()
     {
         Torrent.WriteTo(Folder.Make("one"));
         var engine = await StartAsync();
@@ -135,7 +135,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Add_VerifiedPieceOfAFileThatIsGone_IsNotBelieved()
+    public async Task Add_VerifiedPieceOfMissingFile_IsNotTrusted()
     {
         var engine = await StartAsync();
 
@@ -165,7 +165,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Add_ResumeDataOlderThanTheFiles_VouchesForNoMoreThanItKnew()
+    public async Task Add_StaleResumeData_TrustsOnlyItsOwnPieces()
     {
         var seeder = await StartSeederAsync();
         var first = await StartAsync();
@@ -191,7 +191,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Add_ResumeDataOfAnotherTorrent_IsRefused()
+    public async Task Add_ResumeDataOfAnotherTorrent_IsRejected()
     {
         var engine = await StartAsync();
         await engine.AddAndCheckAsync(Spec("one"));

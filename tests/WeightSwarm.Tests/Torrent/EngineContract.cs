@@ -3,7 +3,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Tests.Torrent;
 
 /// <summary>Creates the engines for one test. They can reach each other on 127.0.0.1.</summary>
-public interface IEngineMaker
+public interface ITestEngineFactory
 {
     Task<ITorrentEngine> CreateAsync();
 }
@@ -14,9 +14,9 @@ public interface IEngineMaker
 /// </summary>
 /// <typeparam name="TMaker">Creates the engines under test.</typeparam>
 public abstract class EngineContract<TMaker> : IAsyncLifetime
-    where TMaker : IEngineMaker, new()
+    where TMaker : ITestEngineFactory, new()
 {
-    private readonly TMaker _maker = new();
+    private readonly TMaker _factory = new();
     private readonly List<EngineProbe> _probes = [];
 
     private protected TempFolder Folder { get; } = new();
@@ -34,7 +34,7 @@ public abstract class EngineContract<TMaker> : IAsyncLifetime
 
     private protected async Task<EngineProbe> StartAsync()
     {
-        var probe = new EngineProbe(await _maker.CreateAsync());
+        var probe = new EngineProbe(await _factory.CreateAsync());
         _probes.Add(probe);
         return probe;
     }
@@ -61,10 +61,10 @@ public abstract class EngineContract<TMaker> : IAsyncLifetime
         return priorities;
     }
 
-    private protected bool[] Pieces(params int[] here)
+    private protected bool[] Pieces(params int[] present)
     {
         var pieces = new bool[Torrent.Pieces];
-        foreach (var piece in here)
+        foreach (var piece in present)
             pieces[piece] = true;
         return pieces;
     }
@@ -72,6 +72,6 @@ public abstract class EngineContract<TMaker> : IAsyncLifetime
     private protected void AssertSameFiles(string folder)
     {
         foreach (var (path, content) in Torrent.Files)
-            Assert.True(File.ReadAllBytes(Torrent.PathOf(folder, path)).AsSpan().SequenceEqual(content), path);
+            Assert.True(File.ReadAllBytes(Torrent.GetPath(folder, path)).AsSpan().SequenceEqual(content), path);
     }
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Torrent;
 /// <summary>Contract for downloading from peers.</summary>
 /// <inheritdoc cref="EngineContract{TMaker}" path="/typeparam"/>
 public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
-    where TMaker : IEngineMaker, new()
+    where TMaker : ITestEngineFactory, new()
 {
     [Fact]
     public async Task Fetch_Everything_WritesTheSameFiles()
@@ -88,7 +88,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Fetch_FromOneThatHasHalf_AndOneThatHasTheOtherHalf_GetsAll()
+    public async Task Fetch_FromTwoPeersWithHalfEach_GetsAll()
     {
         var halves = Enumerable.Range(0, Torrent.Pieces).GroupBy(static piece => piece % 2).ToArray();
         var leecher = await StartAsync();
@@ -109,7 +109,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Fetch_PieceThatIsWrongAtItsSource_FailsAndIsNeverAnnounced()
+    public async Task Fetch_CorruptPiece_FailsAndIsNeverAnnounced()
     {
         Torrent.WriteTo(Folder.Make("liar"));
         Torrent.Corrupt(Folder.Make("liar"), 3);
@@ -126,7 +126,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Connect_NobodyListensThere_IsNoError()
+    public async Task Connect_ToClosedPort_DoesNotThrow()
     {
         var engine = await StartAsync();
         var key = await engine.AddAndCheckAsync(Spec("one"));
@@ -138,7 +138,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Limits_SetAndLifted_FetchingGoesOn()
+    public async Task RateLimit_SetThenRemoved_DownloadCompletes()
     {
         var seeder = await StartSeederAsync();
         var leecher = await StartAsync();
@@ -155,7 +155,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Pause_OfASeeder_StopsIt_AndEnds()
+    public async Task PausedSeeder_Disconnects_AndServesAgainWhenResumed()
     {
         var seeder = await StartSeederAsync();
         var leecher = await StartAsync();
@@ -170,7 +170,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
             () => "the paused seeder is still connected to its peer");
         Assert.Equal(TorrentState.Seeding, (await seeder.Engine.GetStatusAsync(key, default))!.State);
         await leecher.Engine.SetLimitsAsync(0, 0, default);
-        Assert.DoesNotContain(leecher.Events, happened => happened is TorrentFinished);
+        Assert.DoesNotContain(leecher.Events, e => e is TorrentFinished);
 
         await seeder.Engine.SetPausedAsync(false, default);
         await Eventually.True(
@@ -196,11 +196,11 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
                 continue;
             var content = Torrent.PieceBytes(piece).ToArray();
             var expected = wanted.Contains(piece) ? content : new byte[content.Length];
-            var there = File.ReadAllBytes(Torrent.PathOf(folder, file)).AsSpan();
-            there = there[Math.Min(offset, there.Length)..];
+            var onDisk = File.ReadAllBytes(Torrent.GetPath(folder, file)).AsSpan();
+            onDisk = onDisk[Math.Min(offset, onDisk.Length)..];
             // A file may end before a piece that was never written.
-            Assert.True(expected.AsSpan().StartsWith(there[..Math.Min(there.Length, expected.Length)])
-                && (there.Length >= expected.Length || !wanted.Contains(piece)), $"piece {piece} of {file}");
+            Assert.True(expected.AsSpan().StartsWith(onDisk[..Math.Min(onDisk.Length, expected.Length)])
+                && (onDisk.Length >= expected.Length || !wanted.Contains(piece)), $"piece {piece} of {file}");
         }
     }
 }

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Torrent;
 /// <summary>Contract for stored files (checks, flushes, read-only folders, removal) and for rejected calls.</summary>
 /// <inheritdoc cref="EngineContract{TMaker}" path="/typeparam"/>
 public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
-    where TMaker : IEngineMaker, new()
+    where TMaker : ITestEngineFactory, new()
 {
     [Fact]
     public async Task Recheck_ByteChanged_DropsThatPieceAndAnnouncesTheRestAgain()
@@ -18,30 +18,30 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
         await engine.WaitForAsync("a second check",
             events => events.Skip(before).OfType<TorrentChecked>().Any() ? engine : null);
 
-        var again = engine.Events.Skip(before).TakeWhile(static what => what is not TorrentChecked)
+        var again = engine.Events.Skip(before).TakeWhile(static e => e is not TorrentChecked)
             .OfType<PieceVerified>().Select(static piece => piece.Piece);
         Assert.Equal(Enumerable.Range(0, Torrent.Pieces).Where(static piece => piece != 6), again.Order());
         Assert.False((await engine.Engine.GetPiecesAsync(Torrent.Key, default))![6]);
     }
 
     [Fact]
-    public async Task Recheck_ByteChanged_IsHealedFromAPeer()
+    public async Task Recheck_ByteChanged_IsRepairedFromAPeer()
     {
         var seeder = await StartSeederAsync();
         Torrent.WriteTo(Folder.Make("hurt"));
-        var hurt = await StartAsync();
-        await hurt.AddAndCheckAsync(Spec("hurt"));
+        var damaged = await StartAsync();
+        await damaged.AddAndCheckAsync(Spec("hurt"));
         Torrent.Corrupt(Folder.Make("hurt"), 6);
-        await hurt.Engine.RecheckAsync(Torrent.Key, default);
-        await WaitForSecondCheckAsync(hurt);
+        await damaged.Engine.RecheckAsync(Torrent.Key, default);
+        await WaitForSecondCheckAsync(damaged);
 
-        await hurt.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
-        await hurt.WaitForAsync("second verification of piece 6",
-            _ => hurt.Verified(Torrent.Key).Count(static piece => piece == 6) == 2 ? hurt : null);
-        await hurt.Engine.FlushAsync(Torrent.Key, default);
+        await damaged.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
+        await damaged.WaitForAsync("second verification of piece 6",
+            _ => damaged.Verified(Torrent.Key).Count(static piece => piece == 6) == 2 ? damaged : null);
+        await damaged.Engine.FlushAsync(Torrent.Key, default);
 
         AssertSameFiles(Folder.Make("hurt"));
-        var status = (await hurt.Engine.GetStatusAsync(Torrent.Key, default))!;
+        var status = (await damaged.Engine.GetStatusAsync(Torrent.Key, default))!;
         Assert.InRange(status.TotalDownloadedBytes, 1, 2 * Torrent.PieceLength);
     }
 
@@ -92,7 +92,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Flush_ManyAtOnce_AllEnd()
+    public async Task Flush_ManyConcurrently_AllComplete()
     {
         var engine = await StartSeederAsync();
 
@@ -101,24 +101,24 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task ReadOnly_FilesMissing_NothingIsMadeAndNothingFetched()
+    public async Task ReadOnly_FilesMissing_CreatesAndFetchesNothing()
     {
         var seeder = await StartSeederAsync();
         var folder = Folder.Make("place");
         Torrent.WriteTo(folder);
-        File.Delete(Torrent.PathOf(folder, "weights-1.safetensors"));
-        File.Delete(Torrent.PathOf(folder, "empty.txt"));
+        File.Delete(Torrent.GetPath(folder, "weights-1.safetensors"));
+        File.Delete(Torrent.GetPath(folder, "empty.txt"));
         Directory.Delete(Path.Combine(folder, Torrent.Name, "nested"), recursive: true);
         var before = TempFolder.Snapshot(folder);
         var engine = await StartAsync();
 
         var key = await engine.AddAndCheckAsync(Spec("place") with { ReadOnly = true });
-        var there = (await engine.Engine.GetPiecesAsync(key, default))!.Count(static here => here);
+        var presentCount = (await engine.Engine.GetPiecesAsync(key, default))!.Count(static present => present);
         // The leecher downloads the existing pieces and then the rest, so it is a peer that could fill the gaps.
         var leecher = await StartAsync();
         await leecher.AddAndCheckAsync(Spec("leecher"));
         await leecher.Engine.ConnectPeerAsync(key, engine.Address, default);
-        await leecher.WaitForPiecesAsync(key, there);
+        await leecher.WaitForPiecesAsync(key, presentCount);
         await leecher.Engine.ConnectPeerAsync(key, seeder.Address, default);
         await leecher.WaitForAsync<TorrentFinished>("all pieces");
         await engine.Engine.ConnectPeerAsync(key, seeder.Address, default);
@@ -130,7 +130,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
         Assert.Equal(0, (await engine.Engine.GetStatusAsync(key, default))!.TotalDownloadedBytes);
         Assert.Equal(Torrent.Files["config.json"].Length + Torrent.Files["weights-2.safetensors"].Length,
             (await engine.Engine.GetPiecesAsync(key, default))!
-                .Select((here, piece) => here ? Torrent.PieceBytes(piece).Length : 0).Sum());
+                .Select((present, piece) => present ? Torrent.PieceBytes(piece).Length : 0).Sum());
     }
 
     [Fact]
@@ -157,12 +157,12 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task ReadOnly_FileVanishesOrShrinks_IsReportedAndNotMadeAgain(bool shrinks)
+    public async Task ReadOnly_FileVanishesOrShrinks_IsReportedAndNotRecreated(bool shrinks)
     {
         var seeder = await StartSeederAsync();
         // A flush closes the files, so the next read has to reopen them.
         await seeder.Engine.FlushAsync(Torrent.Key, default);
-        var file = Torrent.PathOf(Folder.Make("seeder"), "weights-2.safetensors");
+        var file = Torrent.GetPath(Folder.Make("seeder"), "weights-2.safetensors");
         if (shrinks)
             using (var open = File.Open(file, FileMode.Open))
                 open.SetLength(10);
@@ -190,7 +190,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     {
         var seeder = await StartSeederAsync();
         await seeder.Engine.FlushAsync(Torrent.Key, default);
-        File.Delete(Torrent.PathOf(Folder.Make("seeder"), "weights-2.safetensors"));
+        File.Delete(Torrent.GetPath(Folder.Make("seeder"), "weights-2.safetensors"));
         var leecher = await StartAsync();
         await leecher.AddAndCheckAsync(Spec("leecher"));
         await leecher.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
@@ -207,7 +207,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Calls_UnknownTorrent_AreRefusedByName()
+    public async Task Calls_UnknownTorrent_AreRejectedWithItsKey()
     {
         var engine = (await StartAsync()).Engine;
         var key = Torrent.Key;
@@ -231,7 +231,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Calls_ValuesOutOfRange_AreRefused()
+    public async Task Calls_ValuesOutOfRange_AreRejected()
     {
         var engine = await StartAsync();
         var key = await engine.AddAndCheckAsync(Spec("one"));
@@ -249,7 +249,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Counters_OfAnyEngine_HaveNames()
+    public async Task Counters_AreNotEmpty()
     {
         var engine = await StartAsync();
 
@@ -278,10 +278,10 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     {
         var (file, offset) = Torrent.Locate(piece);
         var expected = Torrent.PieceBytes(piece).Span;
-        using var open = File.OpenRead(Torrent.PathOf(folder, file));
-        var there = new byte[expected.Length];
+        using var open = File.OpenRead(Torrent.GetPath(folder, file));
+        var actual = new byte[expected.Length];
         open.Position = offset;
-        open.ReadExactly(there);
-        Assert.True(expected.SequenceEqual(there), $"piece {piece} of {file} is not on disk");
+        open.ReadExactly(actual);
+        Assert.True(expected.SequenceEqual(actual), $"piece {piece} of {file} is not on disk");
     }
 }

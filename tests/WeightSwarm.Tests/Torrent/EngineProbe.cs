@@ -13,7 +13,7 @@ internal sealed class EngineProbe : IAsyncDisposable
 
     private readonly List<TorrentEvent> _events = [];
     private readonly Task _reading;
-    private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _eventArrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public EngineProbe(ITorrentEngine engine)
     {
@@ -40,7 +40,7 @@ internal sealed class EngineProbe : IAsyncDisposable
     public Task<T> WaitForAsync<T>(string what, Func<T, bool>? match = null) where T : TorrentEvent =>
         WaitForAsync(what, events => events.OfType<T>().FirstOrDefault(found => match is null || match(found)));
 
-    public async Task<T> WaitForAsync<T>(string what, Func<IReadOnlyList<TorrentEvent>, T?> look) where T : class
+    public async Task<T> WaitForAsync<T>(string what, Func<IReadOnlyList<TorrentEvent>, T?> find) where T : class
     {
         T? found = null;
         await Eventually.True(
@@ -48,9 +48,10 @@ internal sealed class EngineProbe : IAsyncDisposable
             {
                 if (_reading.IsFaulted)
                     await _reading;
-                return (found = look(Events)) is not null;
+                return (found = find(Events)) is not null;
             },
-            _timeout, () => $"no {what}. Saw: {string.Join("; ", Events)}. {StatesAsync().GetAwaiter().GetResult()}");
+            _timeout,
+            () => $"no {what}. Saw: {string.Join("; ", Events)}. {DescribeStatesAsync().GetAwaiter().GetResult()}");
         return found!;
     }
 
@@ -75,19 +76,20 @@ internal sealed class EngineProbe : IAsyncDisposable
 
     private async Task ReadAsync()
     {
-        await foreach (var what in Engine.ReadEventsAsync(default))
+        await foreach (var torrentEvent in Engine.ReadEventsAsync(default))
         {
-            TaskCompletionSource news;
+            TaskCompletionSource arrived;
             lock (_events)
             {
-                _events.Add(what);
-                (news, _news) = (_news, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+                _events.Add(torrentEvent);
+                (arrived, _eventArrived) =
+                    (_eventArrived, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
             }
-            news.SetResult();
+            arrived.SetResult();
         }
     }
 
-    private async Task<string> StatesAsync()
+    private async Task<string> DescribeStatesAsync()
     {
         var states = new List<string>();
         foreach (var key in Events.Select(static what => what.Key).Distinct())

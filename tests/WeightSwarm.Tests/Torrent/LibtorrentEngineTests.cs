@@ -8,14 +8,14 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-public sealed class LibtorrentAddingTests : EngineAddingContract<LibtorrentMaker>;
+public sealed class LibtorrentAddingTests : EngineAddingContract<LibtorrentTestFactory>;
 
-public sealed class LibtorrentFetchingTests : EngineFetchingContract<LibtorrentMaker>;
+public sealed class LibtorrentFetchingTests : EngineFetchingContract<LibtorrentTestFactory>;
 
-public sealed class LibtorrentKeepingTests : EngineKeepingContract<LibtorrentMaker>;
+public sealed class LibtorrentKeepingTests : EngineKeepingContract<LibtorrentTestFactory>;
 
 /// <summary>Creates the libtorrent engines that daemons use.</summary>
-public sealed class LibtorrentMaker : IEngineMaker
+public sealed class LibtorrentTestFactory : ITestEngineFactory
 {
     internal static TorrentEngineOptions Options { get; } = new()
     {
@@ -27,9 +27,9 @@ public sealed class LibtorrentMaker : IEngineMaker
 }
 
 /// <summary>Behaviour specific to libtorrent, beyond the contracts.</summary>
-public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
+public sealed class LibtorrentEngineTests : EngineContract<LibtorrentTestFactory>
 {
-    private static TorrentEngineOptions Options => LibtorrentMaker.Options;
+    private static TorrentEngineOptions Options => LibtorrentTestFactory.Options;
 
     [Fact]
     public async Task Create_PortTaken_NamesTheAddress()
@@ -45,7 +45,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     }
 
     [Fact]
-    public async Task Create_AddressOfAnotherMachine_IsRefused()
+    public async Task Create_AddressOfAnotherMachine_IsRejected()
     {
         var address = new IPEndPoint(IPAddress.Parse("203.0.113.77"), 0);
 
@@ -56,14 +56,14 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     }
 
     [Fact]
-    public async Task Create_InternetOnLoopback_IsRefused()
+    public async Task Create_InternetOnLoopback_IsRejected()
     {
         await Assert.ThrowsAsync<TorrentEngineException>(
             () => LibtorrentEngine.CreateAsync(Options with { UsesInternet = true }));
     }
 
     [Fact]
-    public async Task Create_WithASettingThatIsNone_NamesIt()
+    public async Task Create_WithUnknownSetting_NamesIt()
     {
         var error = await Assert.ThrowsAsync<TorrentEngineException>(
             () => LibtorrentEngine.CreateAsync(Options with { Settings = ["aio_threads=2", "no_such_thing=1"] }));
@@ -95,7 +95,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     }
 
     [Fact]
-    public async Task Calls_AfterDispose_AreRefused()
+    public async Task Calls_AfterDispose_Throw()
     {
         var engine = await LibtorrentEngine.CreateAsync(Options);
         await engine.DisposeAsync();
@@ -105,7 +105,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     }
 
     [Fact]
-    public async Task Add_HybridWithoutV1Pieces_IsRefused()
+    public async Task Add_HybridWithoutV1Pieces_IsRejected()
     {
         // libtorrent 2.0.8 would read out of bounds.
         await using var engine = await LibtorrentEngine.CreateAsync(Options);
@@ -121,7 +121,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     }
 
     [Fact]
-    public void Describe_MetainfoThatRefersToOtherTorrents_IsRefused()
+    public void Describe_MetainfoThatRefersToOtherTorrents_IsRejected()
     {
         // libtorrent would hard-link the other torrents' files.
         var metainfo = Edit("6:pieces", keepsKey: true, insert: $"7:similarl20:{new string('x', 20)}e");
@@ -159,19 +159,19 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
         await leecher.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
         await leecher.WaitForAsync<TorrentFinished>("all pieces");
 
-        Assert.Throws<NullReferenceException>(static () => { LengthOf(null!); });
+        Assert.Throws<NullReferenceException>(static () => { GetLength(null!); });
     }
 
     [Fact]
-    public async Task Peers_WhileConnected_ShowTheOther()
+    public async Task GetPeers_WhileConnected_ListsThePeer()
     {
         var seeder = await StartSeederAsync();
         await using var leecher = await LibtorrentEngine.CreateAsync(Options);
         var key = await leecher.AddAsync(Spec("leecher"), default);
         await leecher.SetLimitsAsync( 0, 10_000, default);
         await leecher.ConnectPeerAsync(key, seeder.Address, default);
-        await foreach (var what in leecher.ReadEventsAsync(default))
-            if (what is PieceVerified)
+        await foreach (var torrentEvent in leecher.ReadEventsAsync(default))
+            if (torrentEvent is PieceVerified)
                 break;
 
         var peers = await leecher.GetPeersAsync(key, default);
@@ -187,7 +187,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static int LengthOf(string text) => text.Length;
+    private static int GetLength(string text) => text.Length;
 
     // Returns the metainfo with one string entry of its info dictionary removed or kept, and text inserted after it.
     private byte[] Edit(string name, bool keepsKey, string insert)

@@ -2,14 +2,14 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-public sealed class SimulatedAddingTests : EngineAddingContract<SimulatedMaker>;
+public sealed class SimulatedAddingTests : EngineAddingContract<SimulatedTestFactory>;
 
-public sealed class SimulatedFetchingTests : EngineFetchingContract<SimulatedMaker>;
+public sealed class SimulatedFetchingTests : EngineFetchingContract<SimulatedTestFactory>;
 
-public sealed class SimulatedKeepingTests : EngineKeepingContract<SimulatedMaker>;
+public sealed class SimulatedKeepingTests : EngineKeepingContract<SimulatedTestFactory>;
 
 /// <summary>Creates engines that communicate in memory.</summary>
-public sealed class SimulatedMaker : IEngineMaker
+public sealed class SimulatedTestFactory : ITestEngineFactory
 {
     private readonly SimulatedSwarm _swarm = new();
 

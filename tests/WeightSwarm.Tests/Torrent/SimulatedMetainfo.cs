@@ -44,7 +44,7 @@ internal sealed class SimulatedMetainfo
     }
 
     /// <summary>Returns the file ranges that make up a piece, in order.</summary>
-    public IEnumerable<(SimulatedFile File, long Offset, int Length)> PartsOf(int piece)
+    public IEnumerable<(SimulatedFile File, long Offset, int Length)> GetRanges(int piece)
     {
         var start = (long)piece * PieceLength;
         var end = Math.Min(start + PieceLength, TotalLength);
@@ -57,10 +57,10 @@ internal sealed class SimulatedMetainfo
         }
     }
 
-    public int PayloadOf(int piece) =>
-        PartsOf(piece).Where(static part => !part.File.Pad).Sum(static part => part.Length);
+    public int GetPayloadBytes(int piece) =>
+        GetRanges(piece).Where(static part => !part.File.Pad).Sum(static part => part.Length);
 
-    public bool IsRight(int piece, ReadOnlySpan<byte> bytes) =>
+    public bool MatchesHash(int piece, ReadOnlySpan<byte> bytes) =>
         Sha1.Compute(bytes).AsSpan().SequenceEqual(_hashes.AsSpan(piece * Sha1.Size, Sha1.Size));
 
     private static List<SimulatedFile> ReadFiles(Dictionary<string, object> info)

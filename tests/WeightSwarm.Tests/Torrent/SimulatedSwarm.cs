@@ -48,10 +48,10 @@ internal sealed class SimulatedSwarm
     }
 
     /// <summary>Returns the engines connected to the given one for a torrent.</summary>
-    public IEnumerable<SimulatedTorrentEngine> PeersOf(SimulatedTorrentEngine engine, string key) =>
+    public IEnumerable<SimulatedTorrentEngine> GetPeers(SimulatedTorrentEngine engine, string key) =>
         _engines.Where(other => other != engine && !engine.IsPaused && !other.IsPaused
             && (engine.Knows(key, other) || other.Knows(key, engine))
-            && other.Torrent(key) is { Error.Length: 0 });
+            && other.GetTorrent(key) is { Error.Length: 0 });
 
     /// <summary>Transfers pieces until no engine wants a piece that one of its peers has.</summary>
     public void Run()
@@ -68,12 +68,13 @@ internal sealed class SimulatedSwarm
     private bool TryMoveOne(SimulatedTorrentEngine engine)
     {
         foreach (var torrent in engine.Torrents)
-            foreach (var piece in torrent.Missing())
-                foreach (var peer in PeersOf(engine, torrent.Key))
+            foreach (var piece in torrent.GetMissingPieces())
+                foreach (var peer in GetPeers(engine, torrent.Key))
                 {
-                    if (torrent.Refused.Contains((peer.ListenPort, piece)) || !peer.Torrent(torrent.Key)!.Have[piece])
+                    if (torrent.Rejected.Contains((peer.ListenPort, piece))
+                        || !peer.GetTorrent(torrent.Key)!.Have[piece])
                         continue;
-                    if (peer.Torrent(torrent.Key)!.Serve(piece) is { } bytes)
+                    if (peer.GetTorrent(torrent.Key)!.Serve(piece) is { } bytes)
                         torrent.Receive(peer.ListenPort, piece, bytes);
                     return engine.Moved = true;
                 }

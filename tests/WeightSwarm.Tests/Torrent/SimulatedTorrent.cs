@@ -31,20 +31,20 @@ internal sealed class SimulatedTorrent
     public string Error { get; private set; } = "";
     public long Downloaded { get; private set; }
     public long Uploaded { get; private set; }
-    public HashSet<(int Peer, int Piece)> Refused { get; } = [];
+    public HashSet<(int Peer, int Piece)> Rejected { get; } = [];
     public List<int> Urgent { get; } = [];
 
     public byte[] ResumeData =>
-        [.. Convert.FromHexString(Key), .. Have.Select(static here => here ? (byte)1 : (byte)0)];
+        [.. Convert.FromHexString(Key), .. Have.Select(static present => present ? (byte)1 : (byte)0)];
 
     public void Start()
     {
         if (!ReadOnly)
             foreach (var file in Metainfo.Files.Where(static file => file.Length == 0))
                 OpenForWriting(file).Dispose();
-        var vouched = Vouched();
-        if (vouched is not null && AllThere(vouched))
-            Have = vouched;
+        var trusted = GetTrustedPieces();
+        if (trusted is not null && AreAllOnDisk(trusted))
+            Have = trusted;
         else
             HashAll();
         EndCheck();
@@ -59,7 +59,7 @@ internal sealed class SimulatedTorrent
     }
 
     /// <summary>Returns the pieces to request, most urgent first.</summary>
-    public IEnumerable<int> Missing() => ReadOnly || Error.Length > 0
+    public IEnumerable<int> GetMissingPieces() => ReadOnly || Error.Length > 0
         ? []
         : Enumerable.Range(0, Metainfo.Pieces).Where(piece => !Have[piece] && Priorities[piece] > 0)
             .OrderByDescending(Urgent.Contains).ThenByDescending(piece => Priorities[piece]);
@@ -71,16 +71,16 @@ internal sealed class SimulatedTorrent
         if (broken is not null)
             Stop(broken, message);
         else
-            Uploaded += Metainfo.PayloadOf(piece);
+            Uploaded += Metainfo.GetPayloadBytes(piece);
         return broken is null ? bytes : null;
     }
 
     public void Receive(int peer, int piece, byte[] bytes)
     {
-        Downloaded += Metainfo.PayloadOf(piece);
-        if (!Metainfo.IsRight(piece, bytes))
+        Downloaded += Metainfo.GetPayloadBytes(piece);
+        if (!Metainfo.MatchesHash(piece, bytes))
         {
-            Refused.Add((peer, piece));
+            Rejected.Add((peer, piece));
             _publish(new PieceFailed(Key, piece));
             return;
         }
@@ -100,17 +100,19 @@ internal sealed class SimulatedTorrent
         _finished = !missing;
     }
 
-    public TorrentStatus Status(int peers)
+    public TorrentStatus GetStatus(int peers)
     {
         var wanted = Enumerable.Range(0, Metainfo.Pieces).Where(piece => Priorities[piece] > 0).ToList();
         var state = Error.Length > 0 ? TorrentState.Error
-            : Have.All(static here => here) ? TorrentState.Seeding
+            : Have.All(static present => present) ? TorrentState.Seeding
             : wanted.All(piece => Have[piece]) ? TorrentState.Finished : TorrentState.Downloading;
-        return new TorrentStatus(Key, state, Error, peers, 0, 0, wanted.Sum(piece => (long)Metainfo.PayloadOf(piece)),
-            wanted.Where(piece => Have[piece]).Sum(piece => (long)Metainfo.PayloadOf(piece)), Downloaded, Uploaded);
+        return new TorrentStatus(
+            Key, state, Error, peers, 0, 0, wanted.Sum(piece => (long)Metainfo.GetPayloadBytes(piece)),
+            wanted.Where(piece => Have[piece]).Sum(piece => (long)Metainfo.GetPayloadBytes(piece)), Downloaded,
+            Uploaded);
     }
 
-    private bool[]? Vouched()
+    private bool[]? GetTrustedPieces()
     {
         if (_spec.VerifiedPieces.Count > 0)
             return [.. _spec.VerifiedPieces];
@@ -120,12 +122,12 @@ internal sealed class SimulatedTorrent
         var resume = _spec.ResumeData.Span;
         if (resume.Length != key.Length + Metainfo.Pieces || !resume.StartsWith(key))
             throw new TorrentEngineException($"The resume data does not belong to torrent {Key}.");
-        return [.. resume[key.Length..].ToArray().Select(static here => here != 0)];
+        return [.. resume[key.Length..].ToArray().Select(static present => present != 0)];
     }
 
-    private bool AllThere(bool[] pieces) => Enumerable.Range(0, Metainfo.Pieces).Where(piece => pieces[piece])
-        .SelectMany(Metainfo.PartsOf).Where(static part => !part.File.Pad)
-        .All(part => new FileInfo(PathOf(part.File)) is { Exists: true } file
+    private bool AreAllOnDisk(bool[] pieces) => Enumerable.Range(0, Metainfo.Pieces).Where(piece => pieces[piece])
+        .SelectMany(Metainfo.GetRanges).Where(static part => !part.File.Pad)
+        .All(part => new FileInfo(GetPath(part.File)) is { Exists: true } file
             && file.Length >= part.Offset + part.Length);
 
     private void HashAll()
@@ -133,7 +135,7 @@ internal sealed class SimulatedTorrent
         for (var piece = 0; piece < Metainfo.Pieces; piece++)
         {
             var bytes = Read(piece, out var broken, out _);
-            Have[piece] = broken is null && Metainfo.IsRight(piece, bytes);
+            Have[piece] = broken is null && Metainfo.MatchesHash(piece, bytes);
         }
     }
 
@@ -151,7 +153,7 @@ internal sealed class SimulatedTorrent
     {
         var bytes = new List<byte>();
         (broken, message) = (null, "");
-        foreach (var (file, offset, length) in Metainfo.PartsOf(piece))
+        foreach (var (file, offset, length) in Metainfo.GetRanges(piece))
         {
             var part = new byte[length];
             try
@@ -161,7 +163,7 @@ internal sealed class SimulatedTorrent
             }
             catch (IOException error)
             {
-                (broken, message) = (PathOf(file), error.Message);
+                (broken, message) = (GetPath(file), error.Message);
             }
             bytes.AddRange(part);
         }
@@ -170,7 +172,7 @@ internal sealed class SimulatedTorrent
 
     private void ReadPart(SimulatedFile file, long offset, byte[] part)
     {
-        using var open = File.OpenRead(PathOf(file));
+        using var open = File.OpenRead(GetPath(file));
         open.Position = offset;
         open.ReadExactly(part);
     }
@@ -178,7 +180,7 @@ internal sealed class SimulatedTorrent
     private bool TryWrite(int piece, byte[] bytes)
     {
         var at = 0;
-        foreach (var (file, offset, length) in Metainfo.PartsOf(piece))
+        foreach (var (file, offset, length) in Metainfo.GetRanges(piece))
         {
             at += length;
             if (file.Pad)
@@ -192,7 +194,7 @@ internal sealed class SimulatedTorrent
             }
             catch (IOException error)
             {
-                Stop(PathOf(file), error.Message);
+                Stop(GetPath(file), error.Message);
                 return false;
             }
         }
@@ -201,8 +203,8 @@ internal sealed class SimulatedTorrent
 
     private FileStream OpenForWriting(SimulatedFile file)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(PathOf(file))!);
-        return File.OpenWrite(PathOf(file));
+        Directory.CreateDirectory(Path.GetDirectoryName(GetPath(file))!);
+        return File.OpenWrite(GetPath(file));
     }
 
     private void Stop(string file, string message)
@@ -211,5 +213,5 @@ internal sealed class SimulatedTorrent
         _publish(new TorrentFileError(Key, file, message, NoSpace: false));
     }
 
-    private string PathOf(SimulatedFile file) => Path.Combine(_spec.SaveFolder, file.Path);
+    private string GetPath(SimulatedFile file) => Path.Combine(_spec.SaveFolder, file.Path);
 }

@@ -28,7 +28,7 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
     public bool IsPaused { get; private set; }
     public IReadOnlyCollection<SimulatedTorrent> Torrents => _torrents.Values;
 
-    public SimulatedTorrent? Torrent(string key) => _torrents.GetValueOrDefault(key);
+    public SimulatedTorrent? GetTorrent(string key) => _torrents.GetValueOrDefault(key);
 
     public bool Knows(string key, SimulatedTorrentEngine other) => _known.Contains((key, other.ListenPort));
 
@@ -47,8 +47,8 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
                 $"{spec.VerifiedPieces.Count} verification flags for {metainfo.Pieces} pieces.");
         if (_torrents.ContainsKey(metainfo.Key))
             return metainfo.Key;
-        var torrent = new SimulatedTorrent(metainfo, spec, what =>
-            _events.Writer.TryWrite(what with { AdditionId = spec.AdditionId }));
+        var torrent = new SimulatedTorrent(metainfo, spec, torrentEvent =>
+            _events.Writer.TryWrite(torrentEvent with { AdditionId = spec.AdditionId }));
         torrent.Start();
         _torrents[metainfo.Key] = torrent;
         return metainfo.Key;
@@ -82,15 +82,15 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
     public Task RemoveWebSeedAsync(string key, Uri url, CancellationToken cancellation) => Task.CompletedTask;
 
     public Task<TorrentStatus?> GetStatusAsync(string key, CancellationToken cancellation) =>
-        Run(() => Torrent(key)?.Status(_swarm.PeersOf(this, key).Count()));
+        Run(() => GetTorrent(key)?.GetStatus(_swarm.GetPeers(this, key).Count()));
 
     public Task<bool[]?> GetPiecesAsync(string key, CancellationToken cancellation) =>
-        Run(() => (bool[]?)Torrent(key)?.Have.Clone());
+        Run(() => (bool[]?)GetTorrent(key)?.Have.Clone());
 
-    public Task FlushAsync(string key, CancellationToken cancellation) => Run(() => FindSound(key));
+    public Task FlushAsync(string key, CancellationToken cancellation) => Run(() => FindRunning(key));
 
     public Task<byte[]> SaveResumeDataAsync(string key, CancellationToken cancellation) =>
-        Run(() => FindSound(key).ResumeData);
+        Run(() => FindRunning(key).ResumeData);
 
     public Task RecheckAsync(string key, CancellationToken cancellation) => Run(() =>
     {
@@ -153,9 +153,9 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
     }
 
     private SimulatedTorrent Find(string key) =>
-        Torrent(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
+        GetTorrent(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
 
-    private SimulatedTorrent FindSound(string key) => Find(key) is { Error.Length: 0 } torrent
+    private SimulatedTorrent FindRunning(string key) => Find(key) is { Error.Length: 0 } torrent
         ? torrent
         : throw new TorrentEngineException($"Torrent {key} has stopped: {Find(key).Error}");
 

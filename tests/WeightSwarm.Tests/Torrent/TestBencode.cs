@@ -21,23 +21,23 @@ internal sealed class TestBencode
         var raw = new Dictionary<string, ReadOnlyMemory<byte>>();
         while (bytes[reader._at] != 'e')
         {
-            var name = Encoding.UTF8.GetString((byte[])reader.Value());
+            var name = Encoding.UTF8.GetString((byte[])reader.ReadValue());
             var start = reader._at;
-            root[name] = reader.Value();
+            root[name] = reader.ReadValue();
             raw[name] = bytes.AsMemory(start, reader._at - start);
         }
         return (root, raw);
     }
 
-    private object Value() => (char)_bytes[_at] switch
+    private object ReadValue() => (char)_bytes[_at] switch
     {
-        'i' => Number('e', 1),
-        'l' => List(),
-        'd' => Dictionary(),
-        _ => Text(),
+        'i' => ReadNumber('e', 1),
+        'l' => ReadList(),
+        'd' => ReadDictionary(),
+        _ => ReadString(),
     };
 
-    private long Number(char end, int skip)
+    private long ReadNumber(char end, int skip)
     {
         _at += skip;
         var start = _at;
@@ -46,29 +46,29 @@ internal sealed class TestBencode
         return long.Parse(_bytes.AsSpan(start, _at++ - start), CultureInfo.InvariantCulture);
     }
 
-    private byte[] Text()
+    private byte[] ReadString()
     {
-        var length = (int)Number(':', 0);
+        var length = (int)ReadNumber(':', 0);
         _at += length;
         return _bytes[(_at - length).._at];
     }
 
-    private List<object> List()
+    private List<object> ReadList()
     {
         var list = new List<object>();
         for (_at++; _bytes[_at] != 'e';)
-            list.Add(Value());
+            list.Add(ReadValue());
         _at++;
         return list;
     }
 
-    private Dictionary<string, object> Dictionary()
+    private Dictionary<string, object> ReadDictionary()
     {
         var dictionary = new Dictionary<string, object>();
         for (_at++; _bytes[_at] != 'e';)
         {
-            var name = Encoding.UTF8.GetString(Text());
-            dictionary[name] = Value();
+            var name = Encoding.UTF8.GetString(ReadString());
+            dictionary[name] = ReadValue();
         }
         _at++;
         return dictionary;

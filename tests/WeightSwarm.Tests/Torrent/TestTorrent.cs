@@ -14,7 +14,7 @@ internal sealed class TestTorrent
         Name = name;
         PieceLength = pieceLength;
         Files = files;
-        Metainfo = LibtorrentMetainfo.Create(name, pieceLength, NewFiles(), V1Hashes());
+        Metainfo = LibtorrentMetainfo.Create(name, pieceLength, CreateFileList(), ComputeV1Hashes());
         Key = LibtorrentMetainfo.Describe(Metainfo).Key;
     }
 
@@ -23,15 +23,15 @@ internal sealed class TestTorrent
     public SortedDictionary<string, byte[]> Files { get; }
     public byte[] Metainfo { get; }
     public string Key { get; }
-    public int Pieces => Files.Values.Sum(PiecesOf);
+    public int Pieces => Files.Values.Sum(CountPieces);
     public long Bytes => Files.Values.Sum(static content => (long)content.Length);
 
     /// <summary>Two files of several pieces, a small one in nested folders, and an empty one.</summary>
-    public static TestTorrent Typical(int seed, string name = "model") => Make(seed, name, LeafLength * 2,
+    public static TestTorrent Typical(int seed, string name = "model") => Create(seed, name, LeafLength * 2,
         ("config.json", 700), ("empty.txt", 0), ("nested/deep/tokenizer.bin", 33_000),
         ("weights-1.safetensors", 300_000), ("weights-2.safetensors", 262_144));
 
-    public static TestTorrent Make(int seed, string name, int pieceLength, params (string Path, int Length)[] files)
+    public static TestTorrent Create(int seed, string name, int pieceLength, params (string Path, int Length)[] files)
     {
         var random = new Random(seed);
         var contents = new SortedDictionary<string, byte[]>(StringComparer.Ordinal);
@@ -48,19 +48,19 @@ internal sealed class TestTorrent
     {
         foreach (var (path, content) in Files)
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(PathOf(folder, path))!);
-            File.WriteAllBytes(PathOf(folder, path), content);
+            Directory.CreateDirectory(Path.GetDirectoryName(GetPath(folder, path))!);
+            File.WriteAllBytes(GetPath(folder, path), content);
         }
     }
 
-    public string PathOf(string folder, string file) => Path.Combine(folder, Name, file);
+    public string GetPath(string folder, string file) => Path.Combine(folder, Name, file);
 
     /// <summary>Returns the file and offset at which a piece starts.</summary>
     public (string File, int Offset) Locate(int piece)
     {
         foreach (var (path, content) in Files)
         {
-            var pieces = PiecesOf(content);
+            var pieces = CountPieces(content);
             if (piece < pieces)
                 return (path, piece * PieceLength);
             piece -= pieces;
@@ -72,7 +72,7 @@ internal sealed class TestTorrent
     public void Corrupt(string folder, int piece)
     {
         var (path, offset) = Locate(piece);
-        using var file = File.Open(PathOf(folder, path), FileMode.Open, FileAccess.ReadWrite);
+        using var file = File.Open(GetPath(folder, path), FileMode.Open, FileAccess.ReadWrite);
         file.Position = offset;
         var value = file.ReadByte();
         file.Position = offset;
@@ -86,12 +86,12 @@ internal sealed class TestTorrent
         return Files[path].AsMemory(offset, Math.Min(PieceLength, Files[path].Length - offset));
     }
 
-    private int PiecesOf(byte[] content) => (content.Length + PieceLength - 1) / PieceLength;
+    private int CountPieces(byte[] content) => (content.Length + PieceLength - 1) / PieceLength;
 
-    private List<NewMetainfoFile> NewFiles() =>
-        [.. Files.Select(file => new NewMetainfoFile(file.Key, file.Value.Length, PieceLayer(file.Value)))];
+    private List<NewMetainfoFile> CreateFileList() =>
+        [.. Files.Select(file => new NewMetainfoFile(file.Key, file.Value.Length, ComputePieceLayer(file.Value)))];
 
-    private byte[] V1Hashes()
+    private byte[] ComputeV1Hashes()
     {
         var hashes = new List<byte>();
         var padded = new byte[PieceLength];
@@ -105,7 +105,7 @@ internal sealed class TestTorrent
     }
 
     // BEP 52: 16 KiB leaves, padded with zero hashes to a full piece, or to a power of two for a one-piece file.
-    private byte[] PieceLayer(byte[] content)
+    private byte[] ComputePieceLayer(byte[] content)
     {
         var layer = new List<byte>();
         for (var start = 0; start < content.Length; start += PieceLength)
@@ -115,12 +115,12 @@ internal sealed class TestTorrent
             var width = content.Length > PieceLength
                 ? PieceLength / LeafLength
                 : (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)leaves);
-            layer.AddRange(Root(piece, width));
+            layer.AddRange(ComputeRoot(piece, width));
         }
         return [.. layer];
     }
 
-    private static byte[] Root(ReadOnlySpan<byte> piece, int width)
+    private static byte[] ComputeRoot(ReadOnlySpan<byte> piece, int width)
     {
         var nodes = new byte[width][];
         for (var leaf = 0; leaf < width; leaf++)

@@ -98,7 +98,7 @@ internal sealed class GgufTensors(ulong count, bool isWide, uint alignment, long
         if (offset < minEnd) return $"'{name}' starts at data offset {offset}, before the end of '{_last.Name}'";
         return _last.IsSized
             ? $"'{name}' starts at data offset {offset}, but '{_last.Name}' ends at {_last.End}; ggml rejects such a " +
-                $"gap"
+                "gap"
             : null;
     }
 

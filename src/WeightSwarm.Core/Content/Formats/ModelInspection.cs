@@ -163,6 +163,7 @@ public sealed record ModelInspection(
             if (byPath.TryGetValue(shard.File, out var file) && file is { Kind: ModelFileKind.Safetensors, Error: null }
                 && file.Tensors.Tensors != shard.Tensors)
                 yield return string.Create(CultureInfo.InvariantCulture,
-                    $"'{shard.File}' has {Plural.Format(file.Tensors.Tensors, "tensor")}, but the index lists {shard.Tensors}");
+                    $"'{shard.File}' has {Plural.Format(file.Tensors.Tensors, "tensor")}, but the index lists " +
+                    $"{shard.Tensors}");
     }
 }

@@ -52,7 +52,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
 
     /// <summary>The reason the pickle is dangerous to load, or null if none was found.</summary>
     public string? Danger => SuspiciousImports.Length > 0
-        ? $"it imports " +
+        ? "it imports " +
             $"{string.Join(", ", SuspiciousImports.Take(5))}{(SuspiciousImports.Length > 5 ? " and more" : "")}"
         : _machine.AnalysisFailure;
 

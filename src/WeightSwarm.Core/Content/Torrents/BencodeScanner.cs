@@ -24,7 +24,8 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
             else ReadValue();
         }
         while (_error is null && _depth > 0);
-        if (_error is null && _position != _bytes.Length) Fail($"{Plural.Format(_bytes.Length - _position, "extra byte")} after the value");
+        if (_error is null && _position != _bytes.Length)
+            Fail($"{Plural.Format(_bytes.Length - _position, "extra byte")} after the value");
         return _error;
     }
 

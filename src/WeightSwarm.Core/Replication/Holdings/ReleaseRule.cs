@@ -165,7 +165,7 @@ internal sealed class ReleaseRule(NodeId self, Timings timings, SplitMix64 rando
         var ageMs = now.UnixMs - release.Ticket.IssuedMs;
         return ageMs < -timings.ClockSkewMs
             || ageMs > timings.ReleaseWaitMs + timings.ProofValidityMs + timings.ClockSkewMs
-            ? $"the system clock jumped during the wait (it shows a wait of " +
+            ? "the system clock jumped during the wait (it shows a wait of " +
                 $"{DurationText.FormatCompact(Math.Abs(ageMs))})"
             : null;
     }

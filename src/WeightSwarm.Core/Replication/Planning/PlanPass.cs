@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
 /// The first half of a planner pass: examines every slice once and classifies it as being fetched, held or missing.
-/// <see cref="TakeLoop"/>, the second half, decides about the missing ones.
+/// <see cref="FetchSelector"/>, the second half, decides about the missing ones.
 /// </summary>
 internal sealed class PlanPass
 {
@@ -44,7 +44,7 @@ internal sealed class PlanPass
     {
         foreach (var model in _view.Watched) ScanModel(model);
         CancelUnknown();
-        var loop = new TakeLoop(_nodes, _own, _budget, memory, _candidates.OthersUsableBytes, _allocation);
+        var loop = new FetchSelector(_nodes, _own, _budget, memory, _candidates.OthersUsableBytes, _allocation);
         var decided = loop.Decide(_deficits);
         memory = loop.StillWaiting;
         // OrderBy is stable, so the order within an urgency class is kept.

@@ -79,7 +79,7 @@ internal sealed class AdoptHandler(
     private static StandingInfo MapStatus(FoundModelStatus status, string? unreadable, string privateReason) => new()
     {
         PrivateReason = privateReason,
-        Standing = status.Standing.ToString().ToLowerInvariant(),
+        Standing = status.Sharing.ToString().ToLowerInvariant(),
         Copies = (uint)status.Copies,
         TargetCopies = (uint)status.Target,
         Model = status.Entry?.Model ?? "",

@@ -99,7 +99,7 @@ internal sealed class DonationHandler(
         var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
         throw new ControlException(
             ControlExit.NoSpace, "no-room", $"nothing can be donated in {folder}: all free space on its volume is " +
-            $"reserved or already donated. Free some space there, or choose another disk");
+            "reserved or already donated. Free some space there, or choose another disk");
     }
 
     private async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)

@@ -46,7 +46,7 @@ internal sealed class LimitHandler(Clock clock, BandwidthLimiter bandwidth)
                     ControlExit.NotFound, "no-such-rule",
                     bandwidth.Configured.Rules.Any(r => r.When == when)
                         ? $"the rule for '{when}' comes from the configuration: change it there, or set another rule " +
-                            $"for these times; `weightswarm config show` shows where it is defined"
+                            "for these times; `weightswarm config show` shows where it is defined"
                         : $"there is no rule for '{when}'; `weightswarm limits` lists them");
         }
         else kept = [];

@@ -29,7 +29,7 @@ internal sealed class LocateHandler(
         var content = replica.GetContent(entry.ModelId) ?? throw new ControlException(
             ControlExit.Incomplete, "not-here",
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellText.Quote(entry.Model)} DIR` " +
-            $"downloads it to a folder that programs can load it from");
+            "downloads it to a folder that programs can load it from");
         var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
         var getPath = HeldFiles.CreatePathResolver(held, entry.ModelId);
         var isDonated = replica.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };

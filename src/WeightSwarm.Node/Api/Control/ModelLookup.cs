@@ -67,7 +67,7 @@ internal static class ModelLookup
                 ControlExit.NotFound, "no-such-model",
                 $"no model '{name}' in the catalogue; " +
                 $"{NameSuggestions.FormatQuestion(ModelSearch.Suggest(name, entries))}`weightswarm ls` lists the " +
-                $"models");
+                "models");
         var candidates = string.Join(", ", ModelSearch.FormatDistinctNames(found));
         throw new ControlException(
             ControlExit.Usage, "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");

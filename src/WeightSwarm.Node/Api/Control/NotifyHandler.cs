@@ -21,7 +21,7 @@ internal sealed class NotifyHandler(
         var receiver = Receiver.Parse(request.Address, request.ForLife) ?? throw ControlException.Usage(
             "bad-receiver",
             $"cannot send notifications to '{request.Address}': give a mail address, a webhook that starts with " +
-            $"https://, or the absolute path of a program");
+            "https://, or the absolute path of a program");
         if (request.ForLife && receiver.Kind != ReceiverKind.Webhook)
             throw ControlException.Usage(
                 "bad-receiver", "heartbeats can only be sent to webhooks: give a URL that starts with https://");
@@ -45,7 +45,7 @@ internal sealed class NotifyHandler(
             throw new ControlException(
                 ControlExit.Refused, "is-configured",
                 $"{receiver.Address} comes from the configuration: remove it there; `weightswarm config` shows where " +
-                $"it is defined");
+                "it is defined");
         store.Notices.Remove(receiver.Address);
         deliveries.Forget(receiver.Address);
         return Show();
@@ -77,7 +77,7 @@ internal sealed class NotifyHandler(
         return found.Count == 1 ? found[0] : throw new ControlException(
             ControlExit.NotFound, "no-such-receiver",
             $"{(found.Count == 0 ? "no" : "more than one")} recipient matches '{text}': `weightswarm notify` lists " +
-            $"the addresses");
+            "the addresses");
     }
 
     private ReceiverInfo MapReceiver(Receiver receiver) => new()

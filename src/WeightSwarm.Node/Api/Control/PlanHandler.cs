@@ -16,7 +16,7 @@ internal sealed class PlanHandler(SwarmInbox inbox, Clock clock, OriginTracker o
     {
         var reply = new PlanReply { ViewVersion = (ulong)core.Plan.ViewVersion };
         reply.Lines.AddRange(PlanText.Collapse(core.Plan).Select(range => MapLine(core, range)));
-        NoTakerNotes.AddTo(core, reply, clock.Now);
+        UnplaceableSliceNotes.AddTo(core, reply, clock.Now);
         reply.Lines.AddRange(ReleaseMapper.Map(core).Select(MapLine));
         return reply;
     }, cancellation);
@@ -34,7 +34,7 @@ internal sealed class PlanHandler(SwarmInbox inbox, Clock clock, OriginTracker o
         };
         for (var slice = 0; slice < view.Entry.Slices && reply.NotWatched.Length == 0; slice++)
             reply.Slices.Add(WhyMapper.Map(core, view, slice, clock.Now));
-        NoTakerNotes.AddTo(core, view, reply, clock.Now);
+        UnplaceableSliceNotes.AddTo(core, view, reply, clock.Now);
         AuditMapper.AddTo(reply, core, view);
         return reply;
     }, cancellation);

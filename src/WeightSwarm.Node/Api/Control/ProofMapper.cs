@@ -27,7 +27,7 @@ internal static class ProofMapper
             throw new ControlException(
                 ControlExit.VerificationFailed, "proof-refused",
                 $"{entry.Model} could not be proven to be the original: {found.Problem}. The model itself is " +
-                $"unchanged since it was catalogued");
+                "unchanged since it was catalogued");
         if (found.Problem.Length > 0)
             throw new ControlException(
                 ControlExit.Incomplete, "proof-not-here", $"{entry.Model}: {found.Problem}; try again later");
@@ -35,7 +35,7 @@ internal static class ProofMapper
             throw new ControlException(
                 ControlExit.NotFound, "no-proof",
                 $"no proof of {entry.Model}@{entry.Revision} was stored when it was added: its files match the " +
-                $"catalogue, but there is no record of where they came from");
+                "catalogue, but there is no record of where they came from");
         var info = Map(found);
         if (getPath is not null)
             info.Objects.AddRange([.. ListObjects(proof), .. ListSmallFiles(proof.Chain, getPath)]);

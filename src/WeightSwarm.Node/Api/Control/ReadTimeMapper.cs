@@ -26,7 +26,7 @@ internal static class ReadTimeMapper
         Revision = model.Content.Entry.Revision,
         InfoHashV2 = model.Key.Model.ToString(),
         Slices = (uint)model.Held.Count,
-        SlicesDoubted = (uint)(model.Suspect.Count + model.Mending.Count),
+        SlicesDoubted = (uint)(model.Suspect.Count + model.Repairing.Count),
         ReadMs = (ulong)reads.Where(read => model.Held.Contains(read.Slice))
             .Select(read => Math.Max(read.VerifiedMs, read.ReadMs ?? 0)).DefaultIfEmpty(0).Min(),
     };

@@ -43,7 +43,7 @@ internal sealed class VerifyHandler(
             Model = await inbox.QueryAsync(core => ModelMapper.Describe(core, content.Entry, table), cancellation),
             Folder = holding.Model.Root,
             Slices = (uint)holding.Model.Held.Count,
-            SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Mending.Count),
+            SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Repairing.Count),
             Bytes = (ulong)holding.Bytes,
         };
         result.Bad.AddRange(holding.Bad.Select(bad => new BadPieceInfo

@@ -134,7 +134,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
             ControlExit.Refused, "over-budget",
             $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this curator has already used " +
             $"{ByteSize.Format((ulong)used)} of a budget of {ByteSize.Format(curator.BudgetBytes)}: ask the founder " +
-            $"for a larger budget, or withdraw a model");
+            "for a larger budget, or withdraw a model");
     }
 
     /// <summary>Creates the error for a node that has no key that may catalogue a model.</summary>

@@ -40,7 +40,7 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
             throw new ControlException(
                 ControlExit.Refused, "too-many-curators",
                 $"the network already has {others.Count} curators, and the limit is {RecordBodies.MaxCurators}: " +
-                $"remove one with `weightswarm network curator remove NODE`");
+                "remove one with `weightswarm network curator remove NODE`");
         return charter with { Curators = [.. others, curator] };
     }
 

@@ -28,7 +28,7 @@ internal sealed class DeclineService(NodeStore store, NetworkService network, Cl
         ControlExit.Refused, "too-many-rules",
         $"there are already {Rules.Count} rules; the limit is {DeclineRule.MaxRules} rules and " +
         $"{DeclineRule.MaxBytes} " +
-        $"bytes in total: remove some with `weightswarm accept N`");
+        "bytes in total: remove some with `weightswarm accept N`");
 
     /// <summary>Adds a rule like <see cref="Decline"/>; returns null if the limit of rules is reached.</summary>
     public int? TryDecline(DeclineRule rule)

@@ -92,8 +92,8 @@ internal sealed class ProposalService(
             throw new ControlException(
                 ControlExit.NotFound, "no-such-proposal",
                 $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
-                $"lists the " +
-                $"proposed models");
+                "lists the " +
+                "proposed models");
         List<Entry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
         if (distinct.Count == 1) return found;
         throw new ControlException(

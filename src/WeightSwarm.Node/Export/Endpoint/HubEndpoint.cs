@@ -115,7 +115,7 @@ internal sealed class HubEndpoint(ModelLibrary library, FileRequestHandler files
                 throw new EndpointException(
                     StatusCodes.Status404NotFound, "RepoNotFound",
                     $"a WeightSwarm node has no '{string.Join('/', parts)}': it serves only models, not datasets or " +
-                    $"spaces");
+                    "spaces");
         }
     }
 

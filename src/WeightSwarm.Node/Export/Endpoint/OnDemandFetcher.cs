@@ -48,7 +48,7 @@ internal sealed class OnDemandFetcher(
             throw new EndpointException(
                 StatusCodes.Status403Forbidden, "",
                 $"{file.File.Path} is incomplete on this node, and a browser cannot make it fetch the rest; use a " +
-                $"download tool such as curl");
+                "download tool such as curl");
         await CheckSourcesAsync(file, missing, cancellation);
         CheckSpace(file, replica, missing.Where(slice => replica?[slice] is null or SliceState.Missing));
         foreach (var slice in missing) inbox.Post(new CoreInput.FetchRequested(entry, slice));

@@ -78,7 +78,7 @@ internal sealed class ModelRestorer(
         {
             throw new ControlException(
                 ControlExit.Incomplete, "stopping",
-                $"the daemon is stopping; once it is running again, run the same command to resume " +
+                "the daemon is stopping; once it is running again, run the same command to resume " +
                 $"{request.Entry.Model}");
         }
     }
@@ -169,7 +169,7 @@ internal sealed class ModelRestorer(
             ControlExit.NoSpace, "no-space",
             $"{selection.Content.Entry.Model} needs {Core.Common.Values.ByteSize.Format(selection.Bytes)}, but " +
             $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free; free some space or restore to another " +
-            $"volume");
+            "volume");
     }
 
     /// <summary>
@@ -250,7 +250,7 @@ internal sealed class ModelRestorer(
         return new ControlException(
             ControlExit.Incomplete, "incomplete",
             $"{entry.Model} cannot be completed now: no data arrived for {timeout.TotalSeconds:0} s, and {reason}. " +
-            $"The " +
+            "The " +
             $"partial download is kept in {staging}; run the same command again to resume");
     }
 

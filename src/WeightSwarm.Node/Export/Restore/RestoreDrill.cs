@@ -33,7 +33,7 @@ internal sealed class RestoreDrill(
             throw new ControlException(
                 ControlExit.NoSpace, "no-space",
                 $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free, and every model is larger; choose a " +
-                $"folder on another volume with --into DIR");
+                "folder on another volume with --into DIR");
         return fitting[Random.Shared.Next(fitting.Length)];
     }
 

@@ -106,12 +106,12 @@ internal sealed class RestorePublisher
                 _folders.Add(file.Path[..slash]);
             if (GetKind(file.Path) is not null && ResolveDestination(file) == Path.Combine(_target, file.Path))
                 return $"'{Path.Combine(_target, file.Path)}' already exists and will not be replaced; move it away " +
-                    $"or restore into an empty folder";
+                    "or restore into an empty folder";
         }
         foreach (var folder in _folders)
             if (GetKind(folder) is not (null or FileKind.Folder))
                 return $"'{Path.Combine(_target, folder)}' is not a folder, but the model has a folder of that name; " +
-                    $"move it away";
+                    "move it away";
         return null;
     }
 

@@ -196,7 +196,7 @@ internal sealed class SwarmLoop(
         {
             case CoreOutput.Send send: sessions.Send(send.Session, send.Frame); break;
             case CoreOutput.Dial dial: sessions.Dial(dial.Address, dial.Peer); break;
-            case CoreOutput.DialBack knock: sessions.DialBack(knock); break;
+            case CoreOutput.DialBack dialBack: sessions.DialBack(dialBack); break;
             case CoreOutput.Close close: sessions.Close(close.Session, close.Reason); break;
             case CoreOutput.Ban ban: gate.AddBan(ban.Details); break;
             case CoreOutput.Content content: router.Route(content.Session, content.Frame); break;

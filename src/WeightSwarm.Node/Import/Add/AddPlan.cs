@@ -83,7 +83,7 @@ internal sealed record AddPlan(
         PartialName.Length == 0
             ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
             : $"'{Path}' gives only the name '{PartialName}', without an organisation: give the full name with " +
-                $"--name " +
+                "--name " +
                 $"ORG/{PartialName}");
 
     /// <summary>Splits a request into one request per model at its path.</summary>
@@ -151,7 +151,7 @@ internal sealed record AddPlan(
         "several-models",
         $"'{path}' contains {sources.Count} models: " +
         $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; add one of their folders, or all of " +
-        $"them without --name");
+        "them without --name");
 
     private static ControlException CreateUsageError(string code, string message) =>
         new(ControlExit.Usage, code, message);

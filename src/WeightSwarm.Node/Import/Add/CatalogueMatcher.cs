@@ -146,8 +146,8 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
         return new ControlException(
             ControlExit.VerificationFailed, "differs",
             $"'{request.Path}' is not the catalogued {difference}; fix that to join its holders (or add it as " +
-            $"another " +
-            $"--revision, with its --licence)");
+            "another " +
+            "--revision, with its --licence)");
     }
 
     /// <summary>Creates the error for a new model with no known licence.</summary>

@@ -82,7 +82,7 @@ internal static class HubCache
             throw new ControlException(
                 ControlExit.VerificationFailed, "unfinished",
                 $"'{unfinished}' is an unfinished download, so '{path}' may be missing a file; download the model " +
-                $"again, or delete that file if you do not need it");
+                "again, or delete that file if you do not need it");
     }
 
     /// <summary>

@@ -16,7 +16,7 @@ internal static class LeftOutNotes
         var excluded = leftOut.Where(item => item.Kind == FileSkipReason.Excluded).ToList();
         var junk = leftOut.Where(item => item.Kind == FileSkipReason.Litter).ToList();
         if (secrets.Count > 0)
-            yield return $"warning: left out because they look like keys or access tokens: " +
+            yield return "warning: left out because they look like keys or access tokens: " +
                 $"{FormatNames(secrets, MaxSecretsListed)}; use --include GLOB to add them";
         if (excluded.Count > 0) yield return $"left out by --exclude: {FormatNames(excluded, MaxListed)}";
         if (junk.Count > 0)

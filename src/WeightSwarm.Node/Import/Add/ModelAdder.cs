@@ -312,7 +312,7 @@ internal sealed class ModelAdder(
             : throw CreateUsageError(
                 "bad-origin",
                 $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
-                $"https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
+                "https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
     }
 
     private async Task<HashedModel> HashAsync(

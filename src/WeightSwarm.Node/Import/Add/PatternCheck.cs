@@ -30,7 +30,7 @@ internal static class PatternCheck
             else if (count < scan.Files.Length) throw new ControlException(
                 ControlExit.Usage, "include-leaves-nothing-out",
                 $"--include '{pattern}' matches only files that are included anyway, and does not exclude the " +
-                $"others; remove that option, and use --exclude GLOB to leave files out");
+                "others; remove that option, and use --exclude GLOB to leave files out");
         }
     }
 }

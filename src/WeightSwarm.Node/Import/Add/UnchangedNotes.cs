@@ -20,8 +20,8 @@ internal static class UnchangedNotes
         if (requestedCopies > 0 && requestedCopies != copies)
             notes.Add(
                 $"the target is still {copies} copies, not {requestedCopies}: 'add' does not change an existing " +
-                $"entry. " +
-                $"The founder or the entry's curator can run `weightswarm network set --model " +
+                "entry. " +
+                "The founder or the entry's curator can run `weightswarm network set --model " +
                 $"{ShellText.Quote(ModelSearch.FormatShortName(existing))} --copies {requestedCopies}`");
         if (origin.Length > 0 && origin != existing.Origin)
             notes.Add(

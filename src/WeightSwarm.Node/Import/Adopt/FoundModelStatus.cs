@@ -20,11 +20,11 @@ internal enum SharingStatus
 }
 
 /// <summary>The network's status for one model found on this machine.</summary>
-/// <param name="Standing">The overall status.</param>
+/// <param name="Sharing">The overall status.</param>
 /// <param name="Entry">The catalogued model that it matches in full or in part; null if there is none.</param>
 /// <param name="Copies">Counted replicas of the least replicated slice.</param>
 /// <param name="Target">Target number of replicas.</param>
 /// <param name="IsPartial">Whether the catalogued model has files that are not present locally.</param>
 /// <param name="IsTooSmall">Whether the local files cover no complete slice.</param>
 internal sealed record FoundModelStatus(
-    SharingStatus Standing, Entry? Entry, int Copies, int Target, bool IsPartial, bool IsTooSmall);
+    SharingStatus Sharing, Entry? Entry, int Copies, int Target, bool IsPartial, bool IsTooSmall);

@@ -35,7 +35,7 @@ internal sealed class PartialModelAdopter(FetchQueue replica, NodeStore store, S
                 ControlExit.Incomplete, "less-than-a-slice",
                 $"the local files of {entry.Model} do not cover any of its {entry.Slices} parts, so they cannot be " +
                 $"shared: `weightswarm restore {ShellText.Quote(entry.Model)} {ShellText.Quote(path)}` downloads the " +
-                $"rest");
+                "rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(
                 ControlExit.Refused, "donated", $"{entry.Model} is already stored in one of this node's donations");
@@ -51,7 +51,7 @@ internal sealed class PartialModelAdopter(FetchQueue replica, NodeStore store, S
                     ControlExit.VerificationFailed, "differs",
                     $"'{coverage.Files.Values.First().FullPath}' does not match the catalogued file of " +
                     $"{entry.Model}: " +
-                    $"download it again");
+                    "download it again");
             await replica.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.InPlace)], slices);
             return new AddOutcome(entry, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
         }

@@ -106,7 +106,7 @@ internal sealed class JobRunner(
         throw new ControlException(
             ControlExit.Refused, DonationReturnedCode,
             $"the donation that {job.Stored.Model} was being downloaded to has been taken back: add the model again " +
-            $"to download it elsewhere");
+            "to download it elsewhere");
     }
 
     private static ControlException CreateDownloadGoneError(StoredJob stored, DownloadFolder folder) => new(
@@ -166,7 +166,7 @@ internal sealed class JobRunner(
             var status = ledger.GetStatus(job.Stored.Donation) ?? throw new ControlException(
                 ControlExit.Failure, "donation-gone",
                 $"the donation that held {job.Stored.Model} has been taken back: add the model again to download it " +
-                $"to another one");
+                "to another one");
             if (status.State != DonationState.Away) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
             await DelayAsync(cancellation);

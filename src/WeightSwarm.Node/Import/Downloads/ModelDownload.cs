@@ -114,23 +114,23 @@ internal sealed class ModelDownload(
         for (var rejections = 0; range.Length > 0;)
         {
             await WaitForBackoffAsync(cancellation);
-            var (received, diagnostic) =
+            var (received, error) =
                 await source.CopyAsync(server, files, file, range, timings, WriteAsync, cancellation);
             range = range with { First = range.First + received };
-            if (diagnostic is null)
+            if (error is null)
             {
                 server.Health.RecordSuccess(clock.Now.MonotonicMs);
                 continue;
             }
-            progress.SetWaiting(diagnostic.Detail);
-            if (diagnostic.IsServerWide)
+            progress.SetWaiting(error.Detail);
+            if (error.IsServerWide)
             {
                 server.Health.RecordFailure(
-                    diagnostic, timings(), clock.Now.MonotonicMs, RandomNumberGenerator.GetInt32(1000));
+                    error, timings(), clock.Now.MonotonicMs, RandomNumberGenerator.GetInt32(1000));
                 continue;
             }
             rejections = received > 0 ? 1 : rejections + 1;
-            if (rejections == MaxRejections) throw CreateRejectedError(model.Files[file].Path, diagnostic);
+            if (rejections == MaxRejections) throw CreateRejectedError(model.Files[file].Path, error);
             await Task.Delay(
                 TimeSpan.FromMilliseconds(Backoff.Compute(timings().OriginRetryMs, rejections)), clock.Time,
                 cancellation);
@@ -178,10 +178,10 @@ internal sealed class ModelDownload(
 
     private string GetPath(int file) => Path.Combine(folder.Files, model.Files[file].Path);
 
-    private static ControlException CreateRejectedError(string path, OriginDiagnostic diagnostic) => new(
-        diagnostic.Fault == OriginFault.Gone ? ControlExit.NotFound : ControlExit.Refused,
-        diagnostic.Fault == OriginFault.Gone ? "gone" : "refused",
-        $"Hugging Face does not serve '{path}': {diagnostic.Detail}; the partial download is kept; run the same " +
-        $"'add' " +
-        $"to resume");
+    private static ControlException CreateRejectedError(string path, OriginError error) => new(
+        error.Fault == OriginFault.Gone ? ControlExit.NotFound : ControlExit.Refused,
+        error.Fault == OriginFault.Gone ? "gone" : "refused",
+        $"Hugging Face does not serve '{path}': {error.Detail}; the partial download is kept; run the same " +
+        "'add' " +
+        "to resume");
 }

@@ -31,7 +31,7 @@ internal sealed class TorrentDownloader(
             ?? throw new ControlException(
                 ControlExit.Incomplete, "no-peer",
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
-                $"later, or give the .torrent file");
+                "later, or give the .torrent file");
         return TorrentPlan.Create(request, found, link.Trackers, peers, options);
     }
 

@@ -39,9 +39,9 @@ internal sealed record TorrentPlan(
         if (request.Name.Length == 0)
             throw ControlException.Usage(
                 "no-name",
-                $"a torrent does not give the model's full " +
+                "a torrent does not give the model's full " +
                 $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
-                $"add it with --name ORG/MODEL");
+                "add it with --name ORG/MODEL");
         AddPlan.Validate(new AddModelRequest("/", request.Name, request.Licence, request.Revision, request.Copies));
     }
 

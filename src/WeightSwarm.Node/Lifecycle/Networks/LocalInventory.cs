@@ -66,7 +66,8 @@ internal static class LocalInventory
         if (found.Length > 1)
             throw ControlException.Usage(
                 "ambiguous",
-                $"'{name}' is ambiguous and matches {string.Join(", ", ModelSearch.FormatDistinctNames(found))}; name one of these");
+                $"'{name}' is ambiguous and matches {string.Join(", ", ModelSearch.FormatDistinctNames(found))}; " +
+                $"name one of these");
         return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
         {
             { IsUnshared: true } => throw new ControlException(

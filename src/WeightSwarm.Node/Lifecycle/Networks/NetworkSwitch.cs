@@ -113,5 +113,5 @@ internal sealed class NetworkSwitch(
     private static ControlException CreateHasNetworkError(NetworkId current, string remedy) => new(
         ControlExit.Refused, "has-network",
         $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
-        $"--state to be in both");
+        "--state to be in both");
 }

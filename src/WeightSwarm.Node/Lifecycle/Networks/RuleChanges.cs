@@ -54,8 +54,8 @@ internal sealed class RuleChanges(
             ControlExit.Refused, "not-yours",
             model.IsFounderEntry
                 ? $"the founder signed the entry for {model.Entry.Model}: ask the founder to change its number of " +
-                    $"copies"
+                    "copies"
                 : $"another curator catalogued {model.Entry.Model}: ask that curator or the founder to change its " +
-                    $"number of copies");
+                    "number of copies");
     }
 }

@@ -88,7 +88,8 @@ internal sealed class DiskRestorer(
         if (found.Count > 1)
             throw ControlException.Usage(
                 "ambiguous",
-                $"'{name}' is ambiguous and matches {string.Join(", ", ModelSearch.FormatDistinctNames(found))}; name one of these");
+                $"'{name}' is ambiguous and matches {string.Join(", ", ModelSearch.FormatDistinctNames(found))}; " +
+                $"name one of these");
         var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
         return unnamed.Find(m => name.Length >= ModelSearch.MinPrefixLength
             && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new ControlException(

@@ -101,7 +101,7 @@ internal sealed class DiskSearch
         : new ControlException(
             ControlExit.NotFound, "no-such-donation",
             $"no donated folder was found in {disk} or {MaxDepth} levels below it; check that the disk is mounted, " +
-            $"or specify the folder that contains models/");
+            "or specify the folder that contains models/");
 
     private string DescribeUnreadable() =>
         $"{_unreadable[0]}{(_unreadable.Count > 1 ? $" and {_unreadable.Count - 1} more" : "")} cannot be read; " +

@@ -37,7 +37,7 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
         return new Diagnostic(
             DiagnosticKinds.DiskFull, path,
             $"The donation {path} has no space for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
-            $"metadata, which is needed to restore its models without this node",
+            "metadata, which is needed to restore its models without this node",
             needed <= status.Donation.QuotaBytes ? "Free some space on its volume, outside the donated folder"
                 : $"Increase its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellText.Quote(path)}`");
     }

@@ -68,10 +68,10 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
         return incompleteModels.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.ModelIncomplete, "",
             $"{Sentence.JoinFirst(incompleteModels)} {(incompleteModels.Count == 1 ? "is" : "are")} missing files " +
-            $"and cannot run without them",
+            "and cannot run without them",
             $"`weightswarm show {ShellText.Quote(incompleteModels[0])}` lists them: put them in the model's folder " +
-            $"and " +
-            $"`weightswarm add` it again");
+            "and " +
+            "`weightswarm add` it again");
     }
 
     private static bool LacksFiles(Entry entry) =>

@@ -17,9 +17,9 @@ internal sealed class PortDiagnostics(SwarmInbox inbox, GossipServer gossip, Eng
     internal static Diagnostic CreatePortsClosed(int gossip, int torrent) => new(
         DiagnosticKinds.PortsClosed, "",
         $"Other nodes cannot connect to this one: the ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed " +
-        $"from outside. Outgoing connections are enough for this node to work, but it cannot reach other nodes with " +
-        $"closed ports",
+        "from outside. Outgoing connections are enough for this node to work, but it cannot reach other nodes with " +
+        "closed ports",
         $"Open them in this machine's firewall, for example with `sudo ufw allow {gossip}/tcp && sudo ufw allow " +
         $"{torrent}`, and forward them on the router (by UPnP or manually). They are tested again with each new " +
-        $"connection, and immediately after `sudo systemctl restart weightswarm`");
+        "connection, and immediately after `sudo systemctl restart weightswarm`");
 }

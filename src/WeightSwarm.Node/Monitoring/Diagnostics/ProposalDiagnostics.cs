@@ -28,7 +28,7 @@ internal sealed class ProposalDiagnostics(SwarmInbox inbox, NetworkService netwo
                 $"{Plural.Format(waiting.Count, "proposed model")} for you to accept or refuse: " +
                 Sentence.JoinFirst(waiting),
                 $"`weightswarm proposals` lists them; `weightswarm proposals accept {ShellText.Quote(waiting[0])}` " +
-                $"accepts the first")
+                "accepts the first")
             {
                 Items = waiting,
             };

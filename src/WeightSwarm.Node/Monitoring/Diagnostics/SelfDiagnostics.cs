@@ -19,7 +19,7 @@ internal sealed class SelfDiagnostics(SwarmInbox inbox) : IDiagnosticSource
                 DiagnosticKinds.ClockWrong, "",
                 $"The clock of this machine is {DurationText.Format(Math.Abs(ahead))} " +
                 $"{(ahead < 0 ? "ahead of" : "behind")} those of its peers, which ignore its copies until it is " +
-                $"corrected",
+                "corrected",
                 "Turn on time synchronisation: `sudo timedatectl set-ntp true`. The node then recovers " +
                 "automatically. If this machine's clock is correct, the owners of those peers must fix theirs");
         else if (core.ClockBehindStoreMs is not 0 and var behind)

@@ -20,10 +20,10 @@ internal sealed class StateDiagnostics(StateFolder state, NodeStore store) : IDi
         return new Diagnostic(
             DiagnosticKinds.DatabaseRescued, "",
             $"The database was damaged, and was recovered at {FormatTime(rescue.AtMs)} from {from}; the node " +
-            $"verifies its " +
+            "verifies its " +
             $"copies again before announcing them{progress}",
-            $"Check the disk's health (`sudo smartctl -a DEVICE`), and that `weightswarm network show`, `weightswarm " +
-            $"donations` and `weightswarm limits` show what you expect. This problem clears when the damaged file " +
+            "Check the disk's health (`sudo smartctl -a DEVICE`), and that `weightswarm network show`, `weightswarm " +
+            "donations` and `weightswarm limits` show what you expect. This problem clears when the damaged file " +
             $"{rescue.Aside} is deleted, which happens automatically later")
         {
             SinceMs = rescue.AtMs,

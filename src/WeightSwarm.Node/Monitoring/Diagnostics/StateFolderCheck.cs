@@ -28,7 +28,7 @@ public static class StateFolderCheck
                 $"The disk of the state folder {folder} has {ByteSize.Format(free)} " +
                 $"free, and the node's database needs {ByteSize.Format(NeededBytes)}",
                 $"Free some space there: `du -xh {ShellText.Quote(folder)} | sort -h | tail` lists the largest " +
-                $"folders");
+                "folders");
         var owner = FileOwner.GetUserId(folder);
         var others = Directory.EnumerateFileSystemEntries(folder).Where(path => IsOwnedByOtherUser(path, owner))
             .ToList();
@@ -36,7 +36,7 @@ public static class StateFolderCheck
             yield return new Diagnostic(
                 DiagnosticKinds.WrongOwner, folder,
                 $"The state folder {folder} contains files that belong to another " +
-                $"user, as happens after a start with sudo, so the daemon may be unable to write to them: " +
+                "user, as happens after a start with sudo, so the daemon may be unable to write to them: " +
                 $"{Sentence.JoinFirst([.. others.Select(path => Path.GetFileName(path))])}",
                 $"Restore their ownership: `sudo chown -R --reference={ShellText.Quote(folder)} " +
                 $"{ShellText.Quote(folder)}`");

@@ -44,7 +44,7 @@ internal sealed class VersionDiagnostics(SwarmInbox inbox) : IDiagnosticSource
         var older = others.Where(n => !n.Value.KeepsPrivate).Select(n => n.Key.ShortId).ToList();
         return older.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.PrivateLeaks, "",
-            $"This network is private, but these nodes run versions too old to support that, and announce its models " +
+            "This network is private, but these nodes run versions too old to support that, and announce its models " +
             $"publicly: {string.Join(", ", older)}", "Ask their owners to upgrade");
     }
 }

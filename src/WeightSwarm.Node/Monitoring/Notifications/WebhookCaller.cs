@@ -45,7 +45,7 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
             if (response.StatusCode is >= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest)
                 return new Delivery(
                     false, $"{status}: the server redirects to {response.Headers.Location}, and redirects are not " +
-                    $"followed: add that address instead, if it is yours");
+                    "followed: add that address instead, if it is yours");
             return new Delivery(
                 response.IsSuccessStatusCode, status + await ReadBodyStartAsync(response, cancellation));
         }

@@ -26,7 +26,7 @@ internal sealed class WebOriginProbe(OriginTracker origins, Clock clock)
         };
     }
 
-    private async Task<OriginDiagnostic?> FetchAsync(
+    private async Task<OriginError?> FetchAsync(
         Origin origin, Metainfo metainfo, MetainfoFile file, CancellationToken cancellation)
     {
         using var client = new OriginClient(() => origins.Rule);
@@ -45,7 +45,7 @@ internal sealed class WebOriginProbe(OriginTracker origins, Clock clock)
                 verifier.Append(buffer.AsSpan(0, read));
             }
             return verifier.BadPiece is null
-                ? null : new OriginDiagnostic(OriginFault.WrongBytes, "the server returned different data");
+                ? null : new OriginError(OriginFault.WrongBytes, "the server returned different data");
         }
     }
 }

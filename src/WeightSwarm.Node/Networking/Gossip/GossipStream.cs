@@ -34,7 +34,7 @@ internal sealed class GossipStream(
     private volatile bool _closing, _slow, _helloSent, _helloReceived;
 
     /// <summary>Write timeout, after which the peer is dropped.</summary>
-    internal TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
+    internal TimeSpan SendTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     public SessionId Id => id;
     public NodeId Peer => peer;
@@ -108,7 +108,7 @@ internal sealed class GossipStream(
         {
             await foreach (var (frame, bytes) in _outgoing.Reader.ReadAllAsync(end))
             {
-                timeout.CancelAfter(Patience);
+                timeout.CancelAfter(SendTimeout);
                 await writer.WriteAsync(frame, timeout.Token);
                 timeout.CancelAfter(Timeout.InfiniteTimeSpan);
                 Interlocked.Add(ref _queued, -bytes);

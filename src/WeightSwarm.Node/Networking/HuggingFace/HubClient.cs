@@ -81,7 +81,7 @@ internal sealed class HubClient : IDisposable
     {
         for (var attempt = 0; ; attempt++)
         {
-            var diagnostic = new OriginDiagnostic(OriginFault.Stalled, "the server is not responding");
+            var diagnostic = new OriginError(OriginFault.Stalled, "the server is not responding");
             try
             {
                 using var timeout = new CancellationTokenSource(
@@ -103,7 +103,7 @@ internal sealed class HubClient : IDisposable
             }
             catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
             {
-                diagnostic = new OriginDiagnostic(OriginFault.Failing, e.Message);
+                diagnostic = new OriginError(OriginFault.Failing, e.Message);
             }
             var wait = OriginHealth.ComputeBackoffMs(diagnostic, attempt, _timings()) +
                 RandomNumberGenerator.GetInt32(100);
@@ -161,7 +161,7 @@ internal sealed class HubClient : IDisposable
         return null;
     }
 
-    private ControlException Unreachable(OriginDiagnostic diagnostic) => new(
+    private ControlException Unreachable(OriginError diagnostic) => new(
         ControlExit.Incomplete, "hub-unreachable",
         $"could not get {_target.Model} from {_target.Hub}: {diagnostic.Detail}"
             + (diagnostic.RetryAfterMs > 0

@@ -25,7 +25,7 @@ internal static class HubErrors
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new ControlException(
                 ControlExit.NotFound, "no-such-model",
                 $"{target.Hub} has no model {target.Model} that is public: it never existed, or was removed or made " +
-                $"private; check the name" + (hasToken ? " and your token" : "")),
+                "private; check the name" + (hasToken ? " and your token" : "")),
             HttpStatusCode.Forbidden or HttpStatusCode.UnavailableForLegalReasons => new ControlException(
                 ControlExit.Refused, "refused",
                 $"{target.Hub} denied access to {target.Model} with status {(int)response.StatusCode}"
@@ -40,7 +40,7 @@ internal static class HubErrors
         $"{target.Model} is a gated model: accept its terms on {target.Hub.GetPageUrl(target.Model)}"
             + (hasToken ? " with the account that your token belongs to"
                 : target.IsTrusted ? ", set HF_TOKEN to your token (with HF_HUB_DISABLE_IMPLICIT_TOKEN unset)"
-                : $", set HF_TOKEN to a token for that site, specify the site with --hub " +
+                : ", set HF_TOKEN to a token for that site, specify the site with --hub " +
                     $"{ShellText.Quote(target.Hub.ToString())}")
             + ", and add it again");
 

@@ -44,12 +44,12 @@ internal sealed record HubModelReference(Hub Hub, string Model, string Revision)
         if (IsOwn(hub, ownPort))
             throw ControlException.Usage(
                 "own-address", $"{hub} is this daemon itself, which serves only models that were already added; " +
-                $"specify another server with --hub");
+                "specify another server with --hub");
         if (options.IsLoopbackOnly && !IsLoopback(hub))
             throw new ControlException(
                 ControlExit.Refused, "stays-on-loopback",
                 $"this daemon listens only on {options.Listen}, so it does not contact other machines such as {hub}: " +
-                $"start it without --listen, or specify a server on this machine with --hub URL");
+                "start it without --listen, or specify a server on this machine with --hub URL");
         return new HubModelReference(hub, address.Name, address.Revision)
         {
             Path = address.Path,

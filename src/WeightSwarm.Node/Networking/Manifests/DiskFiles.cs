@@ -41,14 +41,15 @@ internal sealed class DiskFiles
     public int SlicePieces { get; }
 
     /// <summary>Creates the cut or the uncut layout.</summary>
-    public static DiskFiles Create(ModelContent content, bool areCut) =>
-        areCut ? CreateCut(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
+    public static DiskFiles Create(ModelContent content, bool perSlice) =>
+        perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
 
     /// <summary>Reads the layout of a save folder. Cut files keep their size when the slice size changes.</summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
-    public static DiskFiles Open(ModelContent content, bool areCut, string saveFolder) =>
-        areCut && ReadCut(saveFolder) is { } pieces
-            ? CreateCut(content.Metainfo, content.Entry with { PiecesPerSlice = pieces }) : Create(content, areCut);
+    public static DiskFiles Open(ModelContent content, bool perSlice, string saveFolder) =>
+        perSlice && ReadCut(saveFolder) is { } pieces
+            ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
+            : Create(content, perSlice);
 
     /// <summary>Durably records how the files in a save folder are cut, unless that is already recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
@@ -66,8 +67,9 @@ internal sealed class DiskFiles
         new([.. metainfo.Files.Select(CreateUncut)], slicePieces: 0);
 
     /// <summary>Creates the layout with files cut at slice boundaries.</summary>
-    public static DiskFiles CreateCut(Metainfo metainfo, Entry entry) => new(
-        [.. metainfo.Files.SelectMany(file => CreateCut(file, metainfo.PieceLength, entry))], entry.PiecesPerSlice);
+    public static DiskFiles CreatePerSlice(Metainfo metainfo, Entry entry) => new(
+        [.. metainfo.Files.SelectMany(file => CreatePerSlice(file, metainfo.PieceLength, entry))],
+        entry.PiecesPerSlice);
 
     /// <summary>Returns the file that contains a piece.</summary>
     public DiskFile GetFile(int piece)
@@ -96,7 +98,7 @@ internal sealed class DiskFiles
 
     private static DiskFile CreateUncut(MetainfoFile file) => new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
 
-    private static IEnumerable<DiskFile> CreateCut(MetainfoFile file, long pieceLength, Entry entry)
+    private static IEnumerable<DiskFile> CreatePerSlice(MetainfoFile file, long pieceLength, Entry entry)
     {
         var end = file.FirstPiece + file.Pieces;
         if (file.Pieces == 0 || entry.GetSliceIndex(file.FirstPiece) == entry.GetSliceIndex(end - 1))

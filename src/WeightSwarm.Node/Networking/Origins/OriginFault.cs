@@ -27,7 +27,7 @@ internal enum OriginFault
 /// <param name="Fault">The kind of failure.</param>
 /// <param name="Detail">A description for users.</param>
 /// <param name="RetryAfterMs">The delay requested by Retry-After or a similar header; 0 if none.</param>
-internal sealed record OriginDiagnostic(OriginFault Fault, string Detail, long RetryAfterMs = 0)
+internal sealed record OriginError(OriginFault Fault, string Detail, long RetryAfterMs = 0)
 {
     /// <summary>Whether the problem affects the whole server rather than only this model.</summary>
     public bool IsServerWide => Fault is OriginFault.Busy or OriginFault.Failing or OriginFault.Stalled;

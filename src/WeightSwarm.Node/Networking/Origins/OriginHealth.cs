@@ -15,10 +15,10 @@ internal sealed class OriginHealth
     private readonly Lock _lock = new();
     private int _faults;
     private long _untilMs;
-    private OriginDiagnostic? _diagnostic;
+    private OriginError? _diagnostic;
 
     /// <summary>The current problem, cleared by a success; null if none.</summary>
-    public OriginDiagnostic? Diagnostic
+    public OriginError? Diagnostic
     {
         get
         {
@@ -41,32 +41,32 @@ internal sealed class OriginHealth
     }
 
     /// <summary>Records a failure and starts a backoff.</summary>
-    /// <param name="diagnostic">The problem.</param>
+    /// <param name="error">The problem.</param>
     /// <param name="timings">The timing profile.</param>
     /// <param name="nowMs">Monotonic time.</param>
     /// <param name="jitterPerMille">0 to 999, so that nodes that failed together do not retry together.</param>
-    public void RecordFailure(OriginDiagnostic diagnostic, Timings timings, long nowMs, int jitterPerMille)
+    public void RecordFailure(OriginError error, Timings timings, long nowMs, int jitterPerMille)
     {
         lock (_lock)
         {
-            var wait = ComputeBackoffMs(diagnostic, _faults, timings);
+            var wait = ComputeBackoffMs(error, _faults, timings);
             wait += wait * jitterPerMille / 4000;
             _faults++;
             // Requests run concurrently; a duplicate or lesser fault must not shorten the backoff.
             if (nowMs + wait < _untilMs) return;
-            (_untilMs, _diagnostic) = (nowMs + wait, diagnostic);
+            (_untilMs, _diagnostic) = (nowMs + wait, error);
         }
     }
 
     /// <summary>Computes the backoff in milliseconds.</summary>
-    public static long ComputeBackoffMs(OriginDiagnostic diagnostic, int faultsBefore, Timings timings)
+    public static long ComputeBackoffMs(OriginError error, int faultsBefore, Timings timings)
     {
-        var (first, max) = diagnostic.Fault switch
+        var (first, max) = error.Fault switch
         {
             OriginFault.WrongBytes => (timings.OriginDistrustMs, timings.OriginDistrustMs),
-            _ when diagnostic.IsServerWide => (timings.OriginRetryMs, timings.MaxOriginRetryMs),
+            _ when error.IsServerWide => (timings.OriginRetryMs, timings.MaxOriginRetryMs),
             _ => (timings.MaxOriginRetryMs, timings.OriginDistrustMs),
         };
-        return Math.Max(Backoff.Compute(first, faultsBefore, max), Math.Min(diagnostic.RetryAfterMs, MaxRetryAfterMs));
+        return Math.Max(Backoff.Compute(first, faultsBefore, max), Math.Min(error.RetryAfterMs, MaxRetryAfterMs));
     }
 }

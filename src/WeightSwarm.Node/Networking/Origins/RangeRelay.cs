@@ -29,10 +29,10 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timi
             while (verifier.Offset <= range.Last)
             {
                 if (!await WaitForBackoffAsync(model, until, cancellation)) return false;
-                var (received, diagnostic) = await _source.CopyAsync(
+                var (received, error) = await _source.CopyAsync(
                     model.Server, model.Files, file, range with { First = verifier.Offset }, timings, WriteAsync,
                     cancellation);
-                if (diagnostic is not null && verifier.BadPiece is null) RecordFailure(model, diagnostic);
+                if (error is not null && verifier.BadPiece is null) RecordFailure(model, error);
                 if (received > 0) until = ComputeDeadline();
                 if (verifier.BadPiece is { } bad) return OnBadPiece(model, bad);
             }
@@ -71,18 +71,18 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timi
         }
     }
 
-    private void RecordFailure(OriginModel model, OriginDiagnostic diagnostic)
+    private void RecordFailure(OriginModel model, OriginError error)
     {
-        var (health, now) = (diagnostic.IsServerWide ? model.Server.Health : model.Health, clock.Now.MonotonicMs);
-        health.RecordFailure(diagnostic, timings(), now, RandomNumberGenerator.GetInt32(1000));
-        LogDiagnostic(model.Name, model.Origin, diagnostic.Detail, health.GetRemainingBackoffMs(now));
+        var (health, now) = (error.IsServerWide ? model.Server.Health : model.Health, clock.Now.MonotonicMs);
+        health.RecordFailure(error, timings(), now, RandomNumberGenerator.GetInt32(1000));
+        LogDiagnostic(model.Name, model.Origin, error.Detail, health.GetRemainingBackoffMs(now));
     }
 
     /// <summary>Suspends an origin that sent a bad piece. The engine rejects the piece itself.</summary>
     private bool OnBadPiece(OriginModel model, int piece)
     {
-        var diagnostic = new OriginDiagnostic(OriginFault.WrongBytes, $"piece {piece} failed its hash check");
-        model.Health.RecordFailure(diagnostic, timings(), clock.Now.MonotonicMs, 0);
+        var error = new OriginError(OriginFault.WrongBytes, $"piece {piece} failed its hash check");
+        model.Health.RecordFailure(error, timings(), clock.Now.MonotonicMs, 0);
         LogBadPiece(model.Name, model.Origin, piece);
         return false;
     }

@@ -22,7 +22,7 @@ internal static class RangeResponseValidator
     /// <param name="path">The file's path.</param>
     /// <param name="fileBytes">The file's expected size.</param>
     /// <param name="now">The current time, for interpreting dates in headers.</param>
-    public static OriginDiagnostic? Validate(
+    public static OriginError? Validate(
         HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
     {
         var headers = response.Content.Headers;
@@ -46,37 +46,37 @@ internal static class RangeResponseValidator
     /// Returns the server's problem, if any, after it delivered part of a range. Some servers cap the response size,
     /// either openly or by disconnecting; reading continues unless each request yields very little.
     /// </summary>
-    /// <param name="diagnostic">The problem that ended the response; null if it ended normally.</param>
+    /// <param name="error">The problem that ended the response; null if it ended normally.</param>
     /// <param name="receivedBytes">Number of bytes of the range received.</param>
     /// <param name="isComplete">Whether the whole requested range was received.</param>
-    public static OriginDiagnostic? CheckPartialDelivery(
-        OriginDiagnostic? diagnostic, long receivedBytes, bool isComplete)
+    public static OriginError? CheckPartialDelivery(
+        OriginError? error, long receivedBytes, bool isComplete)
     {
-        if (receivedBytes >= MinPartBytes) return diagnostic is { Fault: OriginFault.Failing } ? null : diagnostic;
-        return diagnostic is null && !isComplete
-            ? new OriginDiagnostic(OriginFault.Failing, $"the server sends only {receivedBytes} bytes per request")
-            : diagnostic;
+        if (receivedBytes >= MinPartBytes) return error is { Fault: OriginFault.Failing } ? null : error;
+        return error is null && !isComplete
+            ? new OriginError(OriginFault.Failing, $"the server sends only {receivedBytes} bytes per request")
+            : error;
     }
 
     /// <summary>Maps an unsuccessful status to a problem.</summary>
-    public static OriginDiagnostic ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
+    public static OriginError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
     {
         var status = (int)response.StatusCode;
         var retryAfterMs = RetryAfter.GetDelayMs(response.Headers, now);
         return status switch
         {
-            429 => new OriginDiagnostic(OriginFault.Busy, "the server returned 429: too many requests", retryAfterMs),
-            408 or >= 500 => new OriginDiagnostic(OriginFault.Failing, $"the server returned {status}", retryAfterMs),
+            429 => new OriginError(OriginFault.Busy, "the server returned 429: too many requests", retryAfterMs),
+            408 or >= 500 => new OriginError(OriginFault.Failing, $"the server returned {status}", retryAfterMs),
             401 or 403 or 451 =>
-                new OriginDiagnostic(OriginFault.Refused, $"the server returned {status}: access denied"),
+                new OriginError(OriginFault.Refused, $"the server returned {status}: access denied"),
             404 or 410 =>
-                new OriginDiagnostic(OriginFault.Gone, $"the server returned {status}: the file no longer exists"),
+                new OriginError(OriginFault.Gone, $"the server returned {status}: the file no longer exists"),
             416 => WrongFile("the server's file is shorter than the model's"),
             _ => WrongFile($"the server returned {status}"),
         };
     }
 
-    private static OriginDiagnostic? ValidateBody(HttpContentHeaders headers, string path)
+    private static OriginError? ValidateBody(HttpContentHeaders headers, string path)
     {
         if (headers.ContentEncoding.FirstOrDefault(e => !e.Equals("identity", StringComparison.OrdinalIgnoreCase))
             is { } encoding)
@@ -87,7 +87,7 @@ internal static class RangeResponseValidator
         return isPage && !mayBePage ? WrongFile("the server returned a web page instead of the file") : null;
     }
 
-    private static OriginDiagnostic? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    private static OriginError? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
     {
         if (headers.ContentRange is not { Unit: "bytes", From: { } from, To: { } to } given)
             return WrongFile("the server sent part of the file without saying which range");
@@ -101,7 +101,7 @@ internal static class RangeResponseValidator
             : null;
     }
 
-    private static OriginDiagnostic? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    private static OriginError? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
     {
         if (headers.ContentLength is { } length && length != fileBytes)
             return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
@@ -110,5 +110,5 @@ internal static class RangeResponseValidator
             : null;
     }
 
-    private static OriginDiagnostic WrongFile(string detail) => new(OriginFault.WrongContent, detail);
+    private static OriginError WrongFile(string detail) => new(OriginFault.WrongContent, detail);
 }

@@ -15,7 +15,7 @@ internal sealed class RangeResponse(HttpResponseMessage response, Stream body, l
     public long Last => last;
 
     /// <summary>Reads the next bytes; returns 0 and the problem if the response ends early or stalls.</summary>
-    public async Task<(int Read, OriginDiagnostic? Error)> ReadAsync(
+    public async Task<(int Read, OriginError? Error)> ReadAsync(
         Memory<byte> buffer, Timings timings, Clock clock, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
@@ -27,7 +27,7 @@ internal sealed class RangeResponse(HttpResponseMessage response, Stream body, l
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (0, new OriginDiagnostic(OriginFault.Stalled, "the server stalled in the middle of a response"));
+            return (0, new OriginError(OriginFault.Stalled, "the server stalled in the middle of a response"));
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
@@ -37,7 +37,7 @@ internal sealed class RangeResponse(HttpResponseMessage response, Stream body, l
 
     public void Dispose() => response.Dispose();
 
-    private static OriginDiagnostic ConnectionLost(string detail) => new(OriginFault.Failing, detail);
+    private static OriginError ConnectionLost(string detail) => new(OriginFault.Failing, detail);
 }
 
 /// <summary>
@@ -52,7 +52,7 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
     /// Makes one request in one of the server's slots, and passes the bytes to <paramref name="write"/> in order with
     /// their file offset, until it returns false. Returns the bytes delivered, and the error if that is not all.
     /// </summary>
-    public async Task<(long Bytes, OriginDiagnostic? Error)> CopyAsync(
+    public async Task<(long Bytes, OriginError? Error)> CopyAsync(
         OriginServer server, OriginFiles files, int file, ByteRange range, Func<Timings> timings,
         Func<ReadOnlyMemory<byte>, long, ValueTask<bool>> write, CancellationToken cancellation)
     {
@@ -83,12 +83,12 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
     }
 
     /// <summary>Sends the request, and returns either the response or the error.</summary>
-    public async Task<(RangeResponse? Response, OriginDiagnostic? Error)> OpenAsync(
+    public async Task<(RangeResponse? Response, OriginError? Error)> OpenAsync(
         OriginFiles files, int file, ByteRange range, Timings timings, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        var diagnostic = new OriginDiagnostic(OriginFault.Stalled, "the server is not responding");
+        var diagnostic = new OriginError(OriginFault.Stalled, "the server is not responding");
         try
         {
             (var rangeResponse, diagnostic) = await FollowAsync(files, file, range, linked.Token);
@@ -100,18 +100,18 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
         }
         catch (OriginAddressException e)
         {
-            diagnostic = new OriginDiagnostic(OriginFault.NotAllowed, e.Message);
+            diagnostic = new OriginError(OriginFault.NotAllowed, e.Message);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException)
         {
-            diagnostic = new OriginDiagnostic(OriginFault.Failing, $"the server cannot be reached: {e.Message}");
+            diagnostic = new OriginError(OriginFault.Failing, $"the server cannot be reached: {e.Message}");
         }
         // The origin may redirect somewhere better next time.
         files.ForgetTarget(file);
         return (null, diagnostic);
     }
 
-    private async Task<(RangeResponse?, OriginDiagnostic?)> FollowAsync(
+    private async Task<(RangeResponse?, OriginError?)> FollowAsync(
         OriginFiles files, int file, ByteRange range, CancellationToken cancellation)
     {
         var url = files.GetCurrentUrl(file, clock.Now.MonotonicMs);
@@ -122,7 +122,7 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
             {
                 response.Dispose();
                 if (RedirectRule.GetTarget(url, location, out var fault) is not { } next)
-                    return (null, new OriginDiagnostic(OriginFault.NotAllowed, fault));
+                    return (null, new OriginError(OriginFault.NotAllowed, fault));
                 url = next;
                 continue;
             }
@@ -138,11 +138,11 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
             if (rangeResponse is not null && hops > 0) CacheRedirect(files, file, url);
             return (rangeResponse, diagnostic);
         }
-        return (null, new OriginDiagnostic(
+        return (null, new OriginError(
             OriginFault.NotAllowed, $"the server redirects more than {RedirectRule.MaxHops} times"));
     }
 
-    private async Task<(RangeResponse?, OriginDiagnostic?)> ValidateAsync(
+    private async Task<(RangeResponse?, OriginError?)> ValidateAsync(
         OriginFiles files, int file, ByteRange range, HttpResponseMessage response, CancellationToken cancellation)
     {
         var (path, bytes) = files[file];

@@ -15,7 +15,7 @@ internal sealed class BatteryPause(string folder, LiveSettings settings) : IPaus
         : new PauseReason(
             "battery", "while this machine is on battery power",
             $"plug it in, or set `{SettingTable.WorkOnBattery.Key} = true` in [{SettingTable.WorkOnBattery.Section}] " +
-            $"of the configuration");
+            "of the configuration");
 
     /// <summary>
     /// Whether the machine is running on battery. Batteries of peripherals, such as a mouse, are ignored.

@@ -27,7 +27,7 @@ internal static class FileSystems
     /// <summary>Returns advice for a disk that is mounted read-only, with commands in backticks.</summary>
     /// <param name="path">An absolute path on the disk.</param>
     public static string FormatRemountHint(string path) =>
-        $"remount the disk read-write with `sudo mount -o remount,rw $(findmnt -no TARGET -T " +
+        "remount the disk read-write with `sudo mount -o remount,rw $(findmnt -no TARGET -T " +
         $"{ShellText.Quote(path)})`; if that fails, the disk has errors: see `sudo dmesg`";
 
     /// <summary>Returns the file system id for a mount id, or null if the mount is not listed.</summary>

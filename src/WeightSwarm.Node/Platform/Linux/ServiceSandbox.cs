@@ -59,8 +59,8 @@ public sealed class ServiceSandbox
             $"the service may not write to '{path}'";
         var own = FindServiceFolderAbove(path) is { } folder ? $"use its own folder {folder}, or " : "";
         return $"{problem}: {own}run `sudo weightswarm service install --folder {ShellText.Quote(path)}`, which " +
-            $"creates " +
-            $"a folder it can write to and prints its path";
+            "creates " +
+            "a folder it can write to and prints its path";
     }
 
     /// <summary>

@@ -25,7 +25,8 @@ internal static class NodeLookup
         if (prefix.Length >= NodeId.MinPrefixLength && found.Count == 1) return ids[found[0]];
         if (prefix.Length >= NodeId.MinPrefixLength && found.Count > 1)
             throw ControlException.Usage(
-                "ambiguous", $"'{text}' is ambiguous and matches {FormatCandidates(found)}; give more characters of the id");
+                "ambiguous",
+                $"'{text}' is ambiguous and matches {FormatCandidates(found)}; give more characters of the id");
         IEnumerable<string> near = found.Count > 0 ? found.Where(_ => found.Count <= MaxCandidates)
             : NameSuggestions.Find(prefix, ids.Keys,
                 id => NameSuggestions.ComputeDistance(prefix, id[..Math.Min(prefix.Length, id.Length)]));

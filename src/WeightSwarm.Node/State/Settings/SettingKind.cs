@@ -42,7 +42,7 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
     /// <summary>An int in bytes per second; 0 means unlimited.</summary>
     public static SettingKind Rate { get; } = new(
         "a rate", "RATE", $"a rate from {ByteSize.Format(MinRate)} to {ByteSize.Format(int.MaxValue)} per second, " +
-        $"such as 5 MB/s, or unlimited", ParseRate);
+        "such as 5 MB/s, or unlimited", ParseRate);
 
     /// <summary>A <see cref="WeekWindow"/>.</summary>
     public static SettingKind Times { get; } = new(

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.State.Settings;
 public enum SettingSource
 {
     /// <summary>The built-in default.</summary>
-    Standard,
+    Default,
     /// <summary>The configuration file.</summary>
     File,
     /// <summary>The daemon's environment.</summary>
@@ -24,7 +24,7 @@ public enum SettingSource
 public readonly record struct SettingLocation(SettingSource Source, string Name, int Line = 0)
 {
     /// <summary>The location of a default value.</summary>
-    public static SettingLocation Default { get; } = new(SettingSource.Standard, "default");
+    public static SettingLocation Default { get; } = new(SettingSource.Default, "default");
 
     /// <summary>"/etc/weightswarm/weightswarm.toml:3", "WEIGHTSWARM_LISTEN", "--listen" or "default".</summary>
     public override string ToString() =>

@@ -50,7 +50,7 @@ internal static class DatabaseRescue
         {
             throw new StoreCorruptException(
                 path, damage.Detail, $"It cannot be set aside: {e.Message.TrimEnd('.')}. Check the disk, the free " +
-                $"space and the permissions of its folder, and start the daemon again", e);
+                "space and the permissions of its folder, and start the daemon again", e);
         }
     }
 

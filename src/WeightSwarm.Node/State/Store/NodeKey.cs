@@ -63,7 +63,7 @@ internal sealed class NodeKey : ISigner, IDisposable
             key.Dispose();
             throw new SetupException(
                 $"the key {path} is not a P-256 private key in PKCS#8 PEM ({e.Message}): restore it from a backup, " +
-                $"or move it away to start with a new identity", e);
+                "or move it away to start with a new identity", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -112,7 +112,7 @@ internal sealed class NodeKey : ISigner, IDisposable
         var octal = Convert.ToString((int)mode, 8).PadLeft(4, '0');
         throw new SetupException(
             $"the key {path} has mode {octal}: other users can access it. Run: chmod 600 {ShellText.Quote(path)} " +
-            $"(and " +
-            $"if others may have read it, start with a new key)");
+            "(and " +
+            "if others may have read it, start with a new key)");
     }
 }

@@ -382,12 +382,12 @@ internal sealed class DonationLedger
         var warning = "";
         if (status.UsedBytes > donation.QuotaBytes)
             warning = $"{donation.Path} holds {ByteSize.Format(status.UsedBytes)}, more than the new quota: the " +
-                $"excess will be handed over first";
+                "excess will be handed over first";
         else if (missing > 0)
             warning = $"only {ByteSize.Format(Math.Max(0, donation.QuotaBytes - missing))} fits in {donation.Path} " +
                 $"for now: its volume has {ByteSize.Format(status.VolumeFreeBytes)} free, of which " +
                 $"{ByteSize.Format(donation.ReserveBytes)} is kept free. The rest of the donation will be used when " +
-                $"more space is available";
+                "more space is available";
         return new DonateResult(outcome, donation, message, warning);
     }
 

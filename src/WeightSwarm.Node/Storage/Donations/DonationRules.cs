@@ -33,7 +33,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
             if (DonationPaths.IsWithin(other.Path, path))
                 return RejectOverlap(
                     $"{path} contains the donation {other.Path}, and donations cannot be nested: choose a " +
-                    $"folder next to it");
+                    "folder next to it");
         }
         if (DonationPaths.IsWithin(_state, path))
             return RejectOverlap(
@@ -81,7 +81,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
     internal static DonationFault CreateNoSparseFilesFault(string path) => new(
         DonationCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
-        $"in its current layout",
+        "in its current layout",
         $"give it back with `weightswarm donate 0 {ShellText.Quote(path)}`, and donate it again once other nodes " +
         "have taken its models");
 
@@ -108,7 +108,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         if (others.FirstOrDefault(o => o.Id == marker.Donation) is { } same)
             return RejectOverlap(
                 $"{path} is the donation {same.Path} under another name, or a copy of it: change the size " +
-                $"of that donation instead");
+                "of that donation instead");
         ownId = marker.Donation;
         return null;
     }
@@ -149,7 +149,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         if (volumes.GetVolume(path) is not { } volume)
             return CreateAwayResult(
                 $"the folder {path} is missing",
-                $"mount its volume, for example with `sudo mount -a`; if it is permanently gone, give the folder " +
+                "mount its volume, for example with `sudo mount -a`; if it is permanently gone, give the folder " +
                 $"back with `weightswarm donate 0 {ShellText.Quote(path)}`");
         if (CheckMarker(donation) is { } fault) return (DonationState.Away, fault, null);
         if (volume.NotWritableReason is { } reason)
@@ -185,7 +185,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
             if (marker is null)
                 return new(DonationCause.Away,
                     $"{path} is missing: the volume of {donation.Path} is not mounted, or a different one is mounted " +
-                    $"there",
+                    "there",
                     Directory.Exists(DonationFolder.GetModelsFolder(donation.Path))
                         ? $"mount the right one; {FormatTakeOverHint()}" : "mount the right one");
             return marker.Node == self.ToString() && marker.Donation == donation.Id ? null
@@ -220,7 +220,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
             if (File.Exists(folder) || Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
                 return RejectNotOurs(
                     $"{folder} already exists, and no marker identifies it as this node's: choose another folder, or " +
-                    $"move it away");
+                    "move it away");
         return null;
     }
 

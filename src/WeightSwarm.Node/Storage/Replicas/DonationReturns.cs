@@ -174,7 +174,7 @@ internal sealed partial class DonationReturns(
             $"{path} was given back, but it has files that no other node can take over, so they were not deleted: " +
             $"{listed}",
             $"They may be the last copy: `weightswarm ls --from {ShellText.Quote(path)}` lists them, and " +
-            $"`weightswarm " +
+            "`weightswarm " +
             $"donate SIZE {ShellText.Quote(path)}` makes this node manage them again");
         LogFilesLeft(path, listed);
     }

@@ -44,7 +44,7 @@ internal sealed class EngineEventHandler(
     public async Task OnFlushedAsync(FetchQueue.SliceFlushed flushed, CancellationToken stopping)
     {
         var (replica, slice) = (flushed.Replica, flushed.Slice);
-        if (!table.IsCurrent(replica) || replica[slice] != SliceState.Securing) return;
+        if (!table.IsCurrent(replica) || replica[slice] != SliceState.Flushing) return;
         if (flushed.Problem is { } problem)
         {
             await diskErrors.OnFlushFailedAsync(replica, slice, problem, stopping);

@@ -12,16 +12,16 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <param name="Root">The folder that their paths are relative to.</param>
 /// <param name="Held">The verified, advertised slices.</param>
 /// <param name="Suspect">Formerly held slices awaiting re-verification.</param>
-/// <param name="Mending">Formerly held slices whose bad pieces are being fetched.</param>
+/// <param name="Repairing">Formerly held slices whose bad pieces are being fetched.</param>
 internal sealed record HeldModel(
     LocalModelKey Key, ModelContent Content, Guid? Donation, DiskFiles Files, string Root, SliceSet Held,
-    SliceSet Suspect, SliceSet Mending)
+    SliceSet Suspect, SliceSet Repairing)
 {
     /// <summary>The number of slice repairs so far, used to detect findings that predate a repair.</summary>
     public int Repairs { get; init; }
 
     /// <summary>Whether no slice is held, suspect or being repaired.</summary>
-    public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Mending.IsEmpty;
+    public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Repairing.IsEmpty;
 
     /// <summary>Whether these are the owner's own files, which are never written to.</summary>
     public bool InPlace => Donation is null;

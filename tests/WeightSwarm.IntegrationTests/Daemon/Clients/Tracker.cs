@@ -11,7 +11,7 @@ internal sealed class Tracker : IAsyncDisposable
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _serving;
-    private readonly byte[] _answer;
+    private readonly byte[] _response;
 
     /// <summary>Creates a tracker that lists peers on loopback.</summary>
     public Tracker(params int[] peerPorts)
@@ -31,7 +31,7 @@ internal sealed class Tracker : IAsyncDisposable
         var head = string.Create(
             CultureInfo.InvariantCulture,
                 $"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n");
-        _answer = [.. Encoding.ASCII.GetBytes(head), .. body];
+        _response = [.. Encoding.ASCII.GetBytes(head), .. body];
         _serving = ServeAsync();
     }
 
@@ -62,7 +62,7 @@ internal sealed class Tracker : IAsyncDisposable
                 var stream = client.GetStream();
                 var request = new byte[8192];
                 _ = await stream.ReadAsync(request, _stop.Token);
-                await stream.WriteAsync(_answer, _stop.Token);
+                await stream.WriteAsync(_response, _stop.Token);
             }
         }
         catch (OperationCanceledException)

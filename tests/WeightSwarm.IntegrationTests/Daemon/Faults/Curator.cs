@@ -13,9 +13,9 @@ internal static class Curator
     /// Withdraws a model from the catalogue or, if active, restores it. The record is published through a daemon that
     /// has the model's entry.
     /// </summary>
-    public static async Task SayAsync(DaemonProcess founder, InProcessDaemon through, string model, bool active)
+    public static async Task SetActiveAsync(DaemonProcess founder, InProcessDaemon through, string model, bool active)
     {
-        var inbox = await through.InboxAsync();
+        var inbox = await through.GetInboxAsync();
         var (entry, network) = await inbox.QueryAsync(
             core => (core!.Records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodies.MapEntry)
                 .Single(e => e.Model == model), core.Network), CancellationToken.None);

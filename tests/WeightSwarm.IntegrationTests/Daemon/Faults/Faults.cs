@@ -19,8 +19,8 @@ internal sealed class Faults
     private volatile Func<Exception>? _flush;
     private volatile string _unreadable = "";
     private volatile string _checking = "";
-    private volatile Action? _reading;
-    private int _writesRefused, _flushesRefused;
+    private volatile Action? _onRead;
+    private int _failedWrites, _failedFlushes;
 
     /// <summary>The result of every write of a downloaded piece.</summary>
     public WriteFault Write
@@ -44,10 +44,10 @@ internal sealed class Faults
     }
 
     /// <summary>Optional callback for every read.</summary>
-    public Action? Reading
+    public Action? OnRead
     {
-        get => _reading;
-        set => _reading = value;
+        get => _onRead;
+        set => _onRead = value;
     }
 
     /// <summary>
@@ -60,14 +60,14 @@ internal sealed class Faults
     }
 
     /// <summary>Injects an engine event into the daemon. Set by the engine whose events are being read.</summary>
-    public Action<TorrentEvent>? Tell { get; set; }
+    public Action<TorrentEvent>? InjectEvent { get; set; }
 
     /// <summary>Number of times a failed write stopped a torrent.</summary>
-    public int WritesRefused => Volatile.Read(ref _writesRefused);
+    public int FailedWrites => Volatile.Read(ref _failedWrites);
 
-    public int FlushesRefused => Volatile.Read(ref _flushesRefused);
+    public int FailedFlushes => Volatile.Read(ref _failedFlushes);
 
-    public void CountWrite() => Interlocked.Increment(ref _writesRefused);
+    public void CountWrite() => Interlocked.Increment(ref _failedWrites);
 
-    public void CountFlush() => Interlocked.Increment(ref _flushesRefused);
+    public void CountFlush() => Interlocked.Increment(ref _failedFlushes);
 }

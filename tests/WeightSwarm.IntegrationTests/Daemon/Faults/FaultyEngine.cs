@@ -9,7 +9,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
 /// <summary>Creates engines with injected disk faults.</summary>
-internal sealed class FaultyEngines(Faults faults) : IEngineFactory
+internal sealed class FaultyEngineFactory(Faults faults) : IEngineFactory
 {
     public ITorrentEngine Create(TorrentEngineOptions options) =>
         new FaultyEngine(new LibtorrentFactory().Create(options), faults);
@@ -21,23 +21,23 @@ internal sealed class FaultyEngines(Faults faults) : IEngineFactory
 /// </summary>
 internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorrentEngine
 {
-    private readonly ConcurrentDictionary<string, Added> _torrents = new();
+    private readonly ConcurrentDictionary<string, AddedTorrent> _torrents = new();
     private readonly ConcurrentDictionary<string, long> _stopped = new();
 
-    private sealed record Added(Metainfo Metainfo, string Folder, long Addition);
+    private sealed record AddedTorrent(Metainfo Metainfo, string Folder, long Addition);
 
     public int ListenPort => engine.ListenPort;
 
     public async IAsyncEnumerable<TorrentEvent> ReadEventsAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var all = Channel.CreateUnbounded<TorrentEvent>();
-        faults.Tell = happened => all.Writer.TryWrite(happened);
+        faults.InjectEvent = torrentEvent => all.Writer.TryWrite(torrentEvent);
         var reading = PumpAsync(all.Writer, cancellation);
-        await foreach (var happened in all.Reader.ReadAllAsync(cancellation))
+        await foreach (var torrentEvent in all.Reader.ReadAllAsync(cancellation))
         {
-            if (happened is not PieceVerified piece)
+            if (torrentEvent is not PieceVerified piece)
             {
-                yield return happened;
+                yield return torrentEvent;
                 continue;
             }
             if (IsStopped(piece)) continue;
@@ -45,12 +45,12 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
             if (faults.Write == WriteFault.None || !_torrents.TryGetValue(piece.Key, out var torrent)
                 || torrent.Addition != piece.AdditionId)
             {
-                yield return happened;
+                yield return torrentEvent;
                 continue;
             }
             _stopped[piece.Key] = piece.AdditionId;
             faults.CountWrite();
-            yield return ErrorOf(piece, torrent);
+            yield return CreateFileError(piece, torrent);
         }
         await reading;
     }
@@ -59,8 +59,8 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
     {
         try
         {
-            await foreach (var happened in engine.ReadEventsAsync(cancellation))
-                await all.WriteAsync(happened, cancellation);
+            await foreach (var torrentEvent in engine.ReadEventsAsync(cancellation))
+                await all.WriteAsync(torrentEvent, cancellation);
         }
         finally
         {
@@ -72,7 +72,7 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
     {
         var key = await engine.AddAsync(spec, cancellation);
         if (Metainfo.Parse(spec.Metainfo.ToArray()).Metainfo is { } metainfo)
-            _torrents[key] = new Added(metainfo, spec.SaveFolder, spec.AdditionId);
+            _torrents[key] = new AddedTorrent(metainfo, spec.SaveFolder, spec.AdditionId);
         return key;
     }
 
@@ -159,7 +159,7 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
     private bool IsStopped(PieceVerified piece) =>
         _stopped.TryGetValue(piece.Key, out var addition) && addition == piece.AdditionId;
 
-    private TorrentFileError ErrorOf(PieceVerified piece, Added torrent)
+    private TorrentFileError CreateFileError(PieceVerified piece, AddedTorrent torrent)
     {
         var metainfo = torrent.Metainfo;
         var file = Path.Combine(torrent.Folder, metainfo.Name, metainfo.Files[metainfo.GetFileIndex(piece.Piece)].Path);

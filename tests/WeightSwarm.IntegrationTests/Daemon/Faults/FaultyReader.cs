@@ -16,12 +16,12 @@ internal sealed class FaultyReader(Faults faults) : IScrubReader
 
     private sealed class FaultyFile(IScrubFile file, string path, Faults faults) : IScrubFile
     {
-        public ReadOnlySpan<byte> Read(long offset, int most)
+        public ReadOnlySpan<byte> Read(long offset, int maxBytes)
         {
-            faults.Reading?.Invoke();
+            faults.OnRead?.Invoke();
             return Path.GetFileName(path) == faults.Unreadable
                 ? throw new IOException($"Input/output error: '{path}'", InputOutput)
-                : file.Read(offset, most);
+                : file.Read(offset, maxBytes);
         }
 
         public void Dispose() => file.Dispose();

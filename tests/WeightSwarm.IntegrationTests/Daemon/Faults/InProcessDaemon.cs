@@ -39,7 +39,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
                 GossipPort = 0,
                 TorrentPort = 0,
                 HttpPort = 0,
-            }, NodeSettings.Read(SettingInput.Empty), Replace, _stop.Token));
+            }, NodeSettings.Read(SettingInput.Empty), ReplaceServices, _stop.Token));
     }
 
     /// <summary>The state folder.</summary>
@@ -65,17 +65,18 @@ internal sealed class InProcessDaemon : IAsyncDisposable
     }
 
     /// <summary>Runs a command with --json.</summary>
-    public Task<RunResult> RunAsync(params string[] verb) =>
-        CommandLineUnderTest.RunAsync(["--state", State, "--json", .. verb]);
+    public Task<RunResult> RunAsync(params string[] command) =>
+        CommandLineUnderTest.RunAsync(["--state", State, "--json", .. command]);
 
     /// <summary>Runs a command that must succeed and returns its JSON.</summary>
-    public async Task<JsonElement> AskAsync(params string[] verb) => (await RunAsync(verb)).Succeeded().Json;
+    public async Task<JsonElement> AskAsync(params string[] command) => (await RunAsync(command)).Succeeded().Json;
 
     /// <summary>Returns the input queue of the daemon's core.</summary>
-    public Task<SwarmInbox> InboxAsync() => _inbox.Task;
+    public Task<SwarmInbox> GetInboxAsync() => _inbox.Task;
 
     /// <summary>Waits for the daemon to exit by itself and returns its exit code.</summary>
-    public Task<int> EndAsync() => Eventually.Ends(_running, _timeout, () => $"the daemon is still running\n{Log}");
+    public Task<int> WaitForExitAsync() =>
+        Eventually.Ends(_running, _timeout, () => $"the daemon is still running\n{Log}");
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -85,7 +86,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private void Replace(IServiceCollection services)
+    private void ReplaceServices(IServiceCollection services)
     {
         services.RemoveAll<ILoggerProvider>();
         services.AddSingleton<ILoggerProvider>(_log);
@@ -95,7 +96,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
             _inbox.TrySetResult(s.GetRequiredService<SwarmInbox>());
             return new NoSignals();
         });
-        services.AddSingleton<IEngineFactory>(new FaultyEngines(Faults));
+        services.AddSingleton<IEngineFactory>(new FaultyEngineFactory(Faults));
         services.AddSingleton<Func<IScrubReader>>(() => new FaultyReader(Faults));
     }
 

@@ -27,13 +27,13 @@ internal enum Garbage
     /// <summary>A hello, then an endless stream of valid pings.</summary>
     Pings,
     /// <summary>A hello, then unrequested content.</summary>
-    UnaskedContent,
+    UnrequestedContent,
     /// <summary>A hello, then ids of records that do not exist.</summary>
     FalsePromises,
 }
 
 /// <summary>Generates a hostile peer's traffic from a seed.</summary>
-internal sealed class GarbageMaker(Garbage kind, NetworkId network, int seed)
+internal sealed class GarbageGenerator(Garbage kind, NetworkId network, int seed)
 {
     private readonly Random _random = new(seed);
 
@@ -44,7 +44,7 @@ internal sealed class GarbageMaker(Garbage kind, NetworkId network, int seed)
     public bool IsGrpc => kind >= Garbage.NoMessages;
 
     /// <summary>Returns the first bytes of a stream.</summary>
-    public byte[] Opening() => kind >= Garbage.ForgedRecords ? Message(new Frame
+    public byte[] CreateOpening() => kind >= Garbage.ForgedRecords ? ToGrpcMessage(new Frame
     {
         Hello = new Hello { NetworkId = ByteString.CopyFrom(network.Hash.ToArray()), Protocol = 1 },
     }.ToByteArray()) : [];
@@ -52,52 +52,53 @@ internal sealed class GarbageMaker(Garbage kind, NetworkId network, int seed)
     /// <summary>Returns the next bytes of an open stream.</summary>
     public byte[] Next() => kind switch
     {
-        Garbage.NoFrames => Message(Noise(16 * 1024)),
-        Garbage.HugeLength => [0, 0x40, 0, 0, 0, .. Noise(16 * 1024)],
-        Garbage.Compressed => [1, 0, 0, 0x40, 0, .. Noise(16 * 1024)],
-        Garbage.ForgedRecords => Message(new Frame { Push = Forged(0) }.ToByteArray()),
-        Garbage.FutureRecords => Message(new Frame { Push = Forged(1L << 40) }.ToByteArray()),
-        Garbage.Pings => Message(new Frame { Ping = new Ping { Nonce = (ulong)_random.NextInt64() } }.ToByteArray()),
-        Garbage.UnaskedContent => Message(new Frame
+        Garbage.NoFrames => ToGrpcMessage(CreateNoise(16 * 1024)),
+        Garbage.HugeLength => [0, 0x40, 0, 0, 0, .. CreateNoise(16 * 1024)],
+        Garbage.Compressed => [1, 0, 0, 0x40, 0, .. CreateNoise(16 * 1024)],
+        Garbage.ForgedRecords => ToGrpcMessage(new Frame { Push = CreateForgedPush(0) }.ToByteArray()),
+        Garbage.FutureRecords => ToGrpcMessage(new Frame { Push = CreateForgedPush(1L << 40) }.ToByteArray()),
+        Garbage.Pings =>
+            ToGrpcMessage(new Frame { Ping = new Ping { Nonce = (ulong)_random.NextInt64() } }.ToByteArray()),
+        Garbage.UnrequestedContent => ToGrpcMessage(new Frame
         {
-            ContentPart = new ContentPart { Data = ByteString.CopyFrom(Noise(60 * 1024)) },
+            ContentPart = new ContentPart { Data = ByteString.CopyFrom(CreateNoise(60 * 1024)) },
         }.ToByteArray()),
-        Garbage.FalsePromises => Message(new Frame { IHave = Promises() }.ToByteArray()),
-        _ => Noise(16 * 1024),
+        Garbage.FalsePromises => ToGrpcMessage(new Frame { IHave = CreateFalseIHave() }.ToByteArray()),
+        _ => CreateNoise(16 * 1024),
     };
 
-    private Push Forged(long aheadMs)
+    private Push CreateForgedPush(long aheadMs)
     {
         var now = (ulong)TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         var push = new Push();
         for (var i = 0; i < 40; i++)
             push.Envelopes.Add(new Envelope
             {
-                Author = ByteString.CopyFrom(Noise(91)),
+                Author = ByteString.CopyFrom(CreateNoise(91)),
                 Kind = 3,
                 Seq = now + (ulong)aheadMs,
                 IssuedMs = now + (ulong)aheadMs,
                 TtlS = 30,
-                Signature = ByteString.CopyFrom(Noise(70)),
+                Signature = ByteString.CopyFrom(CreateNoise(70)),
             }.ToByteString());
         return push;
     }
 
-    private IHave Promises()
+    private IHave CreateFalseIHave()
     {
         var have = new IHave();
         for (var i = 0; i < 500; i++) have.Ids.Add((ulong)_random.NextInt64());
         return have;
     }
 
-    private byte[] Noise(int bytes)
+    private byte[] CreateNoise(int bytes)
     {
         var noise = new byte[bytes];
         _random.NextBytes(noise);
         return noise;
     }
 
-    private static byte[] Message(byte[] payload)
+    private static byte[] ToGrpcMessage(byte[] payload)
     {
         var message = new byte[5 + payload.Length];
         BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), payload.Length);

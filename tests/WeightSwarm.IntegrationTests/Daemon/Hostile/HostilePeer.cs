@@ -20,22 +20,22 @@ internal sealed class HostilePeer : IDisposable
     private static readonly IPNetwork _testNetwork = IPNetwork.Parse("198.18.0.0/15");
 
     private readonly IPEndPoint _victim;
-    private readonly GarbageMaker _garbage;
+    private readonly GarbageGenerator _garbage;
     private readonly int _bytesPerTick;
-    private readonly Func<TimeSpan, CancellationToken, IAsyncEnumerable<int>> _every;
+    private readonly Func<TimeSpan, CancellationToken, IAsyncEnumerable<int>> _ticker;
     private readonly NodeKey _key = NodeKey.Generate();
     private readonly X509Certificate2 _certificate;
     private long _bytesSent, _connections;
 
     public HostilePeer(
         IPEndPoint victim, NetworkId network, Garbage kind, int seed, int bytesPerSecond,
-        Func<TimeSpan, CancellationToken, IAsyncEnumerable<int>> every)
+        Func<TimeSpan, CancellationToken, IAsyncEnumerable<int>> ticker)
     {
-        _every = every;
+        _ticker = ticker;
         if (!IPAddress.IsLoopback(victim.Address) && !_testNetwork.Contains(victim.Address))
             throw new ArgumentException($"{victim} is neither on loopback nor in {_testNetwork}");
         _victim = victim;
-        _garbage = new GarbageMaker(kind, network, seed);
+        _garbage = new GarbageGenerator(kind, network, seed);
         _bytesPerTick = bytesPerSecond / (1000 / TickMs);
         _certificate = SelfSignedCertificate.Create(_key, TimeProvider.System);
     }
@@ -43,7 +43,7 @@ internal sealed class HostilePeer : IDisposable
     public NodeId Id => _key.Id;
 
     /// <summary>Whether the victim learns this peer's id and can therefore ban it.</summary>
-    public bool ShowsItself => _garbage.IsGrpc;
+    public bool IsIdentifiable => _garbage.IsGrpc;
 
     /// <summary>Bytes passed to the operating system.</summary>
     public long BytesSent => Interlocked.Read(ref _bytesSent);
@@ -56,7 +56,7 @@ internal sealed class HostilePeer : IDisposable
     {
         try
         {
-            await foreach (var _ in _every(TimeSpan.FromMilliseconds(RedialMs), stop)) await OnceAsync(stop);
+            await foreach (var _ in _ticker(TimeSpan.FromMilliseconds(RedialMs), stop)) await ConnectOnceAsync(stop);
         }
         catch (OperationCanceledException)
         {
@@ -70,12 +70,12 @@ internal sealed class HostilePeer : IDisposable
         _key.Dispose();
     }
 
-    private async Task OnceAsync(CancellationToken stop)
+    private async Task ConnectOnceAsync(CancellationToken stop)
     {
         try
         {
-            if (_garbage.IsGrpc) await CallAsync(stop);
-            else await RawAsync(stop);
+            if (_garbage.IsGrpc) await FloodGrpcAsync(stop);
+            else await FloodRawAsync(stop);
         }
         catch (Exception e) when (
             e is IOException or HttpRequestException or SocketException or AuthenticationException)
@@ -84,7 +84,7 @@ internal sealed class HostilePeer : IDisposable
         }
     }
 
-    private async Task RawAsync(CancellationToken stop)
+    private async Task FloodRawAsync(CancellationToken stop)
     {
         using var tcp = new TcpClient();
         await tcp.ConnectAsync(_victim, stop);
@@ -94,20 +94,20 @@ internal sealed class HostilePeer : IDisposable
             return;
         }
         await using var tls = new SslStream(tcp.GetStream());
-        await tls.AuthenticateAsClientAsync(Tls(), stop);
+        await tls.AuthenticateAsClientAsync(CreateTlsOptions(), stop);
         await FloodAsync(tls, stop);
     }
 
-    private async Task CallAsync(CancellationToken stop)
+    private async Task FloodGrpcAsync(CancellationToken stop)
     {
-        using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = Tls() };
+        using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = CreateTlsOptions() };
         using var client = new HttpClient(handler);
         using var request = new HttpRequestMessage(
             HttpMethod.Post, $"https://{_victim}/weightswarm.v1.Gossip/Session")
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = new Body(this),
+            Content = new FloodContent(this),
         };
         request.Headers.TE.ParseAdd("trailers");
         request.Content.Headers.ContentType = new("application/grpc");
@@ -116,7 +116,7 @@ internal sealed class HostilePeer : IDisposable
         await response.Content.CopyToAsync(Stream.Null, stop);
     }
 
-    private SslClientAuthenticationOptions Tls() => new()
+    private SslClientAuthenticationOptions CreateTlsOptions() => new()
     {
         EnabledSslProtocols = SslProtocols.Tls13,
         ClientCertificates = [_certificate],
@@ -127,8 +127,8 @@ internal sealed class HostilePeer : IDisposable
     private async Task FloodAsync(Stream stream, CancellationToken stop)
     {
         Interlocked.Increment(ref _connections);
-        await SendAsync(stream, _garbage.Opening(), stop);
-        await foreach (var _ in _every(TimeSpan.FromMilliseconds(TickMs), stop))
+        await SendAsync(stream, _garbage.CreateOpening(), stop);
+        await foreach (var _ in _ticker(TimeSpan.FromMilliseconds(TickMs), stop))
             for (var left = _bytesPerTick; left > 0;)
                 left -= await SendAsync(stream, _garbage.Next(), stop);
     }
@@ -141,7 +141,7 @@ internal sealed class HostilePeer : IDisposable
         return bytes.Length;
     }
 
-    private sealed class Body(HostilePeer peer) : HttpContent
+    private sealed class FloodContent(HostilePeer peer) : HttpContent
     {
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
             SerializeToStreamAsync(stream, context, CancellationToken.None);

@@ -30,14 +30,15 @@ internal static class CommandLineUnderTest
             Environment = environment ?? (_ => null),
             Clock = TimeProvider.System,
         };
-        using var late = new CancellationTokenSource(_deadline);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, interrupt);
+        using var timeout = new CancellationTokenSource(_deadline);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, interrupt);
         var code = await Task.Run(
-            () => new CommandLine(terminal, Machine.Current, DaemonHost.RunAsync).RunAsync(arguments, either.Token));
+            () => new CommandLine(terminal, Machine.Current, DaemonHost.RunAsync).RunAsync(arguments, linked.Token));
         var result = new RunResult(
             $"weightswarm {string.Join(' ', arguments)}", code, output.ToString(), error.ToString());
         Assert.False(
-            late.IsCancellationRequested, $"the command did not finish within {_deadline.TotalSeconds:0} s: {result}");
+            timeout.IsCancellationRequested,
+            $"the command did not finish within {_deadline.TotalSeconds:0} s: {result}");
         return result;
     }
 }

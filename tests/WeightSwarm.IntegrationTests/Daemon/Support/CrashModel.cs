@@ -45,45 +45,45 @@ internal sealed class CrashModel
     }
 
     /// <summary>Returns the number of file bytes in a slice.</summary>
-    public long BytesOf(int slice) => PiecesOf(slice).Sum(_metainfo.GetPieceBytes);
+    public long GetSliceBytes(int slice) => GetPieces(slice).Sum(_metainfo.GetPieceBytes);
 
     /// <summary>Returns the total size of a slice's intact pieces in the save folder.</summary>
-    public long RightBytes(string saveFolder, int slice) =>
-        PiecesOf(slice).Where(piece => IsRight(saveFolder, piece)).Sum(_metainfo.GetPieceBytes);
+    public long GetIntactBytes(string saveFolder, int slice) =>
+        GetPieces(slice).Where(piece => IsPieceIntact(saveFolder, piece)).Sum(_metainfo.GetPieceBytes);
 
     /// <summary>Whether a slice is intact in the save folder.</summary>
-    public bool IsSliceRight(string saveFolder, int slice) =>
-        PiecesOf(slice).All(piece => IsRight(saveFolder, piece));
+    public bool IsSliceIntact(string saveFolder, int slice) =>
+        GetPieces(slice).All(piece => IsPieceIntact(saveFolder, piece));
 
     /// <summary>Flips one bit in a random piece of a slice.</summary>
     public void Flip(string saveFolder, int slice, Random random)
     {
-        var pieces = PiecesOf(slice).ToList();
+        var pieces = GetPieces(slice).ToList();
         var piece = pieces[random.Next(pieces.Count)];
-        var (path, at, bytes) = Where(piece);
+        var (path, at, bytes) = Locate(piece);
         Damage.Flip(Path.Combine(saveFolder, _metainfo.Name, path), at + random.Next(bytes));
     }
 
     /// <summary>Returns the slices that one node reports for a holder.</summary>
-    /// <param name="asked">The node to query.</param>
+    /// <param name="observer">The node to query.</param>
     /// <param name="holder">The node whose slices are returned.</param>
     /// <param name="claims">Whether to return the slices being fetched instead of those held.</param>
-    public async Task<IEnumerable<SliceName>> HeldAsync(
-        DaemonProcess asked, DaemonProcess holder, bool claims = false) =>
-        (await HeldSlices.OfAsync(asked, Name, holder, claims)).Select(slice => new SliceName(Name, slice));
+    public async Task<IEnumerable<SliceName>> GetHeldAsync(
+        DaemonProcess observer, DaemonProcess holder, bool claims = false) =>
+        (await HeldSlices.GetAsync(observer, Name, holder, claims)).Select(slice => new SliceName(Name, slice));
 
-    private IEnumerable<int> PiecesOf(int slice) => Enumerable.Range(
+    private IEnumerable<int> GetPieces(int slice) => Enumerable.Range(
         slice * _piecesPerSlice, Math.Min(_piecesPerSlice, _metainfo.Pieces - slice * _piecesPerSlice));
 
-    private (string Path, long At, int Bytes) Where(int piece)
+    private (string Path, long At, int Bytes) Locate(int piece)
     {
         var file = _metainfo.Files[_metainfo.GetFileIndex(piece)];
         return (file.Path, (piece - file.FirstPiece) * _metainfo.PieceLength, (int)_metainfo.GetPieceBytes(piece));
     }
 
-    private bool IsRight(string saveFolder, int piece)
+    private bool IsPieceIntact(string saveFolder, int piece)
     {
-        var (path, at, bytes) = Where(piece);
+        var (path, at, bytes) = Locate(piece);
         var found = Read(Path.Combine(saveFolder, _metainfo.Name, path), at, bytes);
         return found is not null && found.AsSpan().SequenceEqual(Read(Path.Combine(_folder, path), at, bytes));
     }

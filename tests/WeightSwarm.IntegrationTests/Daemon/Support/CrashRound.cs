@@ -11,7 +11,7 @@ internal sealed class CrashRound : IAsyncDisposable
 {
     private const int MaxModels = 3;
 
-    private static readonly TimeSpan _backWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _recoveryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Random _random;
     private readonly ITestOutputHelper _output;
@@ -21,7 +21,7 @@ internal sealed class CrashRound : IAsyncDisposable
     private readonly SortedSet<SliceName> _kept = [];
 
     /// <summary>Slices that the test has corrupted and the victim has not yet repaired.</summary>
-    private readonly SortedSet<SliceName> _spoiled = [];
+    private readonly SortedSet<SliceName> _corrupted = [];
 
     private CrashRound(Swarm swarm, int seed, ITestOutputHelper output) =>
         (Swarm, _random, _output) = (swarm, new Random(seed), output);
@@ -40,7 +40,7 @@ internal sealed class CrashRound : IAsyncDisposable
     public long MaxUnrecorded { get; private set; }
 
     /// <summary>Largest number of bytes received after a kill beyond those that were missing.</summary>
-    public long MaxAgain { get; private set; }
+    public long MaxExcessBytes { get; private set; }
 
     public static async Task<CrashRound> StartAsync(int seed, ITestOutputHelper output)
     {
@@ -62,39 +62,39 @@ internal sealed class CrashRound : IAsyncDisposable
     /// <summary>Kills the victim at a random point in a random operation, then checks the invariants.</summary>
     public async Task KillAsync(int number)
     {
-        var held = await HeldAsync(Victim);
+        var held = await GetHeldAsync(Victim);
         var steps = new CrashSteps(this, _random);
         var operation = Choose(held);
         var moment = await RunAsync(steps, operation, held);
         await Victim.KillAsync();
         Kills[operation] = Kills.GetValueOrDefault(operation) + 1;
-        var down = NodeOnDisk.Read(Victim.State, Swarm.DonationOf(1), _models);
-        var here = down.RightBytesOfOthers();
-        var unrecorded = here.Values.Sum();
+        var down = NodeOnDisk.Read(Victim.State, Swarm.GetDonation(1), _models);
+        var intactBytes = down.GetIntactBytesOfIncomplete();
+        var unrecorded = intactBytes.Values.Sum();
         MaxUnrecorded = Math.Max(MaxUnrecorded, unrecorded);
         await CheckDownAsync(down);
-        await steps.EndAsync();
-        await Victim.StartAgainAsync();
-        var again = await CheckUpAsync(down, here);
-        MaxAgain = Math.Max(MaxAgain, again);
+        await steps.WaitForCommandsAsync();
+        await Victim.RestartAsync();
+        var excess = await CheckUpAsync(down, intactBytes);
+        MaxExcessBytes = Math.Max(MaxExcessBytes, excess);
         _output.WriteLine(
             $"kill {number}: {operation}, {moment}; verified {down.Verified.Count}, trash {down.Trash.Count}, " +
-            $"suspect {down.Doubted.Count}; {unrecorded} bytes in incomplete slices, {again} excess bytes");
+            $"suspect {down.Suspect.Count}; {unrecorded} bytes in incomplete slices, {excess} excess bytes");
         await RepairAsync();
     }
 
     /// <summary>Kills the seeder and checks that the originals can be restored from the two donors.</summary>
-    public async Task EndAsync()
+    public async Task FinishAsync()
     {
-        await GiveAsync();
+        await ResumeDonationAsync();
         await Donor.AskAsync("drain", "cancel");
-        foreach (var model in _models.Keys) await Swarm.HasCopiesAsync(Seeder, model, 2);
+        foreach (var model in _models.Keys) await Swarm.WaitForCopiesAsync(Seeder, model, 2);
         await Seeder.KillAsync();
         foreach (var (name, model) in _models)
         {
             var folder = Swarm.At("restored", model.Id.ToString());
             await Donor.AskAsync("restore", name, folder);
-            ModelFolder.AssertSame(FolderOf(name), folder);
+            ModelFolder.AssertSame(GetSourceFolder(name), folder);
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class CrashRound : IAsyncDisposable
     public async Task AddModelAsync()
     {
         var name = $"org/model{_models.Count}";
-        var folder = FolderOf(name);
+        var folder = GetSourceFolder(name);
         ModelFolder.Write(folder, "a.bin", 5 * ModelFolder.MiB, _random.Next());
         ModelFolder.Write(folder, "b.bin", 7 * ModelFolder.MiB - 12_345, _random.Next());
         ModelFolder.Write(folder, "config.json", 700, _random.Next());
@@ -112,29 +112,29 @@ internal sealed class CrashRound : IAsyncDisposable
     }
 
     /// <summary>Corrupts a slice that the victim holds.</summary>
-    public void Spoil(SliceName slice)
+    public void Corrupt(SliceName slice)
     {
         var model = _models[slice.Model];
-        _spoiled.Add(slice);
+        _corrupted.Add(slice);
         model.Flip(
-            Node.Storage.Donations.DonationFolder.GetModelFolder(Swarm.DonationOf(1), model.Id), slice.Slice, _random);
+            Node.Storage.Donations.DonationFolder.GetModelFolder(Swarm.GetDonation(1), model.Id), slice.Slice, _random);
     }
 
     /// <summary>Cancels any drain and restores the victim's donation, so that it accepts slices again.</summary>
-    public async Task GiveAsync()
+    public async Task ResumeDonationAsync()
     {
         await Victim.AskAsync("drain", "cancel");
         await Swarm.DonateAsync(1, "400MB");
     }
 
     /// <summary>Returns the total size of the slices that the victim does not hold.</summary>
-    public long MissingBytes(IReadOnlySet<SliceName> held) => _models.Values.SelectMany(model => model.All)
-        .Where(slice => !held.Contains(slice)).Sum(BytesOf);
+    public long GetMissingBytes(IReadOnlySet<SliceName> held) => _models.Values.SelectMany(model => model.All)
+        .Where(slice => !held.Contains(slice)).Sum(GetSliceBytes);
 
     public bool MayAddModel => _models.Count < MaxModels;
 
     /// <summary>Returns the slices that a node reports for itself.</summary>
-    public Task<SortedSet<SliceName>> HeldAsync(DaemonProcess node) => HeldAsync(node, node);
+    public Task<SortedSet<SliceName>> GetHeldAsync(DaemonProcess node) => GetHeldAsync(node, node);
 
     private static Task<string> RunAsync(CrashSteps steps, CrashOperation operation, SortedSet<SliceName> held) =>
         operation switch
@@ -148,7 +148,7 @@ internal sealed class CrashRound : IAsyncDisposable
 
     private CrashOperation Choose(SortedSet<SliceName> held)
     {
-        var missing = MayAddModel || MissingBytes(held) > 0;
+        var missing = MayAddModel || GetMissingBytes(held) > 0;
         CrashOperation[] possible = held.Count == 0
             ? [CrashOperation.Download, CrashOperation.Publish]
             : [.. Enum.GetValues<CrashOperation>().Where(operation =>
@@ -159,20 +159,21 @@ internal sealed class CrashRound : IAsyncDisposable
     /// <summary>Checks the stopped victim's database against its files and against what it advertised.</summary>
     private async Task CheckDownAsync(NodeOnDisk down)
     {
-        var wrong = down.Whole.Where(slice => !_spoiled.Contains(slice) && !down.IsRight(slice)).ToList();
-        Assert.True(wrong.Count == 0, $"recorded as complete but corrupt on disk: {wrong.Text()}");
+        var wrong = down.Complete.Where(slice => !_corrupted.Contains(slice) && !down.IsIntact(slice)).ToList();
+        Assert.True(wrong.Count == 0, $"recorded as complete but corrupt on disk: {wrong.Format()}");
 
-        var advertised = await HeldAsync(Seeder, Victim);
-        var unbacked = advertised.Except(down.Whole).Except(_spoiled).ToList();
-        Assert.True(unbacked.Count == 0, $"advertised and not recorded: {unbacked.Text()}");
+        var advertised = await GetHeldAsync(Seeder, Victim);
+        var unbacked = advertised.Except(down.Complete).Except(_corrupted).ToList();
+        Assert.True(unbacked.Count == 0, $"advertised and not recorded: {unbacked.Format()}");
 
-        var donor = await HeldAsync(Donor);
-        var bad = donor.Where(slice => !NodeOnDisk.IsRight(
-            Swarm.DonationOf(2), _models[slice.Model], slice.Slice)).ToList();
-        Assert.True(bad.Count == 0, $"held by the other donor but corrupt on its disk: {bad.Text()}");
-        var gone = _kept.Except(down.Verified).Except(_spoiled).Except(donor).ToList();
+        var donor = await GetHeldAsync(Donor);
+        var bad = donor.Where(slice => !NodeOnDisk.IsIntact(
+            Swarm.GetDonation(2), _models[slice.Model], slice.Slice)).ToList();
+        Assert.True(bad.Count == 0, $"held by the other donor but corrupt on its disk: {bad.Format()}");
+        var gone = _kept.Except(down.Verified).Except(_corrupted).Except(donor).ToList();
         Assert.True(
-            gone.Count == 0, $"neither donor has {gone.Text()} any more; in the victim's trash {down.Trash.Text()}");
+            gone.Count == 0,
+            $"neither donor has {gone.Format()} any more; in the victim's trash {down.Trash.Format()}");
         _kept.UnionWith(down.Verified);
         _kept.UnionWith(donor);
     }
@@ -181,65 +182,67 @@ internal sealed class CrashRound : IAsyncDisposable
     /// Checks that the restarted victim still holds its slices and did not fetch them again. Returns the number of
     /// bytes received beyond those that were missing.
     /// </summary>
-    private async Task<long> CheckUpAsync(NodeOnDisk down, IReadOnlyDictionary<SliceName, long> here)
+    private async Task<long> CheckUpAsync(NodeOnDisk down, IReadOnlyDictionary<SliceName, long> intactBytes)
     {
         var before = Victim.Log.LastIndexOf("-- start", StringComparison.Ordinal);
         // A node whose leases expired while it was down republishes them on its first tick.
         await Swarm.UntilAsync(
             async () =>
             {
-                var held = await HeldAsync(Victim);
-                return down.Verified.Except(held).Except(_spoiled).All(slice => IsGivenUp(slice, before));
+                var held = await GetHeldAsync(Victim);
+                return down.Verified.Except(held).Except(_corrupted).All(slice => WasReleased(slice, before));
             },
-            $"the victim to hold its slices from before the kill ({down.Verified.Text()})", _models.Keys.First(),
-            _backWithin);
-        await Swarm.SeesAsync(Victim, 2);
+            $"the victim to hold its slices from before the kill ({down.Verified.Format()})", _models.Keys.First(),
+            _recoveryTimeout);
+        await Swarm.WaitForPeersAsync(Victim, 2);
 
-        var received = await Victim.ReceivedAsync();
-        var now = await HeldAsync(Victim);
-        now.UnionWith(await HeldAsync(Victim, Victim, claims: true));
-        var fetched = now.Union(_spoiled).Union(down.Doubted).Except(down.Whole.Except(_spoiled));
-        var missing = fetched.Sum(slice => BytesOf(slice) - (_spoiled.Contains(slice) ? 0 : here[slice]));
-        var again = Math.Max(0, received - missing);
+        var received = await Victim.GetReceivedBytesAsync();
+        var now = await GetHeldAsync(Victim);
+        now.UnionWith(await GetHeldAsync(Victim, Victim, claims: true));
+        var fetched = now.Union(_corrupted).Union(down.Suspect).Except(down.Complete.Except(_corrupted));
+        var missing = fetched.Sum(
+            slice => GetSliceBytes(slice) - (_corrupted.Contains(slice) ? 0 : intactBytes[slice]));
+        var excess = Math.Max(0, received - missing);
         Assert.True(
-            again <= 2 * _models.Values.First().PieceLength,
-            $"received {received} bytes, but only {missing} were missing from {now.Text()}");
-        return again;
+            excess <= 2 * _models.Values.First().PieceLength,
+            $"received {received} bytes, but only {missing} were missing from {now.Format()}");
+        return excess;
     }
 
     private bool IsRepaired(SliceName slice) =>
-        NodeOnDisk.IsRight(Swarm.DonationOf(1), _models[slice.Model], slice.Slice);
+        NodeOnDisk.IsIntact(Swarm.GetDonation(1), _models[slice.Model], slice.Slice);
 
-    private bool IsGivenUp(SliceName slice, int from) => Victim.Log.IndexOf(
+    private bool WasReleased(SliceName slice, int from) => Victim.Log.IndexOf(
         $"{slice.Model}: released slice {slice.Slice} ", from, StringComparison.Ordinal) >= 0;
 
     /// <summary>Two times in three, waits for corrupted slices to be found and repaired before the next kill.</summary>
     private async Task RepairAsync()
     {
-        if (_spoiled.Count == 0 || _random.Next(3) == 0) return;
+        if (_corrupted.Count == 0 || _random.Next(3) == 0) return;
         await Swarm.UntilAsync(
             async () =>
             {
                 var verified = await Victim.RunAsync("verify");
                 Assert.True(verified.ExitCode is 0 or 6, verified.ToString());
                 // A slice that was handed over before the corruption was found stays corrupt until it is deleted.
-                var elsewhere = await HeldAsync(Donor);
-                return _spoiled.All(slice => elsewhere.Contains(slice) || IsRepaired(slice));
+                var elsewhere = await GetHeldAsync(Donor);
+                return _corrupted.All(slice => elsewhere.Contains(slice) || IsRepaired(slice));
             },
-            $"{_spoiled.Text()} to be repaired", _spoiled.First().Model);
-        _spoiled.RemoveWhere(IsRepaired);
+            $"{_corrupted.Format()} to be repaired", _corrupted.First().Model);
+        _corrupted.RemoveWhere(IsRepaired);
         // Three bad pieces in one day drain the donation, so donate again.
         await Swarm.DonateAsync(1, "400MB");
     }
 
-    private async Task<SortedSet<SliceName>> HeldAsync(DaemonProcess asked, DaemonProcess holder, bool claims = false)
+    private async Task<SortedSet<SliceName>> GetHeldAsync(
+        DaemonProcess observer, DaemonProcess holder, bool claims = false)
     {
         var all = new SortedSet<SliceName>();
-        foreach (var model in _models.Values) all.UnionWith(await model.HeldAsync(asked, holder, claims));
+        foreach (var model in _models.Values) all.UnionWith(await model.GetHeldAsync(observer, holder, claims));
         return all;
     }
 
-    private long BytesOf(SliceName slice) => _models[slice.Model].BytesOf(slice.Slice);
+    private long GetSliceBytes(SliceName slice) => _models[slice.Model].GetSliceBytes(slice.Slice);
 
-    private string FolderOf(string model) => Swarm.At("models", model);
+    private string GetSourceFolder(string model) => Swarm.At("models", model);
 }

@@ -24,40 +24,40 @@ internal enum CrashOperation
 /// </summary>
 internal sealed class CrashSteps(CrashRound round, Random random)
 {
-    private readonly List<Task<RunResult>> _verbs = [];
+    private readonly List<Task<RunResult>> _commands = [];
 
     /// <summary>Waits for the commands that were started on the victim.</summary>
-    public async Task EndAsync()
+    public async Task WaitForCommandsAsync()
     {
-        foreach (var verb in _verbs) await verb;
+        foreach (var command in _commands) await command;
     }
 
     public async Task<string> DownloadAsync(IReadOnlySet<SliceName> held, bool toTheEnd)
     {
-        await round.GiveAsync();
+        await round.ResumeDonationAsync();
         // While the other donor is draining, every slice goes to the victim.
         if (toTheEnd || random.Next(2) == 0) await round.Donor.AskAsync("drain");
-        if (round.MayAddModel && (random.Next(3) == 0 || round.MissingBytes(held) == 0)) await round.AddModelAsync();
-        var begun = await round.Victim.ReceivedAsync();
-        var missing = round.MissingBytes(held);
+        if (round.MayAddModel && (random.Next(3) == 0 || round.GetMissingBytes(held) == 0)) await round.AddModelAsync();
+        var start = await round.Victim.GetReceivedBytesAsync();
+        var missing = round.GetMissingBytes(held);
         var wanted = toTheEnd ? missing : random.NextInt64(1, missing);
-        await MomentAsync(async () => await round.Victim.ReceivedAsync() - begun >= wanted, seconds: 12);
-        var after = await RestAsync(toTheEnd ? 120 : 30);
-        var got = await round.Victim.ReceivedAsync() - begun;
+        await WaitAtMostAsync(async () => await round.Victim.GetReceivedBytesAsync() - start >= wanted, seconds: 12);
+        var after = await DelayRandomlyAsync(toTheEnd ? 120 : 30);
+        var got = await round.Victim.GetReceivedBytesAsync() - start;
         return $"{got} of {missing} bytes received, {after} ms later";
     }
 
     public async Task<string> VerifyAsync()
     {
-        _verbs.Add(round.Victim.RunAsync("verify"));
-        return $"{await RestAsync(700)} ms after the request";
+        _commands.Add(round.Victim.RunAsync("verify"));
+        return $"{await DelayRandomlyAsync(700)} ms after the request";
     }
 
     public async Task<string> ReleaseAsync()
     {
         await round.Donor.AskAsync("drain", "cancel");
         var how = random.Next(4);
-        var asked = how switch
+        var request = how switch
         {
             0 => "drain",
             1 => "donate 0",
@@ -65,8 +65,8 @@ internal sealed class CrashSteps(CrashRound round, Random random)
         };
         // The result is ignored, because the command fails if the donation was already withdrawn.
         await round.Victim.RunAsync(
-            [.. asked.Split(' '), .. how == 0 ? Array.Empty<string>() : [round.Swarm.DonationOf(1)]]);
-        var words = random.Next(4) switch
+            [.. request.Split(' '), .. how == 0 ? Array.Empty<string>() : [round.Swarm.GetDonation(1)]]);
+        var logText = random.Next(4) switch
         {
             0 => "",
             1 => "slices from the trash",
@@ -74,45 +74,47 @@ internal sealed class CrashSteps(CrashRound round, Random random)
         };
         var from = round.Victim.Log.Length;
         var times = random.Next(1, 5);
-        if (words.Length > 0) await MomentAsync(() => Task.FromResult(Times(words, from) >= times), seconds: 15);
-        var after = await RestAsync(words.Length > 0 ? 60 : 8000);
-        return $"{asked}: {Times(words, from)} times '{words}', {after} ms later";
+        if (logText.Length > 0)
+            await WaitAtMostAsync(() => Task.FromResult(CountInLog(logText, from) >= times), seconds: 15);
+        var after = await DelayRandomlyAsync(logText.Length > 0 ? 60 : 8000);
+        return $"{request}: {CountInLog(logText, from)} times '{logText}', {after} ms later";
     }
 
     public async Task<string> HealAsync()
     {
-        await round.GiveAsync();
+        await round.ResumeDonationAsync();
         // Slices that were being released may have gone since the round last checked.
-        var held = await round.HeldAsync(round.Victim);
-        if (held.Count == 0) return $"nothing left to corrupt, {await RestAsync(40)} ms later";
+        var held = await round.GetHeldAsync(round.Victim);
+        if (held.Count == 0) return $"nothing left to corrupt, {await DelayRandomlyAsync(40)} ms later";
         var slice = held.ElementAt(random.Next(held.Count));
-        round.Spoil(slice);
+        round.Corrupt(slice);
         var from = round.Victim.Log.Length;
-        _verbs.Add(round.Victim.RunAsync("verify"));
+        _commands.Add(round.Victim.RunAsync("verify"));
         string[] all = ["", "is withdrawn", "fetched again", "held again"];
-        var words = all[random.Next(all.Length)];
-        if (words.Length > 0) await MomentAsync(() => Task.FromResult(Times(words, from) > 0), seconds: 12);
-        return $"{slice} corrupted: '{words}', {await RestAsync(words.Length > 0 ? 40 : 900)} ms later";
+        var logText = all[random.Next(all.Length)];
+        if (logText.Length > 0)
+            await WaitAtMostAsync(() => Task.FromResult(CountInLog(logText, from) > 0), seconds: 12);
+        return $"{slice} corrupted: '{logText}', {await DelayRandomlyAsync(logText.Length > 0 ? 40 : 900)} ms later";
     }
 
     /// <summary>Waits for a condition, and returns normally if it times out.</summary>
-    private static Task MomentAsync(Func<Task<bool>> moment, int seconds)
+    private static Task WaitAtMostAsync(Func<Task<bool>> condition, int seconds)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var start = Stopwatch.GetTimestamp();
         return Eventually.True(
-            async () => Stopwatch.GetElapsedTime(begun).TotalSeconds > seconds || await moment(),
+            async () => Stopwatch.GetElapsedTime(start).TotalSeconds > seconds || await condition(),
             TimeSpan.FromMinutes(1), () => "nothing");
     }
 
-    private async Task<int> RestAsync(int mostMs)
+    private async Task<int> DelayRandomlyAsync(int maxMs)
     {
-        var ms = random.Next(mostMs);
-        var begun = Stopwatch.GetTimestamp();
+        var ms = random.Next(maxMs);
+        var start = Stopwatch.GetTimestamp();
         await Eventually.True(
-            () => Stopwatch.GetElapsedTime(begun).TotalMilliseconds >= ms, TimeSpan.FromMinutes(1), () => "time");
+            () => Stopwatch.GetElapsedTime(start).TotalMilliseconds >= ms, TimeSpan.FromMinutes(1), () => "time");
         return ms;
     }
 
-    private int Times(string words, int from) =>
-        words.Length == 0 ? 0 : round.Victim.Log[from..].Split(words).Length - 1;
+    private int CountInLog(string logText, int from) =>
+        logText.Length == 0 ? 0 : round.Victim.Log[from..].Split(logText).Length - 1;
 }

@@ -34,7 +34,7 @@ internal sealed record DaemonStart
     public string[] Options { get; init; } = [];
 
     /// <summary>A wrapper program and its arguments; empty to start the daemon directly.</summary>
-    public string[] Through { get; init; } = [];
+    public string[] Wrapper { get; init; } = [];
 
     /// <summary>The executable to run.</summary>
     public string Program { get; init; } = ProgramUnderTest.Path;
@@ -82,52 +82,52 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     public static async Task<DaemonProcess> StartAsync(string state, DaemonStart? start = null)
     {
         var daemon = new DaemonProcess(state, start ?? new DaemonStart());
-        await daemon.ReadyAsync();
+        await daemon.WaitUntilReadyAsync();
         return daemon;
     }
 
     /// <summary>Runs a daemon that is expected to fail at startup, and returns its result.</summary>
     public static Task<RunResult> RunToEndAsync(string state, DaemonStart? start = null) =>
-        RunResult.OfAsync(ProgramUnderTest.Path, Arguments(state, start ?? new DaemonStart()));
+        RunResult.RunAsync(ProgramUnderTest.Path, BuildArguments(state, start ?? new DaemonStart()));
 
     /// <summary>Restarts a stopped daemon, with the same options unless others are given.</summary>
-    public async Task StartAgainAsync(DaemonStart? start = null)
+    public async Task RestartAsync(DaemonStart? start = null)
     {
         Assert.False(IsRunning, "the daemon is already running");
         _start = start ?? _start;
         _process.Dispose();
         _process = Launch();
-        await ReadyAsync();
+        await WaitUntilReadyAsync();
     }
 
     /// <summary>Runs a command against this daemon with --json.</summary>
-    public Task<RunResult> RunAsync(params string[] verb) =>
-        CommandLineUnderTest.RunAsync(["--state", State, "--json", .. verb]);
+    public Task<RunResult> RunAsync(params string[] command) =>
+        CommandLineUnderTest.RunAsync(["--state", State, "--json", .. command]);
 
     /// <summary>Runs a command that must succeed, and returns its JSON output.</summary>
-    public async Task<JsonElement> AskAsync(params string[] verb) => (await RunAsync(verb)).Succeeded().Json;
+    public async Task<JsonElement> AskAsync(params string[] command) => (await RunAsync(command)).Succeeded().Json;
 
     /// <summary>
     /// Waits until the log contains the text. Log lines arrive some time after the event they describe.
     /// </summary>
-    public Task LogsAsync(string words) => Eventually.True(
-        () => Log.Contains(words, StringComparison.Ordinal), _timeout, () => $"no '{words}' in\n{LogTail}");
+    public Task WaitForLogAsync(string text) => Eventually.True(
+        () => Log.Contains(text, StringComparison.Ordinal), _timeout, () => $"no '{text}' in\n{LogTail}");
 
     /// <summary>
     /// Waits until the node knows that it is a curator. Before that, its additions are only proposals.
     /// </summary>
-    public Task CuratesAsync() => Eventually.True(
+    public Task WaitUntilCuratorAsync() => Eventually.True(
         async () => await RunAsync("network", "curator", "list") is { ExitCode: 0 } listed
             && listed.Json.GetProperty("curators").EnumerateArray().Any(one => one.GetProperty("self").GetBoolean()),
         _timeout, () => $"{Id} is not a curator\n{LogTail}");
 
     /// <summary>Returns the BitTorrent payload bytes received since startup.</summary>
-    public Task<long> ReceivedAsync() => CounterAsync("torrent_received_bytes_total");
+    public Task<long> GetReceivedBytesAsync() => ReadCounterAsync("torrent_received_bytes_total");
 
     /// <summary>Returns the bytes read from disk for proofs of possession since startup.</summary>
-    public Task<long> ProvedAsync() => CounterAsync("proof_read_bytes_total");
+    public Task<long> GetProofBytesAsync() => ReadCounterAsync("proof_read_bytes_total");
 
-    private async Task<long> CounterAsync(string counter)
+    private async Task<long> ReadCounterAsync(string counter)
     {
         var name = $"weightswarm_{counter} ";
         using var client = new HttpClient();
@@ -155,7 +155,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
 
     /// <summary>Sends a signal by name.</summary>
     public async Task SignalAsync(string name) =>
-        (await RunResult.OfAsync("/bin/kill", [$"-{name}", Pid.ToString(CultureInfo.InvariantCulture)])).Succeeded();
+        (await RunResult.RunAsync("/bin/kill", [$"-{name}", Pid.ToString(CultureInfo.InvariantCulture)])).Succeeded();
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -164,25 +164,25 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    private static string[] Arguments(string state, DaemonStart start) =>
+    private static string[] BuildArguments(string state, DaemonStart start) =>
     [
         "--state", state, "--json", "daemon", .. start.Listen.Length > 0 ? new[] { "--listen", start.Listen } : [],
-        "--gossip-port", Text(start.GossipPort),
-        "--torrent-port", Text(start.TorrentPort), "--http-port", Text(start.HttpPort),
+        "--gossip-port", Format(start.GossipPort),
+        "--torrent-port", Format(start.TorrentPort), "--http-port", Format(start.HttpPort),
         .. start.DhtNodes.SelectMany(node => new[] { "--dht-node", node }),
         .. start.Config.Length > 0 ? new[] { "--config", start.Config } : [], .. start.Options,
     ];
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     private Process Launch()
     {
         _log.Enqueue("-- start");
-        string[] command = [.. _start.Through, _start.Program, .. Arguments(State, _start)];
-        var start = ProgramUnderTest.Start(command[0], command[1..]);
+        string[] command = [.. _start.Wrapper, _start.Program, .. BuildArguments(State, _start)];
+        var start = ProgramUnderTest.CreateStartInfo(command[0], command[1..]);
         var process = new Process { StartInfo = start };
-        process.OutputDataReceived += (_, line) => Keep(line.Data);
-        process.ErrorDataReceived += (_, line) => Keep(line.Data);
+        process.OutputDataReceived += (_, line) => OnOutputLine(line.Data);
+        process.ErrorDataReceived += (_, line) => OnOutputLine(line.Data);
         (GossipPort, TorrentPort, HttpPort) = (0, 0, 0);
         process.Start();
         process.BeginOutputReadLine();
@@ -190,7 +190,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         return process;
     }
 
-    private void Keep(string? line)
+    private void OnOutputLine(string? line)
     {
         if (line is null) return;
         _log.Enqueue(line);
@@ -201,7 +201,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         HttpPort = Port(3);
     }
 
-    private async Task ReadyAsync()
+    private async Task WaitUntilReadyAsync()
     {
         await Eventually.True(
             () => HttpPort > 0 || _process.HasExited, _timeout, () =>

@@ -18,7 +18,7 @@ internal static class Damage
     }
 
     /// <summary>Inverts every byte and preserves the modification time.</summary>
-    public static void Spoil(string file)
+    public static void Invert(string file)
     {
         var stamp = File.GetLastWriteTimeUtc(file);
         var bytes = File.ReadAllBytes(file);
@@ -29,11 +29,11 @@ internal static class Damage
     }
 
     /// <summary>Punches a hole, so that the range reads as zeros.</summary>
-    public static async Task PunchAsync(string file, long at, long bytes) => (await RunResult.OfAsync(
+    public static async Task PunchAsync(string file, long at, long bytes) => (await RunResult.RunAsync(
         "fallocate", ["--punch-hole", "--offset", $"{at}", "--length", $"{bytes}", file])).Succeeded();
 
     /// <summary>Truncates the file to the given length.</summary>
-    public static void Cut(string file, long bytes)
+    public static void Truncate(string file, long bytes)
     {
         using var stream = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         stream.SetLength(bytes);

@@ -11,27 +11,27 @@ namespace WeightSwarm.IntegrationTests.Daemon.Support;
 /// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly Type[] _long =
+    private static readonly Type[] _slowClasses =
     [
-        typeof(ReleaseTests), typeof(HealTests), typeof(Origins.OriginFaultTests), typeof(LinkAloneTests),
-        typeof(Years.ThirtyYearsTests), typeof(Years.WrongClockTests),
+        typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(Origins.OriginFaultTests),
+        typeof(TrackerlessDownloadTests), typeof(Years.ThirtyYearsTests), typeof(Years.WrongClockTests),
         typeof(Faults.FaultyDiskTests), typeof(Donations.IdenticalFilesTests), typeof(Hubs.HubMisbehaviourTests),
         typeof(DoctorTests), typeof(Notices.NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
         typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthLimiterTests), typeof(Web.PagesTests),
-        typeof(OriginTests), typeof(CurationTests), typeof(AwayTests), typeof(CrashTests), typeof(BadLinkTests),
-        typeof(FullVolumeTests), typeof(Hubs.OriginMonitorTests), typeof(InPlaceChangeTests),
-        typeof(JoinTests), typeof(CloneTests), typeof(Hubs.AddFromHubTests), typeof(SliceTests),
+        typeof(OriginTests), typeof(CurationTests), typeof(UnavailableVolumeTests), typeof(CrashTests),
+        typeof(BadLinkTests), typeof(FullVolumeTests), typeof(Hubs.OriginMonitorTests), typeof(InPlaceChangeTests),
+        typeof(AddExistingModelTests), typeof(CloneTests), typeof(Hubs.AddFromHubTests), typeof(SliceTests),
     ];
 
     /// <inheritdoc/>
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderBy(PlaceOf);
+        testCollections.OrderBy(GetRank);
 
     // A class without a named collection gets its own, called "Test collection for" plus the class name.
-    private static int PlaceOf(ITestCollection collection)
+    private static int GetRank(ITestCollection collection)
     {
-        var place = Array.FindIndex(
-            _long, type => collection.DisplayName.EndsWith($" {type.FullName}", StringComparison.Ordinal));
-        return place < 0 ? _long.Length : place;
+        var rank = Array.FindIndex(
+            _slowClasses, type => collection.DisplayName.EndsWith($" {type.FullName}", StringComparison.Ordinal));
+        return rank < 0 ? _slowClasses.Length : rank;
     }
 }

@@ -8,7 +8,7 @@ internal static class ModelFolder
     public const int MiB = 1 << 20;
 
     /// <summary>Creates a typical small model: shards, a config file, a subfolder of notes and an empty file.</summary>
-    public static string Make(string folder, int seed, int shards, int shardBytes)
+    public static string Create(string folder, int seed, int shards, int shardBytes)
     {
         for (var shard = 1; shard <= shards; shard++)
             Write(folder, $"model-{shard:00000}-of-{shards:00000}.bin", shardBytes, seed * 1000 + shard);
@@ -42,7 +42,7 @@ internal static class ModelFolder
         {
             RecurseSubdirectories = true,
             AttributesToSkip = FileAttributes.None,
-        }).Select(path => $"{Path.GetRelativePath(folder, path)} {HashOf(path)}").Order(StringComparer.Ordinal),
+        }).Select(path => $"{Path.GetRelativePath(folder, path)} {ComputeSha256(path)}").Order(StringComparer.Ordinal),
     ];
 
     /// <summary>Fails unless both folders have the same files with the same bytes.</summary>
@@ -50,7 +50,7 @@ internal static class ModelFolder
         Assert.Equal(Fingerprint(expected), Fingerprint(found));
 
     /// <summary>SHA-256 in hex.</summary>
-    public static string HashOf(string path)
+    public static string ComputeSha256(string path)
     {
         using var file = File.OpenRead(path);
         return Convert.ToHexStringLower(SHA256.HashData(file));

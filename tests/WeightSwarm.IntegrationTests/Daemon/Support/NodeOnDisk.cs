@@ -19,10 +19,10 @@ internal sealed class NodeOnDisk
     public required IReadOnlySet<SliceName> Trash { get; init; }
 
     /// <summary>Withdrawn slices awaiting verification or repair.</summary>
-    public required IReadOnlySet<SliceName> Doubted { get; init; }
+    public required IReadOnlySet<SliceName> Suspect { get; init; }
 
     /// <summary>Slices that are complete on disk and need no fetch.</summary>
-    public IReadOnlySet<SliceName> Whole => Verified.Concat(Trash).ToSortedSet();
+    public IReadOnlySet<SliceName> Complete => Verified.Concat(Trash).ToSortedSet();
 
     /// <summary>Reads a copy of the database, so that the original stays as the crash left it.</summary>
     public static NodeOnDisk Read(string state, string donation, IReadOnlyDictionary<string, CrashModel> models)
@@ -36,29 +36,30 @@ internal sealed class NodeOnDisk
         var locals = store.Models.List();
         return new NodeOnDisk(donation, models)
         {
-            Verified = Named(locals, local => local.Verified.Slices),
-            Trash = Named(locals, local => store.Trash.GetRestorable(local.Key).Slices),
-            Doubted = Named(locals, local => store.Scrubs.ListSuspect(local.Key)),
+            Verified = CollectSlices(locals, local => local.Verified.Slices),
+            Trash = CollectSlices(locals, local => store.Trash.GetRestorable(local.Key).Slices),
+            Suspect = CollectSlices(locals, local => store.Scrubs.ListSuspect(local.Key)),
         };
 
-        SortedSet<SliceName> Named(IEnumerable<LocalModel> all, Func<LocalModel, IEnumerable<int>> slices) => all
+        SortedSet<SliceName> CollectSlices(IEnumerable<LocalModel> all, Func<LocalModel, IEnumerable<int>> slices) =>
+            all
             .SelectMany(local => slices(local).Select(slice => new SliceName(names[local.Key.Model], slice)))
             .ToSortedSet();
     }
 
     /// <summary>Whether a slice is intact on disk.</summary>
-    public bool IsRight(SliceName slice) => IsRight(_donation, _models[slice.Model], slice.Slice);
+    public bool IsIntact(SliceName slice) => IsIntact(_donation, _models[slice.Model], slice.Slice);
 
-    /// <inheritdoc cref="IsRight(SliceName)"/>
-    public static bool IsRight(string donation, CrashModel model, int slice) =>
-        model.IsSliceRight(DonationFolder.GetModelFolder(donation, model.Id), slice);
+    /// <inheritdoc cref="IsIntact(SliceName)"/>
+    public static bool IsIntact(string donation, CrashModel model, int slice) =>
+        model.IsSliceIntact(DonationFolder.GetModelFolder(donation, model.Id), slice);
 
     /// <summary>Returns the intact bytes of each slice not recorded as complete, such as interrupted fetches.</summary>
-    public IReadOnlyDictionary<SliceName, long> RightBytesOfOthers()
+    public IReadOnlyDictionary<SliceName, long> GetIntactBytesOfIncomplete()
     {
-        var whole = Whole;
-        return _models.Values.SelectMany(model => model.All).Where(slice => !whole.Contains(slice)).ToDictionary(
-            slice => slice, slice => _models[slice.Model].RightBytes(
+        var complete = Complete;
+        return _models.Values.SelectMany(model => model.All).Where(slice => !complete.Contains(slice)).ToDictionary(
+            slice => slice, slice => _models[slice.Model].GetIntactBytes(
                 DonationFolder.GetModelFolder(_donation, _models[slice.Model].Id), slice.Slice));
     }
 }
@@ -68,5 +69,5 @@ internal static class SliceNames
 {
     public static SortedSet<SliceName> ToSortedSet(this IEnumerable<SliceName> slices) => [.. slices];
 
-    public static string Text(this IEnumerable<SliceName> slices) => string.Join(' ', slices);
+    public static string Format(this IEnumerable<SliceName> slices) => string.Join(' ', slices);
 }

@@ -8,9 +8,9 @@ namespace WeightSwarm.IntegrationTests.Daemon.Support;
 /// </summary>
 internal sealed class PrivateInternet : IAsyncDisposable
 {
-    private static int _made;
+    private static int _count;
 
-    private readonly string _router = $"wsr-{Environment.ProcessId:x}-{Interlocked.Increment(ref _made)}";
+    private readonly string _router = $"wsr-{Environment.ProcessId:x}-{Interlocked.Increment(ref _count)}";
     private readonly List<string> _machines = [];
 
     private PrivateInternet()
@@ -18,32 +18,32 @@ internal sealed class PrivateInternet : IAsyncDisposable
     }
 
     /// <summary>Creates a network with the given number of machines.</summary>
-    public static async Task<PrivateInternet> MakeAsync(int machines)
+    public static async Task<PrivateInternet> CreateAsync(int machines)
     {
-        var made = new PrivateInternet();
+        var internet = new PrivateInternet();
         try
         {
-            await made.MakeRouterAsync();
-            for (var machine = 0; machine < machines; machine++) await made.AddMachineAsync();
-            return made;
+            await internet.CreateRouterAsync();
+            for (var machine = 0; machine < machines; machine++) await internet.AddMachineAsync();
+            return internet;
         }
         catch
         {
-            await made.DisposeAsync();
+            await internet.DisposeAsync();
             throw;
         }
     }
 
     /// <summary>A machine's IPv4 address.</summary>
-    public static string V4(int machine) => Text($"10.77.{machine + 1}.2");
+    public static string V4(int machine) => Format($"10.77.{machine + 1}.2");
 
     /// <summary>
     /// A machine's IPv6 address. It looks public, and each is a separate failure domain under the subnet rule.
     /// </summary>
-    public static string V6(int machine) => Text($"2a77:{machine + 1}::2");
+    public static string V6(int machine) => Format($"2a77:{machine + 1}::2");
 
     /// <summary>Returns the prefix that runs a command on a machine.</summary>
-    public string[] Through(int machine) => ["ip", "netns", "exec", _machines[machine]];
+    public string[] GetWrapper(int machine) => ["ip", "netns", "exec", _machines[machine]];
 
     /// <summary>
     /// Options for a daemon on a machine: default ports, with the first machine as DHT bootstrap node.
@@ -56,7 +56,7 @@ internal sealed class PrivateInternet : IAsyncDisposable
         GossipPort = 6890,
         TorrentPort = 6891,
         HttpPort = 6892,
-        Through = Through(machine),
+        Wrapper = GetWrapper(machine),
         DhtNodes = [$"{V4(0)}:6891"],
     };
 
@@ -64,13 +64,13 @@ internal sealed class PrivateInternet : IAsyncDisposable
     /// Blocks inbound TCP to a machine's default ports, as a NAT router without port forwarding does. Outbound
     /// connections still work. So does inbound UDP, which such routers allow once the machine has sent some.
     /// </summary>
-    public async Task HideAsync(int machine)
+    public async Task BlockTcpAsync(int machine)
     {
         foreach (var port in new[] { "6890", "6891" }) await BlockAsync(machine, "tcp", port);
     }
 
     /// <summary>Disables IPv6 on a machine, including loopback.</summary>
-    public async Task TakeIPv6Async(int machine) => (await RunResult.OfAsync("ip", [
+    public async Task DisableIPv6Async(int machine) => (await RunResult.RunAsync("ip", [
         "netns", "exec", _machines[machine], "sh", "-c",
         "for all in /proc/sys/net/ipv6/conf/*/disable_ipv6; do echo 1 > $all; done"])).Succeeded();
 
@@ -93,8 +93,8 @@ internal sealed class PrivateInternet : IAsyncDisposable
     public async Task<string> MoveAsync(int machine)
     {
         await IpAsync("-n", _machines[machine], "addr", "flush", "dev", "wan");
-        await IpAsync("-n", _router, "addr", "flush", "dev", Cable(machine));
-        await AddressAsync(machine, machine + 100);
+        await IpAsync("-n", _router, "addr", "flush", "dev", GetLinkName(machine));
+        await AssignAddressesAsync(machine, machine + 100);
         return V4(machine + 100);
     }
 
@@ -112,48 +112,48 @@ internal sealed class PrivateInternet : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var name in _machines.Append(_router)) await RunResult.OfAsync("ip", ["netns", "del", name]);
+        foreach (var name in _machines.Append(_router)) await RunResult.RunAsync("ip", ["netns", "del", name]);
     }
 
-    private async Task MakeRouterAsync()
+    private async Task CreateRouterAsync()
     {
         await IpAsync("netns", "add", _router);
         await IpAsync("-n", _router, "link", "set", "lo", "up");
         foreach (var setting in new[] { "ipv4/ip_forward", "ipv6/conf/all/forwarding" })
-            (await RunResult.OfAsync("ip",
+            (await RunResult.RunAsync("ip",
                 ["netns", "exec", _router, "sh", "-c", $"echo 1 > /proc/sys/net/{setting}"])).Succeeded();
     }
 
     private async Task AddMachineAsync()
     {
         var machine = _machines.Count;
-        var name = Text($"{_router}-{machine}");
+        var name = Format($"{_router}-{machine}");
         _machines.Add(name);
         await IpAsync("netns", "add", name);
         await IpAsync("-n", name, "link", "set", "lo", "up");
-        await IpAsync("-n", _router, "link", "add", "name", Cable(machine), "type", "veth",
+        await IpAsync("-n", _router, "link", "add", "name", GetLinkName(machine), "type", "veth",
             "peer", "name", "wan", "netns", name);
-        await IpAsync("-n", _router, "link", "set", Cable(machine), "up");
+        await IpAsync("-n", _router, "link", "set", GetLinkName(machine), "up");
         await IpAsync("-n", name, "link", "set", "wan", "up");
-        await AddressAsync(machine, machine);
+        await AssignAddressesAsync(machine, machine);
     }
 
-    private async Task AddressAsync(int machine, int subnet)
+    private async Task AssignAddressesAsync(int machine, int subnet)
     {
-        var (v4, v6) = (Text($"10.77.{subnet + 1}.1"), Text($"2a77:{subnet + 1}::1"));
-        await IpAsync("-n", _router, "addr", "add", $"{v4}/24", "dev", Cable(machine));
+        var (v4, v6) = (Format($"10.77.{subnet + 1}.1"), Format($"2a77:{subnet + 1}::1"));
+        await IpAsync("-n", _router, "addr", "add", $"{v4}/24", "dev", GetLinkName(machine));
         // Skip duplicate address detection, so that the address is usable immediately.
-        await IpAsync("-n", _router, "addr", "add", $"{v6}/64", "dev", Cable(machine), "nodad");
+        await IpAsync("-n", _router, "addr", "add", $"{v6}/64", "dev", GetLinkName(machine), "nodad");
         await IpAsync("-n", _machines[machine], "addr", "add", $"{V4(subnet)}/24", "dev", "wan");
         await IpAsync("-n", _machines[machine], "addr", "add", $"{V6(subnet)}/64", "dev", "wan", "nodad");
         await IpAsync("-n", _machines[machine], "route", "replace", "default", "via", v4);
         await IpAsync("-n", _machines[machine], "-6", "route", "replace", "default", "via", v6);
     }
 
-    private static string Cable(int machine) => Text($"n{machine}");
+    private static string GetLinkName(int machine) => Format($"n{machine}");
 
-    private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
     private static async Task<RunResult> IpAsync(params string[] arguments) =>
-        (await RunResult.OfAsync("ip", arguments)).Succeeded();
+        (await RunResult.RunAsync("ip", arguments)).Succeeded();
 }

@@ -12,7 +12,7 @@ internal static class ProgramUnderTest
     /// <summary>
     /// Creates start info for any program, with redirected streams and no inherited systemd or WeightSwarm settings.
     /// </summary>
-    public static ProcessStartInfo Start(string program, IEnumerable<string> arguments)
+    public static ProcessStartInfo CreateStartInfo(string program, IEnumerable<string> arguments)
     {
         var start = new ProcessStartInfo(program, arguments)
         {

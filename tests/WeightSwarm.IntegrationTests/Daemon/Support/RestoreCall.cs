@@ -16,14 +16,14 @@ internal sealed class RestoreCall : IDisposable
     private RestoreCall(DaemonConnection connection, RestoreRequest request)
     {
         _connection = connection;
-        Ended = RunAsync(request);
+        Completion = RunAsync(request);
     }
 
     /// <summary>The byte count last reported in the "fetching" phase.</summary>
     public long Fetched => Interlocked.Read(ref _bytes);
 
     /// <summary>The result; faulted when the call failed.</summary>
-    public Task<RestoreResult> Ended { get; }
+    public Task<RestoreResult> Completion { get; }
 
     public static async Task<RestoreCall> StartAsync(
         DaemonProcess node, string model, string folder, params string[] files) => new(
@@ -45,7 +45,8 @@ internal sealed class RestoreCall : IDisposable
         RestoreResult? result = null;
         await foreach (var step in call.ResponseStream.ReadAllAsync())
         {
-            if (step.Progress is { Phase: "fetching" } at) Interlocked.Exchange(ref _bytes, (long)at.BytesDone);
+            if (step.Progress is { Phase: "fetching" } progress)
+                Interlocked.Exchange(ref _bytes, (long)progress.BytesDone);
             if (step.Result is not null) result = step.Result;
         }
         return result!;

@@ -27,13 +27,14 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
     /// <summary>
     /// Asserts the exit code, empty stdout and a JSON error with the given code that contains every fragment.
     /// </summary>
-    public RunResult Failed(int exitCode, string code, params string[] words)
+    public RunResult Failed(int exitCode, string code, params string[] fragments)
     {
         Assert.True(exitCode == ExitCode, $"expected exit code {exitCode}: {this}");
         Assert.Empty(Output);
         Assert.True(code == ErrorCode, $"expected error code '{code}': {this}");
-        foreach (var word in words)
-            Assert.True(ErrorMessage.Contains(word, StringComparison.Ordinal), $"'{word}' is not in: {ErrorMessage}");
+        foreach (var fragment in fragments)
+            Assert.True(
+                ErrorMessage.Contains(fragment, StringComparison.Ordinal), $"'{fragment}' is not in: {ErrorMessage}");
         return this;
     }
 
@@ -42,21 +43,21 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
     /// <param name="arguments">The arguments, unquoted.</param>
     /// <param name="folder">The working directory; null for the current one.</param>
     /// <param name="within">The timeout; null for two minutes.</param>
-    public static async Task<RunResult> OfAsync(
+    public static async Task<RunResult> RunAsync(
         string program, IEnumerable<string> arguments, string? folder = null, TimeSpan? within = null)
     {
         var deadline = within ?? _deadline;
-        var start = ProgramUnderTest.Start(program, arguments);
+        var start = ProgramUnderTest.CreateStartInfo(program, arguments);
         if (folder is not null) start.WorkingDirectory = folder;
         var command = $"{Path.GetFileName(program)} {string.Join(' ', start.ArgumentList)}";
         using var process = Process.Start(start)!;
         process.StandardInput.Close();
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
-        using var late = new CancellationTokenSource(deadline);
+        using var timeout = new CancellationTokenSource(deadline);
         try
         {
-            await process.WaitForExitAsync(late.Token);
+            await process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {

@@ -35,4 +35,4 @@ public sealed class LoneDonor() : SharedSwarm(nodes: 1, copies: 1, donor: 0);
 public sealed class OwnerDonorAndReader() : SharedSwarm(nodes: 3, copies: 2, donor: 1);
 
 /// <summary>Like <see cref="OwnerDonorAndReader"/>, with slices larger than a file.</summary>
-public sealed class OwnerDonorAndReaderOfLargeSlices() : SharedSwarm(nodes: 3, copies: 2, donor: 1, slice: "8MiB");
+public sealed class OwnerDonorAndReaderWithLargeSlices() : SharedSwarm(nodes: 3, copies: 2, donor: 1, slice: "8MiB");

@@ -20,7 +20,7 @@ internal sealed class Swarm : IAsyncDisposable
     public string At(params string[] names) => _folder.At(names);
 
     /// <summary>The folder that a node donates.</summary>
-    public string DonationOf(int node) => At($"donation{node}");
+    public string GetDonation(int node) => At($"donation{node}");
 
     /// <summary>
     /// Starts daemons. The first creates the network and the others join it. Returns when they see each other.
@@ -34,7 +34,7 @@ internal sealed class Swarm : IAsyncDisposable
         {
             await swarm.AddNodesAsync(nodes, start);
             await swarm[0].AskAsync(
-                "network", "create", "test", "--copies", Text(copies), "--pace", timings, "--domains", domains,
+                "network", "create", "test", "--copies", Format(copies), "--pace", timings, "--domains", domains,
                 "--slice", slice);
             await swarm.JoinAsync(swarm._nodes.Skip(1));
             return swarm;
@@ -62,7 +62,8 @@ internal sealed class Swarm : IAsyncDisposable
         var invite = await InviteAsync();
         var joining = nodes.ToList();
         foreach (var node in joining) await node.AskAsync("network", "join", invite);
-        foreach (var node in joining.Prepend(this[0])) await SeesAsync(node, _nodes.Count(n => n.IsRunning) - 1);
+        foreach (var node in joining.Prepend(this[0]))
+            await WaitForPeersAsync(node, _nodes.Count(n => n.IsRunning) - 1);
     }
 
     public async Task<string> InviteAsync() => (await this[0].AskAsync("invite")).GetProperty("invite").GetString()!;
@@ -70,7 +71,7 @@ internal sealed class Swarm : IAsyncDisposable
     /// <summary>
     /// Waits until the node has the charter and sees at least the given number of other nodes online.
     /// </summary>
-    public Task SeesAsync(DaemonProcess node, int others) => UntilAsync(
+    public Task WaitForPeersAsync(DaemonProcess node, int others) => UntilAsync(
         async () =>
         {
             var status = await node.AskAsync("status");
@@ -79,18 +80,19 @@ internal sealed class Swarm : IAsyncDisposable
         },
         $"node {node.Id} to see {others} others");
 
-    public async Task DonateAsync(int node, string size) => await this[node].AskAsync("donate", size, DonationOf(node));
+    public async Task DonateAsync(int node, string size) =>
+        await this[node].AskAsync("donate", size, GetDonation(node));
 
     /// <summary>Adds a folder on a node and returns the output of `add`.</summary>
     public Task<JsonElement> AddAsync(int node, string folder, string name, params string[] more) =>
         this[node].AskAsync(["add", folder, "--name", name, "--licence", "MIT", .. more]);
 
     /// <summary>Returns a node's `health` output for one model.</summary>
-    public static async Task<JsonElement> HealthAsync(DaemonProcess node, string model) =>
-        HealthOf(await node.RunAsync("health", model));
+    public static async Task<JsonElement> GetHealthAsync(DaemonProcess node, string model) =>
+        ReadHealth(await node.RunAsync("health", model));
 
     /// <summary>Waits until every slice has at least the given number of counted and of online copies.</summary>
-    public async Task HasCopiesAsync(DaemonProcess node, string model, int copies)
+    public async Task WaitForCopiesAsync(DaemonProcess node, string model, int copies)
     {
         await UntilAsync(
             async () =>
@@ -98,7 +100,7 @@ internal sealed class Swarm : IAsyncDisposable
                 var health = await node.RunAsync("health", model);
                 // The node does not know the model yet.
                 if (health.ExitCode == 3) return false;
-                var found = HealthOf(health).GetProperty("copies");
+                var found = ReadHealth(health).GetProperty("copies");
                 return found.GetProperty("counted").GetInt32() >= copies
                     && found.GetProperty("online").GetInt32() >= copies;
             },
@@ -106,11 +108,11 @@ internal sealed class Swarm : IAsyncDisposable
     }
 
     /// <summary>Returns the number of slices that a node reports holding.</summary>
-    public static async Task<int> SlicesHeldAsync(DaemonProcess node) =>
+    public static async Task<int> CountSlicesAsync(DaemonProcess node) =>
         (await node.AskAsync("status")).GetProperty("slices_held").GetInt32();
 
     /// <summary>Returns the names of the problems that a node reports.</summary>
-    public async Task<IReadOnlyList<string>> DiagnosticsAsync(int node) =>
+    public async Task<IReadOnlyList<string>> GetProblemsAsync(int node) =>
     [
         .. (await this[node].AskAsync("status")).GetProperty("troubles").EnumerateArray()
             .Select(diagnostic => diagnostic.GetProperty("name").GetString()!),
@@ -126,7 +128,7 @@ internal sealed class Swarm : IAsyncDisposable
         }
         catch (Exception e)
         {
-            Assert.Fail($"{e.Message}\n{await ReportAsync(model)}");
+            Assert.Fail($"{e.Message}\n{await BuildReportAsync(model)}");
         }
     }
 
@@ -137,13 +139,13 @@ internal sealed class Swarm : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private static JsonElement HealthOf(RunResult result)
+    private static JsonElement ReadHealth(RunResult result)
     {
         Assert.True(result.ExitCode is 0 or 10, result.ToString());
         return result.Json.GetProperty("models")[0];
     }
 
-    private async Task<string> ReportAsync(string? model)
+    private async Task<string> BuildReportAsync(string? model)
     {
         var report = new System.Text.StringBuilder();
         foreach (var node in _nodes)
@@ -151,19 +153,19 @@ internal sealed class Swarm : IAsyncDisposable
             report.Append(
                 CultureInfo.InvariantCulture, $"\n== {node.Id} ({(node.IsRunning ? "running" : "exited")})\n");
             if (node.IsRunning)
-                foreach (var verb in Verbs(model))
+                foreach (var command in GetReportCommands(model))
                 {
-                    var result = await CommandLineUnderTest.RunAsync(["--state", node.State, .. verb]);
-                    report.Append(CultureInfo.InvariantCulture, $"-- {verb[0]}\n{result.Output}{result.Error}");
+                    var result = await CommandLineUnderTest.RunAsync(["--state", node.State, .. command]);
+                    report.Append(CultureInfo.InvariantCulture, $"-- {command[0]}\n{result.Output}{result.Error}");
                 }
             report.Append(CultureInfo.InvariantCulture, $"-- log\n{node.LogTail}\n");
         }
         return report.ToString();
     }
 
-    private static string[][] Verbs(string? model) => model is null
+    private static string[][] GetReportCommands(string? model) => model is null
         ? [["status"], ["peers"]]
         : [["health", model], ["why", model], ["plan"]];
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -12,50 +12,51 @@ internal sealed class TwoMachines : IAsyncDisposable
     private readonly string _first = $"wsd-{Environment.ProcessId:x}", _second = $"wst-{Environment.ProcessId:x}";
 
     // An interface's name has at most 15 bytes.
-    private readonly string _cable = $"wsc{Environment.ProcessId:x}";
+    private readonly string _link = $"wsc{Environment.ProcessId:x}";
 
     private TwoMachines()
     {
     }
 
     /// <summary>The address of the host's end of the link.</summary>
-    public static string Ours => Address(1);
+    public static string Host => GetAddress(1);
 
     /// <summary>The address of the daemon's machine.</summary>
-    public static string First => Address(9);
+    public static string First => GetAddress(9);
 
     /// <summary>The address of the second machine.</summary>
-    public static string Second => Address(2);
+    public static string Second => GetAddress(2);
 
-    private static string Between => Address(10);
+    private static string Between => GetAddress(10);
 
     /// <summary>The prefix that runs a command on the daemon's machine.</summary>
-    public string[] ThroughFirst => ["ip", "netns", "exec", _first];
+    public string[] FirstWrapper => ["ip", "netns", "exec", _first];
 
     /// <summary>The prefix that runs a command on the second machine.</summary>
-    public string[] ThroughSecond => ["ip", "netns", "exec", _second];
+    public string[] SecondWrapper => ["ip", "netns", "exec", _second];
 
-    public static async Task<TwoMachines> MakeAsync()
+    public static async Task<TwoMachines> CreateAsync()
     {
-        var made = new TwoMachines();
-        await IpAsync("netns", "add", made._first);
-        await IpAsync("netns", "add", made._second);
+        var machines = new TwoMachines();
+        await IpAsync("netns", "add", machines._first);
+        await IpAsync("netns", "add", machines._second);
         try
         {
-            await IpAsync("link", "add", made._cable, "type", "veth", "peer", "name", "ours", "netns", made._second);
-            await IpAsync("addr", "add", $"{Ours}/30", "dev", made._cable);
-            await IpAsync("link", "set", made._cable, "up");
-            await IpAsync("-n", made._first, "link", "add", "near", "type", "veth",
-                "peer", "name", "near", "netns", made._second);
-            await SetUpAsync(made._second, "ours", Second);
-            await SetUpAsync(made._first, "near", First);
-            await SetUpAsync(made._second, "near", Between);
-            await IpAsync("-n", made._first, "route", "add", $"{Second}/32", "via", Between);
-            return made;
+            await IpAsync(
+                "link", "add", machines._link, "type", "veth", "peer", "name", "ours", "netns", machines._second);
+            await IpAsync("addr", "add", $"{Host}/30", "dev", machines._link);
+            await IpAsync("link", "set", machines._link, "up");
+            await IpAsync("-n", machines._first, "link", "add", "near", "type", "veth",
+                "peer", "name", "near", "netns", machines._second);
+            await SetUpAsync(machines._second, "ours", Second);
+            await SetUpAsync(machines._first, "near", First);
+            await SetUpAsync(machines._second, "near", Between);
+            await IpAsync("-n", machines._first, "route", "add", $"{Second}/32", "via", Between);
+            return machines;
         }
         catch
         {
-            await made.DisposeAsync();
+            await machines.DisposeAsync();
             throw;
         }
     }
@@ -64,15 +65,15 @@ internal sealed class TwoMachines : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Deleting either end removes the veth pair. A namespace persists while a process is in it.
-        await RunResult.OfAsync("ip", ["link", "del", _cable]);
-        await RunResult.OfAsync("ip", ["netns", "del", _first]);
+        await RunResult.RunAsync("ip", ["link", "del", _link]);
+        await RunResult.RunAsync("ip", ["netns", "del", _first]);
         await IpAsync("netns", "del", _second);
     }
 
     /// <summary>
     /// Returns one of this process's 16 addresses in 198.18.0.0/15, which is reserved for tests (RFC 2544).
     /// </summary>
-    private static string Address(int host)
+    private static string GetAddress(int host)
     {
         var address = (Environment.ProcessId % 0x2000 * 16) + host;
         return string.Create(
@@ -87,5 +88,5 @@ internal sealed class TwoMachines : IAsyncDisposable
     }
 
     private static async Task IpAsync(params string[] arguments) =>
-        (await RunResult.OfAsync("ip", arguments)).Succeeded();
+        (await RunResult.RunAsync("ip", arguments)).Succeeded();
 }

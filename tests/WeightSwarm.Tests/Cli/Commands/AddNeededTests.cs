@@ -12,7 +12,7 @@ public class AddNeededTests
     [InlineData("y\ny\n", Adapter, Base, Code)]
     [InlineData("y\nn\n", Adapter)]
     [InlineData("n\n")]
-    public async Task Terminal_IsAskedForBoth_BeforeAnythingIsFetched(string answers, params string[] added)
+    public async Task Add_OnTerminal_AsksBothQuestionsBeforeFetching(string answers, params string[] added)
     {
         var (result, requests) = await RunAsync(answers, "add", Adapter);
         Assert.Equal([Adapter, Base, Code, .. added], requests);
@@ -23,7 +23,7 @@ public class AddNeededTests
     }
 
     [Fact]
-    public async Task Script_AddsThem_OnlyWhenItSaysSo()
+    public async Task Add_InScript_AddsDependenciesOnlyWithOption()
     {
         Assert.Equal([Adapter], (await RunAsync(null, "add", Adapter)).Requests);
         Assert.Equal(
@@ -32,7 +32,7 @@ public class AddNeededTests
     }
 
     [Fact]
-    public async Task Folder_GetsThemFromTheHub()
+    public async Task Add_Folder_FetchesDependenciesFromHub()
     {
         var (result, requests) = await RunAsync(null, "add", Folder, "--with-needed", "--hub", "http://127.0.0.1:9");
         Assert.Equal((0, ""), (result.Code, result.Error));
@@ -40,7 +40,7 @@ public class AddNeededTests
     }
 
     [Fact]
-    public async Task OneThatCannotBeHad_IsNamedWithTheReason_AndKeepsNothingElseBack()
+    public async Task UnavailableDependency_IsReportedAndDoesNotBlockTheAdd()
     {
         var (result, requests) = await RunAsync("y\n", "add", "org/gated-adapter");
         Assert.Equal(0, result.Code);
@@ -51,12 +51,13 @@ public class AddNeededTests
     }
 
     [Fact]
-    public async Task Result_NamesWhatIsMissing_WithTheCommandThatAddsIt()
+    public async Task Result_ListsMissingDependenciesWithAddCommand()
     {
         var added = new AddResult
         {
             Model = Samples.Model(),
-            Needed = { Need("meta-llama/Llama-3.1-8B", "base-model"), Need("org/kept", "vae", "safe") },
+            Needed = { CreateDependency("meta-llama/Llama-3.1-8B", "base-model"),
+                CreateDependency("org/kept", "vae", "safe") },
         };
         var result = await FakeDaemon.Run(new AddEvent { Result = added }, "add", "org/model");
         Assert.EndsWith(
@@ -73,12 +74,12 @@ public class AddNeededTests
     {
         var previews = 0;
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Control.Previewed = request =>
+        daemon.Control.OnPreview = request =>
         {
             previews++;
-            return new PreviewReply { Models = { Preview(request) } };
+            return new PreviewReply { Models = { CreatePreview(request) } };
         };
-        daemon.Answer(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
+        daemon.ReplyWith(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
         var result = await daemon.RunAsync(new CliRun { IsTerminal = answers is not null, Answers = answers }, args);
         var requests = daemon.Control.Requests.Cast<AddRequest>().ToList();
         // --files applies only to the named model, not to its dependencies.
@@ -87,18 +88,18 @@ public class AddNeededTests
         return (result, [.. paths[..previews], .. paths[previews..].Order(StringComparer.Ordinal)]);
     }
 
-    private static PreviewInfo Preview(AddRequest request)
+    private static PreviewInfo CreatePreview(AddRequest request)
     {
         if (request.Path == "org/gated") throw new RpcException(new Status(StatusCode.NotFound, "accept its terms"));
         var name = request.Path == Folder ? Adapter : request.Path;
         var info = new PreviewInfo { Path = request.Path, Name = name, Licence = "MIT" };
         info.Bytes = 16_100_000_000;
-        if (request.Path is Adapter or Folder) info.Needed.Add(Need(Base, "base-model"));
-        if (request.Path == "org/gated-adapter") info.Needed.Add(Need("org/gated", "base-model"));
-        if (request.Path == Base) info.Needed.Add([Need(Code, "code"), Need(Adapter, "code")]);
+        if (request.Path is Adapter or Folder) info.Needed.Add(CreateDependency(Base, "base-model"));
+        if (request.Path == "org/gated-adapter") info.Needed.Add(CreateDependency("org/gated", "base-model"));
+        if (request.Path == Base) info.Needed.Add([CreateDependency(Code, "code"), CreateDependency(Adapter, "code")]);
         return info;
     }
 
-    private static NeededInfo Need(string model, string part, string state = "none") =>
+    private static NeededInfo CreateDependency(string model, string part, string state = "none") =>
         new() { Model = model, Parts = { part }, State = state };
 }

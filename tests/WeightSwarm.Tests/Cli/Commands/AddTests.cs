@@ -20,7 +20,7 @@ public class AddTests
     };
 
     [Fact]
-    public async Task Add_OnATerminal_ShowsWhatItPublishesAndAsksOnce()
+    public async Task Add_OnTerminal_ShowsPreviewAndAsksOnce()
     {
         var (result, requests) = await RunAsync("y\n", [Preview], "add", "/m");
         Assert.Equal(0, result.Code);
@@ -33,7 +33,7 @@ public class AddTests
     [InlineData("n\n")]
     [InlineData("\n")]
     [InlineData("")]
-    public async Task Add_WithoutAYes_PublishesNothing(string answer)
+    public async Task Add_NotConfirmed_PublishesNothing(string answer)
     {
         var (result, requests) = await RunAsync(answer, [Preview], "add", "/m", "--name", "org/model");
         Assert.Equal(1, result.Code);
@@ -46,7 +46,7 @@ public class AddTests
     [InlineData(null)]
     [InlineData("", "--yes")]
     [InlineData("", "--json")]
-    public async Task Add_InAScript_AsksNothing(string? answers, params string[] options)
+    public async Task Add_InScript_DoesNotPrompt(string? answers, params string[] options)
     {
         var (result, requests) = await RunAsync(answers, [Preview], ["add", "/m", "--name", "org/model", .. options]);
         Assert.Equal(0, result.Code);
@@ -58,16 +58,16 @@ public class AddTests
     [InlineData("--from FILE", "add")]
     [InlineData("/dev/null' lists no models", "add", "--from", "/dev/null")]
     [InlineData("cannot read the list", "add", "--from", "/no/such/list")]
-    public async Task Add_OfNothing_SaysWhatItWants(string words, params string[] arguments)
+    public async Task Add_WithoutModels_IsUsageError(string expected, params string[] arguments)
     {
         var (result, requests) = await RunAsync(null, [Preview], arguments);
         Assert.Equal(2, result.Code);
-        Assert.Contains(words, result.Error, StringComparison.Ordinal);
+        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
         Assert.Empty(requests);
     }
 
     [Fact]
-    public async Task Add_OfWhatIsServedAlready_AsksNothing()
+    public async Task Add_ModelAlreadyHeld_DoesNotPrompt()
     {
         var held = Preview;
         held.Held = true;
@@ -75,7 +75,7 @@ public class AddTests
     }
 
     [Fact]
-    public async Task Add_DryRun_ShowsAndStops()
+    public async Task Add_DryRun_OnlyShowsPreview()
     {
         var (result, requests) = await RunAsync(null, [Preview], "add", "/m", "--dry-run", "--exclude", "*.bin");
         Assert.Equal(0, result.Code);
@@ -84,7 +84,7 @@ public class AddTests
     }
 
     [Fact]
-    public async Task Add_OfAWholeCache_AddsWhatCanBeAdded()
+    public async Task Add_EntireCache_SkipsInvalidModels()
     {
         var (good, bad) = (Preview, new PreviewInfo { Path = "/hub/models--gpt2" });
         good.Path = "/hub/models--org--model";
@@ -100,8 +100,8 @@ public class AddTests
         string? answers, PreviewInfo[] previews, params string[] args)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Control.Previewed = _ => new PreviewReply { Models = { previews } };
-        daemon.Answer(_added);
+        daemon.Control.OnPreview = _ => new PreviewReply { Models = { previews } };
+        daemon.ReplyWith(_added);
         var run = new CliRun { IsTerminal = answers is not null, Answers = answers };
         return (await daemon.RunAsync(run, args), daemon.Control.Requests);
     }

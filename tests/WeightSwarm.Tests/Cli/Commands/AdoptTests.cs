@@ -19,27 +19,27 @@ public sealed class AdoptTests : IDisposable
     public AdoptTests()
     {
         string[] names = ["org/safe", "org/few", "a-long-organisation/with-a-model-of-a-very-long-name-70B"];
-        foreach (var name in names) Hub(name, "w.safetensors");
-        Hub("org/torn", "model-00001-of-00002.safetensors");
+        foreach (var name in names) WriteCachedModel(name, "w.safetensors");
+        WriteCachedModel("org/torn", "model-00001-of-00002.safetensors");
     }
 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Scan_ListsTheNeediestFirst_AndSharesNothing()
+    public async Task Scan_ListsMostNeededFirst_AndSharesNothing()
     {
         var (result, requests) = await RunAsync(null, "adopt", "--scan");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.IsType<SurveyRequest>(Assert.Single(requests));
         string[] words = ["nobody has it", "1 of 3 copies", "safe", "is missing model-00002-of-00002.safetensors"];
         var text = string.Join(' ', result.Out.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        var places = words.Select(word => text.IndexOf(word, StringComparison.Ordinal)).ToList();
-        Assert.DoesNotContain(-1, places);
-        Assert.Equal(places.Order(), places);
+        var positions = words.Select(word => text.IndexOf(word, StringComparison.Ordinal)).ToList();
+        Assert.DoesNotContain(-1, positions);
+        Assert.Equal(positions.Order(), positions);
     }
 
     [Fact]
-    public async Task Scan_OfAnEmptyMachine_NeedsNoDaemon_AndSaysWhereItLooked()
+    public async Task Scan_WithoutModels_NeedsNoDaemonAndListsSearchedFolders()
     {
         var run = new CliRun { Variables = { ["HF_HUB_CACHE"] = _folder.Path("empty") } };
         var result = await run.RunAsync(["adopt", "--scan"]);
@@ -54,7 +54,7 @@ public sealed class AdoptTests : IDisposable
     [InlineData("2\n", 1)]
     [InlineData("1-2\n", 2)]
     [InlineData("\n", 0)]
-    public async Task Adopt_OnATerminal_SharesWhatIsChosen(string answer, int shared)
+    public async Task Adopt_OnTerminal_SharesSelectedModels(string answer, int shared)
     {
         var (result, requests) = await RunAsync(answer, "adopt");
         Assert.Equal(0, result.Code);
@@ -65,7 +65,7 @@ public sealed class AdoptTests : IDisposable
     [Theory]
     [InlineData("5\n")]
     [InlineData("what\n")]
-    public async Task Adopt_OfANumberThatIsNone_SharesNothing(string answer)
+    public async Task Adopt_InvalidSelection_SharesNothing(string answer)
     {
         var (result, requests) = await RunAsync(answer, "adopt");
         Assert.Equal(2, result.Code);
@@ -76,7 +76,7 @@ public sealed class AdoptTests : IDisposable
     [InlineData(2, "adopt", "--yes")]
     [InlineData(1, "adopt", "org/safe")]
     [InlineData(1, "adopt", "few", "--licence", "MIT")]
-    public async Task Adopt_InAScript_SharesWhatIsNamed_OrAllThatIsLacking(int shared, params string[] args)
+    public async Task Adopt_InScript_SharesNamedOrAllNeededModels(int shared, params string[] args)
     {
         var (result, requests) = await RunAsync(null, args);
         Assert.Equal(0, result.Code);
@@ -87,7 +87,7 @@ public sealed class AdoptTests : IDisposable
     [InlineData(2, "--yes", "adopt")]
     [InlineData(3, "org/other", "adopt", "org/other")]
     [InlineData(6, "model-00002-of-00002", "adopt", "org/torn")]
-    public async Task Adopt_OfWhatCannotBeShared_SaysWhy(int code, string word, params string[] args)
+    public async Task Adopt_UnshareableModel_ReportsReason(int code, string word, params string[] args)
     {
         var (result, requests) = await RunAsync(null, args);
         Assert.Equal(code, result.Code);
@@ -95,20 +95,20 @@ public sealed class AdoptTests : IDisposable
         Assert.Empty(requests.OfType<AdoptRequest>());
     }
 
-    private void Hub(string name, string file) =>
+    private void WriteCachedModel(string name, string file) =>
         ToolStores.Hub(_folder.Path("hub"), name, Commit, [
             (file, WeightBytes.SmallSafetensors()), ("README.md", "---\nlicense: mit\n---\n"u8.ToArray())]);
 
     private async Task<(CliResult Result, List<IMessage> Requests)> RunAsync(string? answers, params string[] args)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Control.StandingOf = model => model.Name switch
+        daemon.Control.GetStatus = model => model.Name switch
         {
             "org/few" => new StandingInfo { Standing = "few", Copies = 1, TargetCopies = 3, Model = "org/few" },
             "org/safe" => new StandingInfo { Standing = "safe", Copies = 3, TargetCopies = 3, Model = "org/safe" },
             _ => new StandingInfo { Standing = "missing" },
         };
-        daemon.Answer(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
+        daemon.ReplyWith(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
         var run = new CliRun
         {
             IsTerminal = answers is not null,

@@ -14,40 +14,41 @@ public sealed class ConfigTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Sample_IsAFileWithoutErrors_AsItIsAndWithEverySettingTakenUp(bool isTakenUp)
+    public void Sample_IsValid_AsPrintedAndUncommented(bool isUncommented)
     {
         var text = SampleConfig.Generate();
         // Comments have a space after the '#'; commented-out settings do not.
-        if (isTakenUp)
+        if (isUncommented)
             text = string.Join('\n', text.Split('\n').Select(line => line is ['#', not ' ', ..] ? line[1..] : line));
         var settings = Read(text);
         Assert.Empty(settings.Faults.Select(fault => $"{fault}"));
-        Assert.Equal(isTakenUp ? SettingTable.All.Length : 0, settings.Values.Count);
+        Assert.Equal(isUncommented ? SettingTable.All.Length : 0, settings.Values.Count);
     }
 
     [Fact]
-    public async Task Check_OfAFileWithErrors_TellsAllAndEndsWithUsage()
+    public async Task Check_InvalidFile_ReportsAllErrors()
     {
         var path = Write("[limits]\nupload = 3\ndownload = x\n");
-        var result = await CliRun.Of("--state", _folder, "config", "check", path);
+        var result = await CliRun.ExecuteAsync("--state", _folder, "config", "check", path);
         Assert.Equal(2, result.Code);
         Assert.StartsWith($"{path}:2: limits.upload: '3' is not a rate", result.Out, StringComparison.Ordinal);
         Assert.Contains($"{path}:3: text must be quoted", result.Out, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Check_OfAGoodFile_SaysSo()
+    public async Task Check_ValidFile_ReportsNoErrors()
     {
         var path = Write("[limits]\nupload = '3 MB/s'\n");
         Assert.Equal(
-            new CliResult(0, $"{path}: no errors\n", ""), await CliRun.Of("--state", _folder, "config", "check", path));
+            new CliResult(0, $"{path}: no errors\n", ""),
+            await CliRun.ExecuteAsync("--state", _folder, "config", "check", path));
     }
 
     [Fact]
-    public async Task Show_WithoutADaemon_SaysWhatOneWouldStartWith()
+    public async Task Show_WithoutDaemon_PrintsStartupSettings()
     {
         var path = Write("[limits]\nupload = '3 MB/s'\n");
-        var result = await CliRun.Of("--state", _folder, "config", "show", "--config", path);
+        var result = await CliRun.ExecuteAsync("--state", _folder, "config", "show", "--config", path);
         Assert.Equal(0, result.Code);
         Assert.Contains("the settings it would start with", result.Out, StringComparison.Ordinal);
         Assert.Matches($@"limits\.upload +3 MB/s +{path}:2", result.Out);
@@ -55,7 +56,7 @@ public sealed class ConfigTests : IDisposable
     }
 
     [Fact]
-    public async Task Show_OfADaemon_SaysWhatACommandOverruledAndWhatWaits()
+    public async Task Show_WithDaemon_PrintsOverridesAndPendingValues()
     {
         var reply = new SettingsReply
         {
@@ -81,7 +82,7 @@ public sealed class ConfigTests : IDisposable
     }
 
     [Fact]
-    public async Task Daemon_WithSeveralErrors_TellsAllAndDoesNotStart()
+    public async Task Daemon_WithSeveralErrors_ReportsAllAndDoesNotStart()
     {
         var path = Write("[limits]\nupload = 3\n[network]\nhttp-port = -1\n");
         var run = new CliRun { Daemon = (_, _) => throw new InvalidOperationException("the daemon was started") };

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Cli.Commands;
 /// <summary>The <c>decline</c>, <c>declined</c> and <c>accept</c> commands.</summary>
 public class DeclineTests
 {
-    private static DeclinedReply Reply(uint number = 0) => new()
+    private static DeclinedReply CreateReply(uint number = 0) => new()
     {
         Number = number,
         Rules =
@@ -29,10 +29,10 @@ public class DeclineTests
     };
 
     [Fact]
-    public async Task Decline_WithEverything_SendsIt()
+    public async Task Decline_WithAllOptions_SendsThem()
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(Reply(2));
+        daemon.ReplyWith(CreateReply(2));
         var result = await daemon.RunAsync("decline", "--licence", "CC-BY-NC-*", "--larger-than", "10GB", "--name",
             "acme/*", "--hazard", "contains-code", "--reason", "no room");
         Assert.Equal((0, ""), (result.Code, result.Error));
@@ -49,9 +49,9 @@ public class DeclineTests
     }
 
     [Fact]
-    public async Task Decline_SaysWhatItCovers_AndWhatIsToBeDoneAboutWhatIsHeld()
+    public async Task Decline_ListsMatchingModelsAndStoredData()
     {
-        var result = await FakeDaemon.Run(Reply(2), "decline", "--licence", "CC-BY-NC-*");
+        var result = await FakeDaemon.Run(CreateReply(2), "decline", "--licence", "CC-BY-NC-*");
         Assert.Equal("""
             Rule 2: this node declines models that match: licence CC-BY-NC-* and larger than 10.0 GB (no room).
             It matches 2 catalogued models: org/model@r1, org/other@r2
@@ -72,7 +72,7 @@ public class DeclineTests
                2   licence CC-BY-NC-* and larger than 10.0 GB        2      1   no room
                3   name acme/*                                       0      0   -
 
-            """, (await FakeDaemon.Run(Reply(), "declined")).Out);
+            """, (await FakeDaemon.Run(CreateReply(), "declined")).Out);
     }
 
     [Fact]
@@ -116,13 +116,13 @@ public class DeclineTests
           ]
         }
 
-        """, (await FakeDaemon.Run(Reply(), "declined", "--json")).Out);
+        """, (await FakeDaemon.Run(CreateReply(), "declined", "--json")).Out);
 
     [Fact]
-    public async Task Accept_SendsTheNumber_AndSaysWhatIsLeft()
+    public async Task Accept_SendsRuleNumber_AndReportsRemainingRules()
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(Reply(7));
+        daemon.ReplyWith(CreateReply(7));
         var result = await daemon.RunAsync("accept", "7");
         Assert.StartsWith("Removed rule 7; 2 rules left.\n", result.Out, StringComparison.Ordinal);
         Assert.Equal(new AcceptRequest { Number = 7 }, Assert.Single(daemon.Control.Requests));
@@ -133,9 +133,9 @@ public class DeclineTests
     [InlineData("'much' is not a size", "decline", "--larger-than", "much")]
     [InlineData("'x' is not a rule number", "accept", "x")]
     [InlineData("'0' is not a rule number", "accept", "0")]
-    public async Task Words_ThatAreWrong_AreNamed_AndEndWithTwo(string message, params string[] args)
+    public async Task InvalidArguments_ExitWithUsageError(string message, params string[] args)
     {
-        var result = await CliRun.Of(args);
+        var result = await CliRun.ExecuteAsync(args);
         Assert.Equal(2, result.Code);
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
     }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Tests.Cli.Commands;
 /// <summary>Text and JSON output of <c>doctor</c>, with and without a daemon.</summary>
 public sealed class DoctorTests
 {
-    private static readonly TroubleInfo _away = new()
+    private static readonly TroubleInfo _unavailable = new()
     {
         Name = "donation-away",
         Gravity = "attention",
@@ -30,7 +30,7 @@ public sealed class DoctorTests
     };
 
     [Fact]
-    public async Task AllWell_IsTheFirstLine_AndSuccess()
+    public async Task NoProblems_IsReportedFirst_AndSucceeds()
     {
         var result = await FakeDaemon.Run(new StatusReply { Troubles = { _note } }, "doctor");
         Assert.Equal((0, ""), (result.Code, result.Error));
@@ -38,10 +38,10 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task Diagnostic_StandsWithItsRemedy_ForTheDaemonThatWasMeant()
+    public async Task Remedy_IncludesTheSelectedStateFolder()
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(new StatusReply { Troubles = { _away, _away } });
+        daemon.ReplyWith(new StatusReply { Troubles = { _unavailable, _unavailable } });
         var result = await daemon.RunAsync("doctor");
         Assert.Equal(11, result.Code);
         Assert.StartsWith("2 problems need attention.\n\n1. The donation /mnt/disk2 is away", result.Out);
@@ -49,7 +49,7 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task Daemon_OlderThanTheProgram_IsToBeStartedAgain()
+    public async Task Daemon_OlderThanTheCli_NeedsRestart()
     {
         var result = await FakeDaemon.Run(new StatusReply { Version = "0.0.1" }, "doctor");
         Assert.Equal(11, result.Code);
@@ -59,7 +59,7 @@ public sealed class DoctorTests
     [Fact]
     public async Task Json_HasEveryField()
     {
-        var result = await FakeDaemon.Run(new StatusReply { Troubles = { _away } }, "doctor", "--json");
+        var result = await FakeDaemon.Run(new StatusReply { Troubles = { _unavailable } }, "doctor", "--json");
         var json = JsonDocument.Parse(result.Out).RootElement;
         Assert.Equal("weightswarm.doctor/1", json.GetProperty("schema").GetString());
         Assert.False(json.GetProperty("all_well").GetBoolean());
@@ -73,10 +73,10 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task WithoutADaemon_LooksItself_AndSaysWhatItCannotSee()
+    public async Task WithoutDaemon_RunsLocalChecks_AndListsSkippedOnes()
     {
         using var state = new TempState();
-        var result = await CliRun.Of("--state", state.Path, "doctor");
+        var result = await CliRun.ExecuteAsync("--state", state.Path, "doctor");
         Assert.Equal((11, ""), (result.Code, result.Error));
         Assert.StartsWith("1 problem needs attention: the daemon is not running. Next:", result.Out);
         Assert.Contains("\n\nNo daemon is running for", result.Out, StringComparison.Ordinal);
@@ -85,11 +85,11 @@ public sealed class DoctorTests
 
         File.WriteAllText(state.Path + "/node.key", "secret");
         File.SetUnixFileMode(state.Path + "/node.key", UnixFileMode.UserRead | UnixFileMode.OtherRead);
-        Assert.Contains("(key-readable)", (await CliRun.Of("--state", state.Path, "doctor")).Out);
+        Assert.Contains("(key-readable)", (await CliRun.ExecuteAsync("--state", state.Path, "doctor")).Out);
     }
 
     [Fact]
-    public async Task Daemon_ThatDoesNotAnswer_IsADiagnostic()
+    public async Task UnresponsiveDaemon_IsReported()
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.Fail(StatusCode.DeadlineExceeded, "too late");
@@ -102,7 +102,7 @@ public sealed class DoctorTests
     [InlineData("failed", "The service has failed; last log line: weightswarm: port 6890 is taken")]
     [InlineData("inactive", "The service is stopped")]
     [InlineData("active", "The service is active but is not responding")]
-    public async Task Service_ThatIsDown_IsTold_WithItsLastWord(string active, string text)
+    public async Task ServiceDown_IsReportedWithLastLogLine(string active, string text)
     {
         using var machine = new FakeMachine();
         Directory.CreateDirectory(machine.Root + "/etc/systemd/system");
@@ -110,11 +110,12 @@ public sealed class DoctorTests
         machine.Results["systemctl is-active"] = new ProgramResult(3, active);
         machine.Results["systemctl is-enabled"] = new ProgramResult(1, "disabled");
         machine.Results["journalctl"] = new ProgramResult(0, "weightswarm: port 6890 is taken");
-        var look = new ServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
-        var diagnostic = await look.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, "daemon-unreachable", ""));
+        var check = new ServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
+        var diagnostic =
+            await check.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, "daemon-unreachable", ""));
         Assert.StartsWith(text, diagnostic.Text);
         Assert.StartsWith("sudo systemctl restart", diagnostic.Command);
-        Assert.Equal("not-enabled", Assert.Single(await look.CheckEnabledAsync()).Kind.Name);
+        Assert.Equal("not-enabled", Assert.Single(await check.CheckEnabledAsync()).Kind.Name);
     }
 
     private sealed class TempState : IDisposable

@@ -28,8 +28,8 @@ public sealed class ExportTests : IDisposable
 
     public ExportTests()
     {
-        Hold(Weights, _weights, isLarge: true);
-        Hold(Card, "---\nlicense: mit\n---\n"u8.ToArray(), isLarge: false);
+        AddFile(Weights, _weights, isLarge: true);
+        AddFile(Card, "---\nlicense: mit\n---\n"u8.ToArray(), isLarge: false);
         _model.Files.Add(new LocatedFileInfo { Path = "notes/empty", Sha256 = ToolStores.Hash([]), Blob = "e69de29b" });
     }
 
@@ -40,7 +40,7 @@ public sealed class ExportTests : IDisposable
     {
         var result = await ExportAsync("hf-cache");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        var found = Assert.Single(Found("Hugging Face"));
+        var found = Assert.Single(FindModels("Hugging Face"));
         Assert.Equal((Name, Commit, "MIT"), (found.Name, found.Revision, found.Licence));
         Assert.Equal([Card, "notes/empty", Weights], found.Files.Select(file => file.Path).Order());
         Assert.Equal(_model.Files[0].Sha256, found.Files.Single(file => file.Path == Weights).Sha256);
@@ -48,7 +48,7 @@ public sealed class ExportTests : IDisposable
         Assert.Equal(Commit, File.ReadAllText(Path.Combine(repository, "refs/main")));
         var link = new System.IO.FileInfo(Path.Combine(repository, "snapshots", Commit, Weights)).LinkTarget;
         Assert.Equal($"../../../blobs/{_model.Files[0].Sha256}", link);
-        Assert.Equal(LinksAfterExport(), FileMetadata.Read(_folder.Path(Weights))!.Links);
+        Assert.Equal(GetExpectedLinkCount(), FileMetadata.Read(_folder.Path(Weights))!.Links);
 
         Directory.Delete(repository, recursive: true);
         Assert.Equal(1, FileMetadata.Read(_folder.Path(Weights))!.Links);
@@ -59,36 +59,36 @@ public sealed class ExportTests : IDisposable
     [InlineData("hf-cache", "Hugging Face")]
     [InlineData("ollama", "Ollama")]
     [InlineData("lmstudio", "LM Studio")]
-    public async Task ASecondTime_FindsItDone(string to, string tool)
+    public async Task SecondExport_ChangesNothing(string to, string tool)
     {
         Assert.Equal(0, (await ExportAsync(to)).Code);
-        var found = Assert.Single(Found(tool));
+        var found = Assert.Single(FindModels(tool));
         Assert.Equal((Name, ""), (found.Name, found.Problem));
-        var before = Entries();
+        var before = ListEntries();
         var again = await ExportAsync(to);
         Assert.Equal((0, ""), (again.Code, again.Error));
         Assert.Contains("all already present", again.Out, StringComparison.Ordinal);
-        Assert.Equal(before, Entries());
-        Assert.Equal(LinksAfterExport(), FileMetadata.Read(_folder.Path(Weights))!.Links);
+        Assert.Equal(before, ListEntries());
+        Assert.Equal(GetExpectedLinkCount(), FileMetadata.Read(_folder.Path(Weights))!.Links);
     }
 
     [Fact]
-    public async Task Ollama_GetsOneFile_UnderTheNameThatItWouldFetchItBy()
+    public async Task Ollama_GetsOneFile_UnderItsPullName()
     {
         var result = await ExportAsync("ollama");
         Assert.Contains($"ollama run hf.co/{Name}:Q4_K_M", result.Out, StringComparison.Ordinal);
-        Assert.Equal("Tiny-Q4_K_M.gguf", Assert.Single(Assert.Single(Found("Ollama")).Files).Path);
+        Assert.Equal("Tiny-Q4_K_M.gguf", Assert.Single(Assert.Single(FindModels("Ollama")).Files).Path);
 
-        Hold("Tiny-Q8_0.gguf", GgufWriter.Small(3, true), isLarge: true);
+        AddFile("Tiny-Q8_0.gguf", GgufWriter.Small(3, true), isLarge: true);
         result = await ExportAsync("ollama");
         Assert.Equal(2, result.Code);
         Assert.Contains("--files", result.Error, StringComparison.Ordinal);
         Assert.Equal(0, (await ExportAsync("ollama", "--files", "*Q8_0.gguf")).Code);
-        Assert.Equal(2, Found("Ollama").Length);
+        Assert.Equal(2, FindModels("Ollama").Length);
     }
 
     [Fact]
-    public async Task AnotherFileInTheWay_Stays()
+    public async Task ConflictingFile_IsKept()
     {
         _folder.Write(Store + "/org/Tiny-GGUF/Tiny-Q4_K_M.gguf", [1]);
         var result = await ExportAsync("lmstudio");
@@ -98,7 +98,7 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
-    public async Task AnotherMainRevision_Stays_AndTheTextNamesThisOne()
+    public async Task DifferentMainRevision_IsKept_AndOutputNamesTheExportedOne()
     {
         _folder.Write(Store + "/models--org--Tiny-GGUF/refs/main", "0123"u8.ToArray());
         var result = await ExportAsync("hf-cache");
@@ -107,7 +107,7 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
-    public async Task WhatIsNotHere_IsNamed_AndNothingIsMade()
+    public async Task MissingFile_IsReported_AndNothingIsCreated()
     {
         _model.Files[0].Place = "";
         var result = await ExportAsync("hf-cache");
@@ -121,7 +121,7 @@ public sealed class ExportTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task EditOfAnExport_CannotChangeTheNodesFiles(bool isDonated)
+    public async Task EditingAnExport_CannotChangeTheNodesFiles(bool isDonated)
     {
         foreach (var file in _model.Files) file.Donated = isDonated;
         var mode = File.GetUnixFileMode(_folder.Path(Weights));
@@ -131,7 +131,7 @@ public sealed class ExportTests : IDisposable
         {
             var (own, exported) = (_folder.Path(path), _folder.Path($"{Store}/{Name}/{path}"));
             var isLinked = FileMetadata.Read(own)!.Inode == FileMetadata.Read(exported)!.Inode;
-            Assert.Equal(isDonated && path == Weights && LinksAfterExport() == 2, isLinked);
+            Assert.Equal(isDonated && path == Weights && GetExpectedLinkCount() == 2, isLinked);
             Assert.Equal(isLinked, !File.GetUnixFileMode(exported).HasFlag(UnixFileMode.UserWrite));
         }
         if (!isDonated) Assert.Equal(mode, File.GetUnixFileMode(_folder.Path(Weights)));
@@ -185,10 +185,10 @@ public sealed class ExportTests : IDisposable
     [InlineData("hf-cache")]
     [InlineData("ollama")]
     [InlineData("lmstudio")]
-    public async Task NoLine_IsLongerThanTheTerminalIsWide(string to)
+    public async Task Output_FitsTheTerminalWidth(string to)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(_model);
+        daemon.ReplyWith(_model);
         var run = new CliRun { IsTerminal = true, Width = 40, Variables = { ["NO_COLOR"] = "1" } };
         var result = await daemon.RunAsync(run, ["export", Name, "--to", to, _folder.Path(Store)]);
         Assert.Equal(0, result.Code);
@@ -196,14 +196,14 @@ public sealed class ExportTests : IDisposable
     }
 
     /// <summary>Returns the expected link count: 1 if the file system supports reflinks, otherwise 2.</summary>
-    private int LinksAfterExport()
+    private int GetExpectedLinkCount()
     {
         using var source = File.OpenHandle(_folder.Write("probe", [1]));
         using var target = File.OpenHandle(_folder.Write("clone", []), access: FileAccess.Write);
         return HardLink.TryReflink(source, target) ? 1 : 2;
     }
 
-    private void Hold(string path, byte[] content, bool isLarge)
+    private void AddFile(string path, byte[] content, bool isLarge)
     {
         _folder.Write(path, content);
         var hash = ToolStores.Hash(content);
@@ -221,9 +221,9 @@ public sealed class ExportTests : IDisposable
     private Task<CliResult> ExportAsync(string to, params string[] more) =>
         FakeDaemon.Run(_model, ["export", Name, "--to", to, _folder.Path(Store), .. more]);
 
-    private ImmutableArray<FoundModel> Found(string tool) =>
+    private ImmutableArray<FoundModel> FindModels(string tool) =>
         MachineSearch.Run([new ModelStore(tool, _folder.Path(Store))]).Models;
 
-    private string[] Entries() =>
+    private string[] ListEntries() =>
         [.. Directory.EnumerateFileSystemEntries(_folder.Path(Store), "*", SearchOption.AllDirectories).Order()];
 }

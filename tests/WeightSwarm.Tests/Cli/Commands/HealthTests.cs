@@ -9,7 +9,8 @@ public class HealthTests
 {
     private static readonly HealthReply _reply = new()
     {
-        Models = { Of(new NeededInfo { Model = "org/base", Parts = { "base-model", "tokenizer" }, State = "none" }) },
+        Models = { CreateHealth(
+            new NeededInfo { Model = "org/base", Parts = { "base-model", "tokenizer" }, State = "none" }) },
         Basis = "signed statements",
     };
 
@@ -67,7 +68,7 @@ public class HealthTests
         """, (await FakeDaemon.Run(_reply, "health", "--json")).Out);
 
     [Fact]
-    public async Task Health_NamesWhatIsMissing_AndEndsWell()
+    public async Task Health_MissingDependency_IsReportedAndSucceeds()
     {
         var result = await FakeDaemon.Run(_reply, "health");
         Assert.Equal((0, ""), (result.Code, result.Error));
@@ -84,15 +85,15 @@ public class HealthTests
     [InlineData("proposed")]
     [InlineData("unwatched")]
     [InlineData("a word of a later version")]
-    public async Task Health_IsSilent_OfWhatSomebodyKeeps(string state)
+    public async Task Health_AvailableDependency_IsNotMentioned(string state)
     {
-        var health = Of(new NeededInfo { Model = "org/base", Parts = { "vae" }, State = state });
+        var health = CreateHealth(new NeededInfo { Model = "org/base", Parts = { "vae" }, State = state });
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
         Assert.DoesNotContain("org/base", result.Out, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Health_NeverSaysSafe_OfWhatItsOwnEstimateGivesUp()
+    public async Task Health_HighLossEstimate_IsNotShownAsSafe()
     {
         var health = Samples.Health("org/model", "safe", 3);
         health.LossWithinAYear = 0.75;
@@ -108,7 +109,7 @@ public class HealthTests
     }
 
     [Fact]
-    public async Task NodeThatIsCutOff_SaysSoFirst_AndWhatWasSafe()
+    public async Task IsolatedNode_WarnsFirst_AndUsesPastTense()
     {
         var reply = new HealthReply { Models = { Samples.Health("org/model", "safe", 3) }, CutOff = true };
         var result = await FakeDaemon.Run(reply, "health");
@@ -118,7 +119,7 @@ public class HealthTests
     }
 
     [Fact]
-    public async Task NextCopy_IsAnnounced_WithItsEndOrWhatItWaitsFor()
+    public async Task NextCopy_ShowsExpectedTimeOrWaitReason()
     {
         var now = (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         var health = Samples.Health("org/model", "critical", 1);
@@ -134,7 +135,7 @@ public class HealthTests
     }
 
     [Fact]
-    public async Task Models_WithTheSameLack_ShareALine()
+    public async Task Models_WithTheSameShortfall_ShareALine()
     {
         var models = Enumerable.Range(1, 5).Select(n => Samples.Health($"org/m{n}", "thin", 2));
         var text = (await FakeDaemon.Run(new HealthReply { Models = { models } }, "health")).Out;
@@ -142,7 +143,7 @@ public class HealthTests
         Assert.Contains("org/m1, org/m2 and 3 more: 2 of 3 copies, no spare node", text, StringComparison.Ordinal);
     }
 
-    private static ModelHealth Of(NeededInfo needed)
+    private static ModelHealth CreateHealth(NeededInfo needed)
     {
         var health = Samples.Health("org/model", "safe", 3);
         health.Needed.Add(needed);

@@ -33,7 +33,7 @@ public class InterruptTests
     }
 
     [Fact]
-    public async Task AddOfSeveralModels_GivesACancelCommand_ForEachDownload()
+    public async Task Add_SeveralModels_GivesCancelCommandForEach()
     {
         var jobs = new JobsReply
         {
@@ -82,7 +82,7 @@ public class InterruptTests
     {
         await using var daemon = await FakeDaemon.StartAsync();
         var received = 0;
-        daemon.Control.Answer = token => Interlocked.Increment(ref received) <= calls
+        daemon.Control.Replies = token => Interlocked.Increment(ref received) <= calls
             ? WaitForCancellation(token)
             : new[] { laterReply() }.ToAsyncEnumerable();
         using var interrupt = new CancellationTokenSource();

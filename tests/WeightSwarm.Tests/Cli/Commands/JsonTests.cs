@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public class JsonTests
 {
     [Fact]
-    public async Task Ls_PrintsTheCatalogue() => await Check(
+    public async Task Ls_PrintsTheCatalogue() => await AssertJsonAsync(
         new ListReply { Models = { Samples.Model() } }, ["ls"], $$"""
         {
           "schema": "weightswarm.ls/1",
@@ -20,7 +20,7 @@ public class JsonTests
         """);
 
     [Fact]
-    public async Task Status_PrintsTheNode() => await Check(
+    public async Task Status_PrintsTheNode() => await AssertJsonAsync(
         new StatusReply
         {
             NodeId = Samples.NodeA,
@@ -150,7 +150,7 @@ public class JsonTests
     [InlineData("create", "n")]
     [InlineData("join", "wsw1abc")]
     [InlineData("show")]
-    public async Task Network_OfNone_IsNull(params string[] args) => await Check(
+    public async Task Network_WhenAbsent_IsNull(params string[] args) => await AssertJsonAsync(
         new NetworkReply(), ["network", .. args], """
         {
           "schema": "weightswarm.network/1",
@@ -159,7 +159,8 @@ public class JsonTests
         """);
 
     [Fact]
-    public async Task Invite_PrintsTheInvite() => await Check(new InviteReply { Invite = "wsw1abc" }, ["invite"], """
+    public async Task Invite_PrintsTheInvite() =>
+        await AssertJsonAsync(new InviteReply { Invite = "wsw1abc" }, ["invite"], """
         {
           "schema": "weightswarm.invite/1",
           "invite": "wsw1abc"
@@ -169,7 +170,7 @@ public class JsonTests
     [Theory]
     [InlineData("donate", "500GB")]
     [InlineData("donations")]
-    public async Task Donations_OfNone_AreAnEmptyArray(params string[] args) => await Check(
+    public async Task Donations_WhenAbsent_AreAnEmptyArray(params string[] args) => await AssertJsonAsync(
         new DonationsReply(), args, $$"""
         {
           "schema": "weightswarm.{{args[0]}}/1",
@@ -181,7 +182,7 @@ public class JsonTests
         """);
 
     [Fact]
-    public async Task Unshare_SaysWhatStaysAndWhatGoes() => await Check(
+    public async Task Unshare_PrintsFoldersAndRemainingSlices() => await AssertJsonAsync(
         new UnshareReply
         {
             Name = "org/model",
@@ -209,7 +210,7 @@ public class JsonTests
     [InlineData("drain")]
     [InlineData("drain", "show")]
     [InlineData("drain", "cancel")]
-    public async Task Drain_PrintsItsProgress(params string[] args) => await Check(Samples.Drain(), args, """
+    public async Task Drain_PrintsItsProgress(params string[] args) => await AssertJsonAsync(Samples.Drain(), args, """
         {
           "schema": "weightswarm.drain/1",
           "draining": true,
@@ -267,7 +268,7 @@ public class JsonTests
         """);
 
     [Fact]
-    public async Task Add_PrintsTheEntry_AndNothingOfTheProgress() => await Check(
+    public async Task Add_PrintsTheEntry_WithoutProgress() => await AssertJsonAsync(
         [
             new AddEvent { Progress = new AddProgress { Phase = "hashing", BytesDone = 1, BytesTotal = 2 } },
             new AddEvent
@@ -298,7 +299,7 @@ public class JsonTests
         """);
 
     [Fact]
-    public async Task Restore_PrintsWhereAndHowMuch() => await Check(
+    public async Task Restore_PrintsFolderAndSize() => await AssertJsonAsync(
         [
             new RestoreEvent { Progress = new RestoreProgress { Phase = "fetching" } },
             new RestoreEvent
@@ -324,7 +325,7 @@ public class JsonTests
         """);
 
     [Fact]
-    public async Task Show_PrintsFilesAndHolders() => await Check(
+    public async Task Show_PrintsFilesAndHolders() => await AssertJsonAsync(
         new ShowReply
         {
             Model = Samples.Model(),
@@ -397,7 +398,7 @@ public class JsonTests
         """);
 
     [Fact]
-    public async Task Plan_PrintsEveryLine() => await Check(
+    public async Task Plan_PrintsEveryLine() => await AssertJsonAsync(
         new PlanReply
         {
             ViewVersion = 12,
@@ -431,7 +432,7 @@ public class JsonTests
         """);
 
     [Fact]
-    public async Task Why_PrintsEverySlice() => await Check(
+    public async Task Why_PrintsEverySlice() => await AssertJsonAsync(
         new WhyReply
         {
             Model = Samples.Model(),
@@ -481,11 +482,12 @@ public class JsonTests
         }
         """);
 
-    private static Task Check(IMessage answer, string[] args, string expected) => Check([answer], args, expected);
+    private static Task AssertJsonAsync(IMessage reply, string[] args, string expected) =>
+        AssertJsonAsync([reply], args, expected);
 
-    private static async Task Check(IEnumerable<IMessage> answers, string[] args, string expected)
+    private static async Task AssertJsonAsync(IEnumerable<IMessage> replies, string[] args, string expected)
     {
-        var result = await FakeDaemon.Run(answers, [.. args, "--json"]);
+        var result = await FakeDaemon.Run(replies, [.. args, "--json"]);
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal(expected + "\n", result.Out);
     }

@@ -4,15 +4,15 @@ namespace WeightSwarm.Tests.Cli.Commands;
 
 public class LabelsTests
 {
-    private const string Counted =
+    private const string SubnetNote =
         "Copies on nodes with the same operator, site or subnet count as one.\nThe network aims for at most half of " +
         "the copies with one internet provider, and two thirds in one country.";
 
     [Theory]
-    [InlineData("subnet", Counted)]
+    [InlineData("subnet", SubnetNote)]
     [InlineData("node", "In this network every node counts as independent; labels are informational only.")]
     [InlineData("", "Labels are published once this node joins a network.")]
-    public async Task Labels_AsText_SayWhoSharesThemAndWhatTheyAreWorth(string domains, string worth)
+    public async Task Labels_AsText_ShowSharingNodesAndEffect(string domains, string note)
     {
         var reply = new LabelsReply
         {
@@ -24,8 +24,8 @@ public class LabelsTests
             Country = "DE",
         };
         var run = await FakeDaemon.Run(reply, "labels");
-        Assert.Equal($"Operator:    acme (shared with 1 other node)\nSite:        -\nASN:         AS3320 (shared " +
-            $"with 2 other nodes)\nCountry:     DE\n{worth}\n", run.Out);
+        Assert.Equal("Operator:    acme (shared with 1 other node)\nSite:        -\nASN:         AS3320 (shared " +
+            $"with 2 other nodes)\nCountry:     DE\n{note}\n", run.Out);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public class LabelsTests
     [InlineData("AS-1")]
     [InlineData("4294967296")]
     [InlineData("ASAS1")]
-    public async Task LabelsSet_OfNoAutonomousSystem_IsAUsageError(string asn)
+    public async Task LabelsSet_InvalidAsn_IsAUsageError(string asn)
     {
         var run = await FakeDaemon.Run(new LabelsReply(), "labels", "set", "--asn", asn);
         Assert.Equal(2, run.Code);

@@ -21,7 +21,7 @@ public sealed class NotifyTests
     };
 
     [Fact]
-    public async Task Notify_Alone_ListsWhoIsTold()
+    public async Task Notify_WithoutArguments_ListsRecipients()
     {
         var run = await FakeDaemon.Run(new ReceiversReply { Receivers = { _mail, _hook } }, "notify", "--json");
         Assert.Equal("""
@@ -51,7 +51,7 @@ public sealed class NotifyTests
     }
 
     [Fact]
-    public async Task Notify_WithoutAny_SaysHowToBeTold()
+    public async Task Notify_WithoutRecipients_ExplainsHowToAddOne()
     {
         var run = await FakeDaemon.Run(new ReceiversReply(), "notify");
         Assert.Equal("No notification recipients are configured.\n", run.Out);
@@ -59,7 +59,7 @@ public sealed class NotifyTests
     }
 
     [Fact]
-    public async Task Test_SaysWhatEachAnswered_AndFailsWhereOneDidNotTakeIt()
+    public async Task Test_PrintsEachResponse_AndFailsIfAnyDeliveryFails()
     {
         var (good, bad) = (_mail.Clone(), _hook.Clone());
         (good.Answer, bad.Answer) = ("the mail server took it", "answered 404 Not Found");

@@ -13,7 +13,7 @@ public class PauseTests
     };
 
     [Fact]
-    public async Task Pause_SaysUntilWhen_AndWhoHasToWait()
+    public async Task Pause_PrintsEndTimeAndUnavailableModels()
     {
         var run = await FakeDaemon.Run(
             new PauseReply { Reasons = { _owner }, ModelsOnlyHere = 2 }, "pause", "90min");
@@ -26,7 +26,7 @@ public class PauseTests
     }
 
     [Fact]
-    public async Task Resume_AsJson_NamesWhatStillHoldsItBack()
+    public async Task Resume_AsJson_ListsRemainingPauseReasons()
     {
         var run = await FakeDaemon.Run(new PauseReply { Reasons = { _owner } }, "resume", "--json");
         Assert.Equal("""

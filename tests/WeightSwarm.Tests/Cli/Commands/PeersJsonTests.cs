@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public class PeersJsonTests
 {
     [Fact]
-    public async Task Peers_PrintsEveryNode() => await Check(
+    public async Task Peers_PrintsEveryNode() => await AssertJsonAsync(
         new PeersReply
         {
             Peers =
@@ -62,9 +62,9 @@ public class PeersJsonTests
         }
         """);
 
-    private static async Task Check(IMessage answer, string[] args, string expected)
+    private static async Task AssertJsonAsync(IMessage reply, string[] args, string expected)
     {
-        var result = await FakeDaemon.Run(answer, [.. args, "--json"]);
+        var result = await FakeDaemon.Run(reply, [.. args, "--json"]);
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal(expected + "\n", result.Out);
     }

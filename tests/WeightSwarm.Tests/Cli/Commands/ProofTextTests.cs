@@ -5,16 +5,17 @@ namespace WeightSwarm.Tests.Cli.Commands;
 /// <summary>Commit proofs are explained for readers who know neither git nor hashes.</summary>
 public sealed class ProofTextTests
 {
-    private const string Others = "files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
-    private const string Elsewhere = "an independent source, such as a paper, a model card that cites it, or an " +
+    private const string OtherFiles = "files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
+    private const string IndependentSource =
+        "an independent source, such as a paper, a model card that cites it, or an " +
         "archived page of the model's history";
 
     private static readonly string _commit = new('a', 40);
 
     [Fact]
-    public async Task Show_SaysWhatTheCommitBinds_AndWhatWasCompared()
+    public async Task Show_PrintsCoveredAndComparedFiles()
     {
-        var reply = new ShowReply { Model = Samples.Model(), Proof = Proof(compared: 2) };
+        var reply = new ShowReply { Model = Samples.Model(), Proof = CreateProof(compared: 2) };
         Assert.Equal(
             $"""
             The files of org/model match this commit (verified offline just now).
@@ -25,18 +26,18 @@ public sealed class ProofTextTests
             Authored:    date unknown, by an unnamed author
             Signature:   none
             Covers:      5 files, 3 GB: 2 by SHA-256, 3 by git's own hash
-            Compared:    the contents of 2 files, 90 B; 1 not fully stored on this node; {Others}
+            Compared:    the contents of 2 files, 90 B; 1 not fully stored on this node; {OtherFiles}
 
-            Only the commit id shows whose model this is: compare it with {Elsewhere}.
+            Only the commit id shows whose model this is: compare it with {IndependentSource}.
 
             """,
             (await FakeDaemon.Run(reply, "show", "org/model", "--proof")).Out);
     }
 
     [Fact]
-    public async Task Restore_SaysItInOneLine()
+    public async Task Restore_SummarisesTheProofInOneLine()
     {
-        var result = new RestoreResult { Model = Samples.Model(), Folder = "/r", Proof = Proof(compared: 5) };
+        var result = new RestoreResult { Model = Samples.Model(), Folder = "/r", Proof = CreateProof(compared: 5) };
         var restored = await FakeDaemon.Run(new RestoreEvent { Result = result }, "restore", "org/model", "/r");
         Assert.EndsWith(
             $"\nThey match commit {_commit} (verified offline).\n", restored.Out, StringComparison.Ordinal);
@@ -48,7 +49,7 @@ public sealed class ProofTextTests
             StringComparison.Ordinal);
     }
 
-    private static ProofInfo Proof(uint compared) => new()
+    private static ProofInfo CreateProof(uint compared) => new()
     {
         Commit = _commit,
         Title = "Upload",

@@ -10,11 +10,11 @@ public sealed class RemovalTests
     [InlineData("\n", false)]
     [InlineData("", true, "--yes")]
     [InlineData(null, true)]
-    public async Task UnshareNow_NamesTheLoss_AndAsksOnATerminal(string? answer, bool deletes, params string[] more)
+    public async Task UnshareNow_WarnsOfDataLoss_AndAsksOnATerminal(string? answer, bool deletes, params string[] more)
     {
         var id = new string('a', 64);
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(new UnshareReply
+        daemon.ReplyWith(new UnshareReply
         {
             InfoHashV2 = id,
             Deletes = true,
@@ -27,8 +27,8 @@ public sealed class RemovalTests
             new CliRun { IsTerminal = answer is not null, Answers = answer }, ["unshare", "m", "--now", .. more]);
         Assert.Equal(deletes ? 0 : 1, result.Code);
         Assert.Contains("last online copy of 2 parts", result.Error, StringComparison.Ordinal);
-        var orders = daemon.Control.Requests.Cast<UnshareRequest>().Where(request => !request.Preview);
-        Assert.Equal(deletes ? [new UnshareRequest { Model = id, Now = true }] : [], orders);
+        var deletions = daemon.Control.Requests.Cast<UnshareRequest>().Where(request => !request.Preview);
+        Assert.Equal(deletes ? [new UnshareRequest { Model = id, Now = true }] : [], deletions);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class RemovalTests
         Assert.Equal(1, (await FakeDaemon.Run(new UnshareReply { SlicesLeft = 1 }, "unshare", "m", "--now")).Code);
 
     [Fact]
-    public async Task Health_WithOnlyUnlistedModels_DoesNotClaimThatNoneIsHere()
+    public async Task Health_WithOnlyUnlistedModels_DoesNotReportNoModels()
     {
         var text = (await FakeDaemon.Run(new HealthReply { ModelsUnlisted = 2 }, "health")).Out;
         Assert.DoesNotContain("No models yet", text, StringComparison.Ordinal);

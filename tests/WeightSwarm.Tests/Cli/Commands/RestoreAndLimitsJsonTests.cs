@@ -18,7 +18,7 @@ public class RestoreAndLimitsJsonTests
     };
 
     [Fact]
-    public async Task Limits_PrintsRulesAndWhatHolds() => await Check(
+    public async Task Limits_PrintsRulesAndEffectiveLimits() => await AssertJsonAsync(
         new LimitsReply
         {
             Rules =
@@ -61,7 +61,8 @@ public class RestoreAndLimitsJsonTests
     [InlineData("intact", 0)]
     [InlineData("corrupt", 6)]
     [InlineData("missing", 6)]
-    public async Task RestoreVerify_PrintsEveryFileAndEndsWith6WhenOneIsBad(string state, int code) => await Check(
+    public async Task RestoreVerify_PrintsEveryFile_AndExits6IfOneIsBad(string state, int code) =>
+        await AssertJsonAsync(
         new RestoreEvent
         {
             Result = new RestoreResult
@@ -98,8 +99,8 @@ public class RestoreAndLimitsJsonTests
         """);
 
     [Fact]
-    public async Task RestoreDrill_PrintsHowItWent() => await Check(
-        new RestoreEvent { Result = new RestoreResult { Model = Samples.Model(), Drill = Drill() } },
+    public async Task RestoreDrill_PrintsTheOutcome() => await AssertJsonAsync(
+        new RestoreEvent { Result = new RestoreResult { Model = Samples.Model(), Drill = CreateDrill() } },
         0, ["restore", "--drill"], $$"""
         {
           "schema": "weightswarm.restore-drill/1",
@@ -117,10 +118,10 @@ public class RestoreAndLimitsJsonTests
         """);
 
     [Fact]
-    public async Task Health_WithATrialRestore_ShowsIt()
+    public async Task Health_WithTestRestore_ShowsIt()
     {
         var health = Samples.Health("a/a", "safe", 3);
-        health.LastDrill = Drill();
+        health.LastDrill = CreateDrill();
         var reply = new HealthReply { Models = { health } };
         var json = await FakeDaemon.Run(reply, "health", "--json");
         Assert.Contains(
@@ -142,7 +143,7 @@ public class RestoreAndLimitsJsonTests
             StringComparison.Ordinal);
     }
 
-    private static DrillInfo Drill() => new()
+    private static DrillInfo CreateDrill() => new()
     {
         AtMs = Samples.SomeTimeMs,
         Milliseconds = 12_345,
@@ -151,9 +152,9 @@ public class RestoreAndLimitsJsonTests
         Outcome = "ok",
     };
 
-    private static async Task Check(IMessage answer, int code, string[] args, string expected)
+    private static async Task AssertJsonAsync(IMessage reply, int code, string[] args, string expected)
     {
-        var result = await FakeDaemon.Run(answer, [.. args, "--json"]);
+        var result = await FakeDaemon.Run(reply, [.. args, "--json"]);
         Assert.Equal((code, ""), (result.Code, result.Error));
         Assert.Equal(expected + "\n", result.Out);
     }

@@ -14,9 +14,9 @@ public sealed class StatusTests
         .GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (DiagnosticKind)field.GetValue(null)!)];
 
     [Fact]
-    public async Task Status_BeginsWithTheAnswer_AndSaysWhatTheNodeIsGoodFor()
+    public async Task Status_StartsWithVerdict_ThenShowsContribution()
     {
-        var result = await FakeDaemon.Run(Well(), "status");
+        var result = await FakeDaemon.Run(CreateHealthyReply(), "status");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal("""
             No problems.
@@ -37,22 +37,22 @@ public sealed class StatusTests
     [InlineData(9, 2, 2, "Yours is the last copy of 2 of them.")]
     [InlineData(9, 2, 5, "Yours is the last copy of 2 of them, and one of the last two of 3 more.")]
     [InlineData(9, 0, 0, "You keep 9 models alive, 340 GB.\n")]
-    public async Task Status_SaysWhatTheCopiesHereMean(uint models, uint only, uint last, string words)
+    public async Task Status_ReportsLastCopies(uint models, uint only, uint last, string expected)
     {
-        var reply = Well();
+        var reply = CreateHealthyReply();
         (reply.ModelsHeld, reply.ModelsOnlyHere, reply.ModelsLastCopies) = (models, only, last);
-        Assert.Contains(words, await ReadAsync(reply), StringComparison.Ordinal);
+        Assert.Contains(expected, await ReadAsync(reply), StringComparison.Ordinal);
     }
 
     /// <summary>When there is only one problem, the first line gives its summary and remedy.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Diagnostic_ThatIsAlone_IsNamedInTheFirstLine_WithItsRemedy(string name)
+    public async Task SingleDiagnostic_AppearsInFirstLineWithRemedy(string name)
     {
         var kind = _kinds.Single(kind => kind.Name == name);
         Assert.InRange(kind.Brief.Length, 1, 42);
         var diagnostic = DiagnosticMapper.Map(new Diagnostic(kind, "", "What is so", kind.Remedy));
-        var reply = Well();
+        var reply = CreateHealthyReply();
         reply.Troubles.Add(diagnostic);
         var lines = await ReadAsync(reply);
         if (kind.Severity == Severity.Note)
@@ -65,10 +65,10 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task Diagnostics_ThatOneStepRepairs_AreOneThing()
+    public async Task Diagnostics_WithTheSameRemedy_AreGrouped()
     {
         const string remedy = "Invite somebody: `weightswarm invite`";
-        var reply = Well();
+        var reply = CreateHealthyReply();
         reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.ModelAtRisk, "", "One copy", remedy)));
         reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.NoSpareNode, "", "Alone", remedy)));
         var one = await ReadAsync(reply);
@@ -84,9 +84,9 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task Fetches_AreShownWithTheirEnd_OrWhatTheyWaitFor()
+    public async Task Fetches_ShowProgressOrWaitReason()
     {
-        var reply = Well();
+        var reply = CreateHealthyReply();
         reply.Fetches.Add(new FetchInfo { Name = "a/b", Bytes = 16_000_000_000, BytesDone = 12_000_000_000 });
         reply.Fetches.Add(new FetchInfo { Name = "c/d", WaitsFor = "the hub asks for a token" });
         var text = await ReadAsync(reply);
@@ -95,9 +95,9 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task Pause_AndNotes_AreTold_ThoughAllIsWell()
+    public async Task PauseAndNotes_AreShown_EvenWithoutProblems()
     {
-        var reply = Well();
+        var reply = CreateHealthyReply();
         reply.Paused.Add(new PauseReasonInfo { Name = "owner", Text = "until 18:30", Remedy = "`weightswarm resume`" });
         reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.PortsClosed, "", "Closed", "")));
         var text = await ReadAsync(reply);
@@ -112,13 +112,13 @@ public sealed class StatusTests
     [InlineData(40)]
     public async Task Screen_FitsTheTerminal(int width)
     {
-        var reply = Well();
+        var reply = CreateHealthyReply();
         reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(
             DiagnosticKinds.DonationUnavailable, "/mnt/disk2", "The donation /mnt/disk2 is away",
             "Mount its volume, such as with `sudo mount -a`")));
         reply.Fetches.Add(new FetchInfo { Name = "organisation/model-of-a-long-name", Bytes = 9, BytesDone = 3 });
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(reply);
+        daemon.ReplyWith(reply);
         var terminal = new CliRun { IsTerminal = true, Width = width, Variables = { ["NO_COLOR"] = "1" } };
         var text = (await daemon.RunAsync(terminal, ["status"])).Out;
         Assert.StartsWith("1 problem needs attention: a donated", text);
@@ -128,9 +128,9 @@ public sealed class StatusTests
     [Theory]
     [InlineData("--wide")]
     [InlineData("-v")]
-    public async Task Wide_AddsTheMachine(string option)
+    public async Task Wide_AddsNodeDetails(string option)
     {
-        var reply = Well();
+        var reply = CreateHealthyReply();
         reply.Reach = new ReachInfo { DhtNodes = 300 };
         reply.Audits = new AuditInfo { CopiesPassed = 7 };
         var text = (await FakeDaemon.Run(reply, "status", option)).Out;
@@ -140,7 +140,7 @@ public sealed class StatusTests
             fact => Assert.Contains(fact, text, StringComparison.Ordinal));
     }
 
-    private static StatusReply Well() => new()
+    private static StatusReply CreateHealthyReply() => new()
     {
         NodeId = Samples.NodeA,
         Version = "0.1.0",
@@ -162,7 +162,7 @@ public sealed class StatusTests
     private static async Task<string> ReadAsync(StatusReply reply)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(reply);
+        daemon.ReplyWith(reply);
         var text = (await daemon.RunAsync("status")).Out;
         return text.Replace($" --state {daemon.StateFolder}", "", StringComparison.Ordinal);
     }

@@ -18,7 +18,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task AModelThatLacksAFile_IsIncompleteWhereverModelsAreListed()
+    public async Task ModelWithMissingFile_IsMarkedIncompleteInListings()
     {
         var model = Samples.Model();
         var health = Samples.Health("org/model", "safe", 3);
@@ -46,7 +46,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Drain_SaysWhatIsLeftAndWhatItWaitsFor()
+    public async Task Drain_ShowsRemainingDataAndWaitReason()
     {
         var now = DateTimeOffset.UtcNow;
         var reply = Samples.Drain();
@@ -72,7 +72,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Health_OfAModelThatNobodyWants_SaysWhy()
+    public async Task Health_ModelDeclinedByAllNodes_ShowsReason()
     {
         var health = Samples.Health("a/a", "thin", 2);
         health.WantedByNobody = "of 2 other nodes 2 decline it (2 by licence MIT)";
@@ -83,7 +83,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Drain_Over_SaysSo()
+    public async Task Drain_CancelledOrFinished_IsReported()
     {
         Assert.StartsWith("Not draining.\n", (await FakeDaemon.Run(new DrainReply(), "drain", "cancel")).Out,
             StringComparison.Ordinal);
@@ -92,7 +92,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Show_SaysWhatTheWeightsAre()
+    public async Task Show_DescribesTheWeights()
     {
         var reply = new ShowReply { Model = Samples.Model(), Facts = Samples.Facts() };
         Assert.Contains("""
@@ -106,7 +106,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Show_OfAnOlderEntry_SaysNothingOfItsWeights()
+    public async Task Show_EntryWithoutFacts_OmitsWeights()
     {
         var result = await FakeDaemon.Run(new ShowReply { Model = Samples.Model() }, "show", "m");
         Assert.DoesNotContain("Weights:", result.Out, StringComparison.Ordinal);
@@ -119,7 +119,7 @@ public class TextTests
     [InlineData("endangered", 10)]
     [InlineData("critical", 10)]
     [InlineData("lost", 10)]
-    public async Task Health_BelowThin_EndsWith10(string risk, int code)
+    public async Task Health_WorseThanThin_Exits10(string risk, int code)
     {
         var reply = new HealthReply { Models = { Samples.Health("a/a", "safe", 3), Samples.Health("b/b", risk, 1) } };
         var text = await FakeDaemon.Run(reply, "health");
@@ -129,7 +129,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Health_IsShort_AndWide_SaysWhatItsCountsRestOn()
+    public async Task Health_IsBrief_AndWideExplainsTheCounts()
     {
         var reply = new HealthReply { Models = { Samples.Health("a/a", "thin", 2), Samples.Health("b/b", "safe", 3) } };
         var result = await FakeDaemon.Run(reply, "health");
@@ -149,12 +149,13 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Why_CollapsesSlicesOfWhichTheSameIsToBeSaid()
+    public async Task Why_CollapsesAdjacentIdenticalSlices()
     {
         var reply = new WhyReply
         {
             Model = Samples.Model(),
-            Slices = { Whole(0), Whole(1), Slice(2, 1), Slice(4, 1) },
+            Slices = { CreateCountedSlice(0), CreateCountedSlice(1), CreateUncountedSlice(2, 1),
+                CreateUncountedSlice(4, 1) },
         };
         var result = await FakeDaemon.Run(reply, "why", "m");
         Assert.Equal("""
@@ -202,7 +203,7 @@ public class TextTests
     [Theory]
     [InlineData(4000, 1500, "4000 torrents, once every 25 minutes\n")]
     [InlineData(60_000, 6000, "once every 1 hour: not often enough to keep all of them listed in the DHT\n")]
-    public async Task Status_ShowsHowLongARoundOfAnnouncingTakes(uint torrents, uint seconds, string text)
+    public async Task Status_ShowsTheAnnounceInterval(uint torrents, uint seconds, string text)
     {
         var reach = new ReachInfo { DhtNodes = 300, Announced = torrents, AnnounceS = seconds };
         var reply = new StatusReply { NodeId = Samples.NodeA, Ports = new Ports(), Reach = reach };
@@ -211,7 +212,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Status_OfANodeWithoutNetwork_SaysWhatToDo()
+    public async Task Status_WithoutNetwork_SuggestsNextStep()
     {
         var result = await FakeDaemon.Run(new StatusReply { NodeId = Samples.NodeA, Ports = new Ports() }, "status");
         Assert.Contains("Network:     none yet\n", result.Out, StringComparison.Ordinal);
@@ -236,7 +237,7 @@ public class TextTests
     public async Task Colour_IsForTerminalsWithoutNoColor(bool isTerminal, string? noColor, bool coloured)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(new HealthReply { Models = { Samples.Health("a/a", "safe", 3) } });
+        daemon.ReplyWith(new HealthReply { Models = { Samples.Health("a/a", "safe", 3) } });
         var run = new CliRun { IsTerminal = isTerminal };
         if (noColor is not null) run.Variables["NO_COLOR"] = noColor;
         var result = await daemon.RunAsync(run, ["health"]);
@@ -250,7 +251,7 @@ public class TextTests
     public async Task Progress_IsShownOnStderr_OnlyOnATerminal(bool isTerminal)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(
+        daemon.ReplyWith(
             new AddEvent
             {
                 Progress = new AddProgress
@@ -273,7 +274,7 @@ public class TextTests
     [Theory]
     [InlineData(false, "Joined org/model@r1\n")]
     [InlineData(true, "Already shared and unchanged: org/model@r1\n")]
-    public async Task Add_OfACataloguedModel_SaysThatItJoined_AndHowManyHold(bool held, string headline)
+    public async Task Add_CataloguedModel_ReportsJoinAndHolderCount(bool held, string headline)
     {
         var added = new AddResult { Model = Samples.Model(), Existing = true, Held = held, Holders = 3 };
         var result = await FakeDaemon.Run(new AddEvent { Result = added }, "add", "/m", "--name", "a/b");
@@ -284,7 +285,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Show_WithoutMetainfoHere_WritesNoFile()
+    public async Task Show_WithoutLocalMetainfo_WritesNoFile()
     {
         var file = Path.Combine(Path.GetTempPath(), $"weightswarm-{Guid.NewGuid():N}.torrent");
         var result = await FakeDaemon.Run(new ShowReply { Model = Samples.Model() }, "show", "m", "--torrent", file);
@@ -296,12 +297,12 @@ public class TextTests
     [Fact]
     public async Task Version_NeedsNoDaemon()
     {
-        var result = await CliRun.Of("version", "--state", "/nonexistent");
+        var result = await CliRun.ExecuteAsync("version", "--state", "/nonexistent");
         Assert.Equal(0, result.Code);
         Assert.Matches(@"^weightswarm \d+\.\d+\.\d+\n$", result.Out);
     }
 
-    private static WhySlice Whole(uint number) => new()
+    private static WhySlice CreateCountedSlice(uint number) => new()
     {
         Slice = number,
         Durable = 2,
@@ -317,7 +318,7 @@ public class TextTests
         },
     };
 
-    private static WhySlice Slice(uint number, uint durable) => new()
+    private static WhySlice CreateUncountedSlice(uint number, uint durable) => new()
     {
         Slice = number,
         Durable = durable,

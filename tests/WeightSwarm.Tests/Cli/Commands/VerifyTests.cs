@@ -6,9 +6,9 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public class VerifyTests
 {
     [Fact]
-    public async Task Verify_PrintsEveryBadPiece_AndEndsWith6()
+    public async Task Verify_PrintsEveryBadPiece_AndExits6()
     {
-        var result = await FakeDaemon.Run(Found(Bad()), "verify", "--json");
+        var result = await FakeDaemon.Run(CreateResult(CreateBadPiece()), "verify", "--json");
         Assert.Equal((6, ""), (result.Code, result.Error));
         Assert.Equal($$"""
             {
@@ -48,17 +48,17 @@ public class VerifyTests
     }
 
     [Fact]
-    public async Task Verify_OfIntactModels_EndsWell()
+    public async Task Verify_IntactModels_Succeeds()
     {
-        var result = await FakeDaemon.Run(Found(), "verify", "org/model");
+        var result = await FakeDaemon.Run(CreateResult(), "verify", "org/model");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal("org/model@r1: 2 parts, 2 GB read, no errors\n", result.Out);
     }
 
     [Fact]
-    public async Task Verify_OfADamagedModel_SaysWhatIsDoneAboutIt()
+    public async Task Verify_DamagedModel_ReportsRepairStatus()
     {
-        var result = await FakeDaemon.Run(Found(Bad()), "verify");
+        var result = await FakeDaemon.Run(CreateResult(CreateBadPiece()), "verify");
         Assert.Equal((6, ""), (result.Code, result.Error));
         Assert.Equal("""
             org/model@r1: 2 parts, 2 GB read, 1 bad piece in /srv/weights/models/m/n
@@ -66,19 +66,19 @@ public class VerifyTests
               damaged parts are not shared until they have been downloaded again
 
             """, result.Out);
-        var bad = Bad();
+        var bad = CreateBadPiece();
         bad.Mending = false;
         Assert.Contains(
-            "are not repaired: see `weightswarm status`", (await FakeDaemon.Run(Found(bad), "verify")).Out,
+            "are not repaired: see `weightswarm status`", (await FakeDaemon.Run(CreateResult(bad), "verify")).Out,
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Verify_WhileASliceIsBeingRepaired_EndsWith6()
+    public async Task Verify_WhileASliceIsBeingRepaired_Exits6()
     {
-        var found = Found();
-        found.Result.Models[0].SlicesDoubted = 1;
-        var result = await FakeDaemon.Run(found, "verify");
+        var reply = CreateResult();
+        reply.Result.Models[0].SlicesDoubted = 1;
+        var result = await FakeDaemon.Run(reply, "verify");
         Assert.Equal((6, ""), (result.Code, result.Error));
         Assert.Equal("""
             org/model@r1: 1 part already suspect, being re-verified and repaired
@@ -88,7 +88,7 @@ public class VerifyTests
     }
 
     [Fact]
-    public async Task Verify_OfNothing_SaysSo()
+    public async Task Verify_WithoutData_ReportsNothingToVerify()
     {
         var result = await FakeDaemon.Run(new VerifyEvent { Result = new VerifyResult() }, "verify");
         Assert.Equal(0, result.Code);
@@ -98,16 +98,16 @@ public class VerifyTests
     [Theory]
     [InlineData("", "verify")]
     [InlineData("org/model", "verify", "org/model")]
-    public async Task Verify_AsksForTheModelOrForAll(string model, params string[] args)
+    public async Task Verify_RequestsOneModelOrAll(string model, params string[] args)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(Found());
+        daemon.ReplyWith(CreateResult());
         Assert.Equal(0, (await daemon.RunAsync(args)).Code);
         Assert.Equal(new VerifyRequest { Model = model }, Assert.Single(daemon.Control.Requests));
     }
 
     [Fact]
-    public async Task Status_TellsTheOldestReadingFirst()
+    public async Task Status_ListsTheOldestReadFirst()
     {
         var newer = Samples.Read();
         (newer.Name, newer.SlicesDoubted) = ("org/newer", 0);
@@ -119,7 +119,7 @@ public class VerifyTests
     }
 
     [Fact]
-    public async Task Show_TellsTheLastReading_OfWhatIsHeld()
+    public async Task Show_HeldModel_PrintsLastReadTime()
     {
         var reply = new ShowReply { Model = Samples.Model(), Read = Samples.Read() };
         Assert.Matches(@"\nLast read:   \d+ days ago; 1 part", (await FakeDaemon.Run(reply, "show", "m")).Out);
@@ -130,7 +130,7 @@ public class VerifyTests
             StringComparison.Ordinal);
     }
 
-    private static VerifyEvent Found(params BadPieceInfo[] bad) => new()
+    private static VerifyEvent CreateResult(params BadPieceInfo[] bad) => new()
     {
         Result = new VerifyResult
         {
@@ -149,7 +149,7 @@ public class VerifyTests
         },
     };
 
-    private static BadPieceInfo Bad() => new()
+    private static BadPieceInfo CreateBadPiece() => new()
     {
         Path = "a b",
         Slice = 1,

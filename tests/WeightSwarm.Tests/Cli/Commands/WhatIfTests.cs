@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Cli.Commands;
 /// <summary>The <c>plan --what-if</c> command.</summary>
 public class WhatIfTests
 {
-    private static WhatIfReply Reply(uint draws) => new()
+    private static WhatIfReply CreateReply(uint draws) => new()
     {
         Assumption = "30 % of the nodes are gone for good at once",
         Draws = draws,
@@ -36,7 +36,7 @@ public class WhatIfTests
     };
 
     [Fact]
-    public async Task WhatIf_OfSeveralDraws_ShowsTheMedianAndTheWorst() => Assert.Equal("""
+    public async Task WhatIf_SeveralDraws_ShowsMedianAndWorst() => Assert.Equal("""
         If 30 % of the nodes are gone for good at once (3 of 10):
 
         NAME        REVISION   NOW   MEDIAN   REPAIRED   RISK   WORST   REPAIRED   WANTED   RISK
@@ -46,10 +46,10 @@ public class WhatIfTests
         worst:  0 thin, 0 endangered, 0 critical, 1 lost; nothing to copy; 6 GB needed that no node can store or supply
         100 random draws with seed 1; median and worst are computed separately for each model
 
-        """, (await FakeDaemon.Run(Reply(100), "plan", "--what-if", "lose 30%")).Out);
+        """, (await FakeDaemon.Run(CreateReply(100), "plan", "--what-if", "lose 30%")).Out);
 
     [Fact]
-    public async Task WhatIf_OfOneDraw_ShowsItAlone() => Assert.Equal("""
+    public async Task WhatIf_OneDraw_ShowsSingleOutcome() => Assert.Equal("""
         If 30 % of the nodes are gone for good at once (3 of 10):
 
         NAME        REVISION   NOW   THEN   REPAIRED   WANTED   RISK   TO COPY   NOT PLACED
@@ -57,12 +57,12 @@ public class WhatIfTests
 
         1 thin, 0 endangered, 0 critical, 0 lost; 2 GB to copy, with enough free space for it
 
-        """, (await FakeDaemon.Run(Reply(1), "plan", "--what-if", "leave abcdefgh")).Out);
+        """, (await FakeDaemon.Run(CreateReply(1), "plan", "--what-if", "leave abcdefgh")).Out);
 
     [Fact]
     public async Task WhatIf_WithJson_PrintsEverything()
     {
-        var result = await FakeDaemon.Run(Reply(100), "plan", "--what-if", "lose 30%", "--json");
+        var result = await FakeDaemon.Run(CreateReply(100), "plan", "--what-if", "lose 30%", "--json");
         Assert.StartsWith("""
             {
               "schema": "weightswarm.plan-what-if/1",
@@ -90,17 +90,18 @@ public class WhatIfTests
     public async Task WhatIf_SendsTheQuestionAndTheSeed()
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Answer(Reply(1));
+        daemon.ReplyWith(CreateReply(1));
         await daemon.RunAsync("plan", "--what-if", "copies=4");
         await daemon.RunAsync("plan", "--what-if", "lose 5%", "--seed", "9");
-        WhatIfRequest[] asked = [new() { Question = "copies=4", Seed = 1 }, new() { Question = "lose 5%", Seed = 9 }];
-        Assert.Equal(asked, daemon.Control.Requests.Cast<WhatIfRequest>());
+        WhatIfRequest[] expected =
+            [new() { Question = "copies=4", Seed = 1 }, new() { Question = "lose 5%", Seed = 9 }];
+        Assert.Equal(expected, daemon.Control.Requests.Cast<WhatIfRequest>());
     }
 
     [Fact]
-    public async Task WhatIf_ThatCannotBeAnswered_NamesTheForms_AndEndsWithTwo()
+    public async Task WhatIf_UnsupportedQuestion_ListsValidForms()
     {
-        var result = await CliRun.Of("plan", "--what-if", "lose half");
+        var result = await CliRun.ExecuteAsync("plan", "--what-if", "lose half");
         Assert.Equal(2, result.Code);
         Assert.Contains(
             "'lose half' is not a supported question: use \"lose 30%\", \"copies=4\" or \"leave NODE\"", result.Error,

@@ -5,14 +5,15 @@ namespace WeightSwarm.Tests.Cli.Output;
 public class DisplayTextTests
 {
     [Fact]
-    public void Ago_OfTheFuture_IsJustNow() =>
+    public void FormatAge_FutureTime_IsJustNow() =>
         Assert.Equal("just now", DisplayText.FormatAge(2000, DateTimeOffset.FromUnixTimeMilliseconds(1000)));
 
     [Fact]
-    public void Ago_OfAnUnknownTime_IsADash() => Assert.Equal("-", DisplayText.FormatAge(0, DateTimeOffset.UnixEpoch));
+    public void FormatAge_UnknownTime_IsADash() =>
+        Assert.Equal("-", DisplayText.FormatAge(0, DateTimeOffset.UnixEpoch));
 
     [Fact]
-    public void Table_AlignsNumbersRight_AndPadsNoLineEnd()
+    public void Table_AlignsNumbersRight_AndDoesNotPadLastColumn()
     {
         var table = new Table("NAME", ">SIZE", "REASON");
         table.Add("a", "1 B", "x");
@@ -24,6 +25,6 @@ public class DisplayTextTests
     }
 
     [Fact]
-    public void Table_RowOfAnotherWidth_IsABug() =>
+    public void Table_RowWithWrongCellCount_Throws() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => new Table("A", "B").Add("only one"));
 }

@@ -18,11 +18,11 @@ public class LossTextTests
     [InlineData(0.994, "99 in 100")]
     [InlineData(0.995, "almost certain")]
     [InlineData(1, "almost certain")]
-    public void Of_AChance_HasTwoFiguresAtMost(double chance, string text) =>
+    public void Format_UsesAtMostTwoSignificantDigits(double chance, string text) =>
         Assert.Equal(text, LossText.Format(chance));
 
     [Fact]
-    public async Task Health_WithChances_ShowsThemAndWhatTheyRestOn()
+    public async Task Health_WithEstimates_ShowsThemAndTheirAssumptions()
     {
         var (safe, lost) = (Samples.Health("a/a", "safe", 3), Samples.Health("b/b", "lost", 0));
         (safe.LossWithinAYear, lost.LossWithinAYear) = (2.5e-5, 1);
@@ -45,7 +45,7 @@ public class LossTextTests
     }
 
     [Fact]
-    public async Task Health_OfADrill_SaysThatNothingIsEstimated()
+    public async Task Health_WithDrillTimings_ShowsNoEstimate()
     {
         var reply = new HealthReply
         {

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Cli.Output;
 public sealed class TableTests
 {
     [Fact]
-    public void WhatIsNoTerminal_HasAllColumns_AndOneLineToARow() => Assert.Equal(
+    public void PipedOutput_HasAllColumns_AndOneLinePerRow() => Assert.Equal(
         """
         NAME                                  SIZE   LICENCE      STATE
         meta-llama/Llama-3.1-8B-Instruct     16 GB   llama3.1     kept here: all of it, checked today
@@ -14,7 +14,7 @@ public sealed class TableTests
         """, Print(int.MaxValue));
 
     [Fact]
-    public void ANarrowTerminal_LosesAColumnThatCanGo_AndFoldsText() => Assert.Equal(
+    public void NarrowTerminal_HidesOptionalColumn_AndWrapsText() => Assert.Equal(
         """
         NAME                                  SIZE   STATE
         meta-llama/Llama-3.1-8B-Instruct     16 GB   kept here: all of it,
@@ -25,7 +25,7 @@ public sealed class TableTests
         """, Print(70));
 
     [Fact]
-    public void ALongName_StandsAboveItsRow() => Assert.Equal(
+    public void LongName_IsPrintedAboveItsRow() => Assert.Equal(
         """
         NAME       SIZE   STATE
         meta-llama/Llama-3.1-8B-Instruct
@@ -37,7 +37,7 @@ public sealed class TableTests
         """, Print(48));
 
     [Fact]
-    public void AVeryNarrowTerminal_ShowsABlockToARow() => Assert.Equal(
+    public void VeryNarrowTerminal_PrintsOneBlockPerRow() => Assert.Equal(
         """
         meta-llama/Llama-3.1-8B-
         Instruct
@@ -58,7 +58,7 @@ public sealed class TableTests
     [InlineData("模型")]
     [InlineData("e\u0301e\u0301e\u0301e\u0301")]
     [InlineData("🦙🦙")]
-    public void Columns_StandBelowEachOther_WhateverTheScript(string name)
+    public void Columns_AreAligned_ForWideAndCombiningCharacters(string name)
     {
         var table = new Table("NAME", "STATE");
         table.Add(name, "x");
@@ -69,7 +69,7 @@ public sealed class TableTests
     }
 
     [Fact]
-    public void AtEveryWidth_NoLineIsLonger_AndEveryNameIsWhole()
+    public void AtEveryWidth_LinesFit_AndNamesAreNotTruncated()
     {
         string[] names =
         [

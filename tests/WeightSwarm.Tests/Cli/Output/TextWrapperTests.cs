@@ -13,11 +13,11 @@ public sealed class TextWrapperTests
     [InlineData("/home/me/models/tiny", "/home/me/|models/|tiny")]
     [InlineData("0123456789abcdef", "0123456789|abcdef")]
     [InlineData("模型模型模型", "模型模型模|型")]
-    public void Lines_OfTenColumns_KeepTogetherWhatBelongsTogether(string text, string lines) =>
+    public void Wrap_BreaksAtNaturalBoundaries(string text, string lines) =>
         Assert.Equal(lines, string.Join('|', TextWrapper.Wrap(text, 10)));
 
     [Fact]
-    public void ACommand_BehindAColon_StaysOnOneLine() => Assert.Equal(
+    public void Wrap_CommandAfterAColon_StaysOnOneLine() => Assert.Equal(
         ["To take it back:", "weightswarm donate 0 /mnt/disk"],
         TextWrapper.Wrap("To take it back: weightswarm donate 0 /mnt/disk", 40));
 }

@@ -13,14 +13,14 @@ public class FolderGrantsTests
     [InlineData("/mnt/$x;y", "ReadWritePaths=\"-/mnt/$x;y\"")]
     [InlineData("/home/ann/swarm", "BindPaths=-/home/ann/swarm")]
     [InlineData("/home/ann/a:b", "BindPaths=\"-/home/ann/a:b\"")]
-    public void Writable_NamesTheFolder_AsSystemdReadsIt(string path, string line)
+    public void FormatWritable_EscapesThePathForSystemd(string path, string line)
     {
         Assert.Equal(line, FolderGrants.FormatWritable(path));
         Assert.Equal("-" + path, UnitText.Unquote(line[(line.IndexOf('=') + 1)..]));
     }
 
     [Fact]
-    public void Add_KeepsWhatWasThere_AndRepeatsNothing()
+    public void Add_KeepsExistingLines_WithoutDuplicates()
     {
         var grants = FolderGrants.Parse("# mine\n[Service]\nReadWritePaths=-/mnt/a\nMemoryMax=2G\n");
         grants.Add(FolderGrants.FormatWritable("/mnt/a"));
@@ -31,7 +31,7 @@ public class FolderGrantsTests
     }
 
     [Fact]
-    public void Add_ToNothing_BeginsTheSection()
+    public void Add_ToEmptyFile_StartsTheSection()
     {
         var grants = FolderGrants.Parse("");
         Assert.True(grants.IsEmpty);
@@ -40,7 +40,7 @@ public class FolderGrantsTests
     }
 
     [Fact]
-    public void AddFromUnit_OfAnOlderVersion_KeepsItsFolders_ButNotThoseOfTheSystem()
+    public void AddFromUnit_OldUnit_KeepsOnlyNonSystemFolders()
     {
         var grants = FolderGrants.Parse("");
         grants.AddFromUnit("ReadWritePaths=/\nReadWritePaths=\"/mnt/disk one\"\nReadWritePaths=/tmp /var/tmp\n");

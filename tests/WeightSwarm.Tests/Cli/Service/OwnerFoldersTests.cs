@@ -6,38 +6,38 @@ namespace WeightSwarm.Tests.Cli.Service;
 public class OwnerFoldersTests
 {
     [Fact]
-    public async Task Folder_OfSomebody_StaysAsItIs_AndGetsASubfolderForTheService()
+    public async Task Folder_OwnedByAUser_GetsASubfolderForTheService()
     {
-        using var machine = WithFolder("/mnt/disk2", "ann", mount: "/mnt/disk2");
+        using var machine = CreateMachineWithFolder("/mnt/disk2", "ann", mount: "/mnt/disk2");
         var result = await Install(machine, "--folder", "/mnt/disk2/");
         Assert.True(result.Code == 0, result.Error);
         Assert.Equal(["/var/lib/weightswarm", "/mnt/disk2/weightswarm"], machine.Runs
             .Where(line => line.StartsWith("install ", StringComparison.Ordinal)).Select(line => line.Split(' ')[^1]));
         // The entire volume is granted; otherwise it would stay in use after its owner unmounts it.
-        Assert.Contains("ReadWritePaths=-/mnt/disk2", Grants(machine));
+        Assert.Contains("ReadWritePaths=-/mnt/disk2", ReadGrants(machine));
         Assert.Contains("may write to /mnt/disk2/weightswarm", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Folder_OnTheSystemsVolume_IsGrantedAlone()
+    public async Task Folder_OnRootVolume_IsGrantedWithoutTheVolume()
     {
-        using var machine = WithFolder("/srv/data", "root", mount: "/");
+        using var machine = CreateMachineWithFolder("/srv/data", "root", mount: "/");
         Assert.Equal(0, (await Install(machine, "--folder", "/srv/data")).Code);
-        Assert.Contains("ReadWritePaths=-/srv/data/weightswarm", Grants(machine));
+        Assert.Contains("ReadWritePaths=-/srv/data/weightswarm", ReadGrants(machine));
     }
 
     [Fact]
-    public async Task Folder_OfTheServiceItself_IsUsedAsItIs()
+    public async Task Folder_OwnedByTheService_IsUsedDirectly()
     {
-        using var machine = WithFolder("/mnt/disk2", "weightswarm", mount: "/mnt/disk2");
+        using var machine = CreateMachineWithFolder("/mnt/disk2", "weightswarm", mount: "/mnt/disk2");
         Assert.Equal(0, (await Install(machine, "--folder", "/mnt/disk2")).Code);
         Assert.DoesNotContain(machine.Runs, line => line.Contains("/mnt/disk2/weightswarm", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Folder_WhoseSubfolderIsTaken_IsRefused_BeforeAnythingIsChanged()
+    public async Task Folder_WithSubfolderOwnedByAUser_IsRejectedWithoutChanges()
     {
-        using var machine = WithFolder("/mnt/disk2/weightswarm", "ann", mount: "/mnt/disk2");
+        using var machine = CreateMachineWithFolder("/mnt/disk2/weightswarm", "ann", mount: "/mnt/disk2");
         var result = await Install(machine, "--folder", "/mnt/disk2");
         Assert.Equal(5, result.Code);
         Assert.Contains("'/mnt/disk2/weightswarm', but it belongs to 'ann'", result.Error, StringComparison.Ordinal);
@@ -45,9 +45,9 @@ public class OwnerFoldersTests
     }
 
     [Fact]
-    public async Task Folder_OutOfTheServicesReach_IsRefused_AndNothingIsLeftInIt()
+    public async Task Folder_InaccessibleToTheService_IsRejectedAndCleanedUp()
     {
-        using var machine = WithFolder("/media/ann/disk", "ann", mount: "/media/ann/disk");
+        using var machine = CreateMachineWithFolder("/media/ann/disk", "ann", mount: "/media/ann/disk");
         machine.Results["setpriv"] = new ProgramResult(1, "");
         var result = await Install(machine, "--folder", "/media/ann/disk");
         Assert.Equal(5, result.Code);
@@ -63,7 +63,7 @@ public class OwnerFoldersTests
     [InlineData("/run/weights")]
     [InlineData("/tmp/weights")]
     [InlineData("/var/lib/weightswarm/donation")]
-    public async Task Folder_OfTheSystem_IsRefused_BeforeAnythingIsChanged(string path)
+    public async Task SystemFolder_IsRejectedWithoutChanges(string path)
     {
         using var machine = new FakeMachine();
         var result = await Install(machine, "--folder", path);
@@ -77,22 +77,22 @@ public class OwnerFoldersTests
     [InlineData("/srv")]
     [InlineData("/var/weights")]
     [InlineData("/run/media/ann/disk")]
-    public void Folder_ThatPeopleUse_MayBeNamed(string path) => Assert.Null(OwnerPaths.GetWriteRejection(path));
+    public void DataFolder_IsAccepted(string path) => Assert.Null(OwnerPaths.GetWriteRejection(path));
 
     [Fact]
     public async Task Install_Again_RemembersEveryFolder()
     {
-        using var machine = WithFolder("/mnt/disk2", "ann", mount: "/mnt/disk2");
+        using var machine = CreateMachineWithFolder("/mnt/disk2", "ann", mount: "/mnt/disk2");
         Directory.CreateDirectory(machine.Root + "/home/ann/models");
         Assert.Equal(0, (await Install(machine, "--folder", "/mnt/disk2", "--read", "/home/ann/models")).Code);
-        var before = Grants(machine);
+        var before = ReadGrants(machine);
         Assert.Equal(0, (await Install(machine)).Code);
-        Assert.Equal(before, Grants(machine));
+        Assert.Equal(before, ReadGrants(machine));
         Assert.Contains("BindReadOnlyPaths=-/home/ann/models", before);
     }
 
     [Fact]
-    public async Task Read_OfAHubsCache_ShowsWhatItsLinksLeadTo()
+    public async Task Read_HubCache_AlsoGrantsLinkTargets()
     {
         const string model = "/home/ann/.cache/huggingface/hub/models--org--m";
         using var machine = new FakeMachine
@@ -109,17 +109,17 @@ public class OwnerFoldersTests
         [
             $"BindReadOnlyPaths=-{model}/snapshots/1", $"BindReadOnlyPaths=-{model}/blobs",
             "BindReadOnlyPaths=-/home/ann/dd",
-        ], Grants(machine).Where(line => line.StartsWith("Bind", StringComparison.Ordinal)));
+        ], ReadGrants(machine).Where(line => line.StartsWith("Bind", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public async Task Read_OfWhatIsNotThere_IsNotFound()
+    public async Task Read_MissingFolder_IsNotFound()
     {
         using var machine = new FakeMachine();
         Assert.Equal(3, (await Install(machine, "--read", "/home/ann/nothing")).Code);
     }
 
-    private static FakeMachine WithFolder(string path, string owner, string mount)
+    private static FakeMachine CreateMachineWithFolder(string path, string owner, string mount)
     {
         var machine = new FakeMachine
         {
@@ -134,7 +134,7 @@ public class OwnerFoldersTests
         return machine;
     }
 
-    private static string[] Grants(FakeMachine machine) => File.ReadAllLines(machine.Root + FolderGrants.Path);
+    private static string[] ReadGrants(FakeMachine machine) => File.ReadAllLines(machine.Root + FolderGrants.Path);
 
     private static Task<CliResult> Install(FakeMachine machine, params string[] args) =>
         new CliRun { Machine = machine.Machine }.RunAsync(["service", "install", .. args]);

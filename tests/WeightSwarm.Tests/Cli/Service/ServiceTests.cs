@@ -48,7 +48,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_WritesAConfigurationFile_AndNeverOverTheOwners()
+    public async Task Install_WritesAConfigurationFile_ButNeverOverwritesOne()
     {
         using var machine = new FakeMachine();
         var path = machine.Root + "/etc/weightswarm/weightswarm.toml";
@@ -60,7 +60,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_WhereSystemdDoesNotRun_SkipsItAndSaysSo()
+    public async Task Install_WithoutSystemd_ReportsSkippedSteps()
     {
         using var machine = new FakeMachine(hasSystemd: false);
         var result = await Run(machine, "install");
@@ -71,7 +71,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_OfAPackagedProgram_CopiesNothing()
+    public async Task Install_PackagedProgram_CopiesNothing()
     {
         using var machine = new FakeMachine(programFolder: "/usr/lib/weightswarm");
         Assert.Equal(0, (await Run(machine, "install")).Code);
@@ -84,17 +84,17 @@ public class ServiceTests
     [Theory]
     [InlineData("install")]
     [InlineData("uninstall")]
-    public async Task Changes_WithoutRoot_AreRefused(string verb)
+    public async Task Changes_WithoutRoot_AreRejected(string subcommand)
     {
         using var machine = new FakeMachine(isRoot: false);
-        var result = await Run(machine, verb);
+        var result = await Run(machine, subcommand);
         Assert.Equal(5, result.Code);
-        Assert.Contains($"run 'sudo weightswarm service {verb}'", result.Error, StringComparison.Ordinal);
+        Assert.Contains($"run 'sudo weightswarm service {subcommand}'", result.Error, StringComparison.Ordinal);
         Assert.Empty(machine.Runs);
     }
 
     [Fact]
-    public async Task Install_OfAPackageWithItsUnit_WritesNone_AndRemovesOneThatWouldHideIt()
+    public async Task Install_PackagedUnit_RemovesTheOverridingUnit()
     {
         using var machine = new FakeMachine(programFolder: "/usr/lib/weightswarm");
         PublicFiles.Write(machine.Root + ServiceUnit.PackagedPath, "the package's");
@@ -107,7 +107,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_OfAPackageOverAProgramThatWasBuilt_RemovesThat_AndStartsNothingUnasked()
+    public async Task Install_PackageOverSourceBuild_RemovesItAndHonoursNoStart()
     {
         using var machine = new FakeMachine();
         Assert.Equal(0, (await Run(machine, "install")).Code);
@@ -123,7 +123,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_OfAProgramThatBringsItsDotnet_CopiesNoOther()
+    public async Task Install_SelfContainedProgram_CopiesNoRuntime()
     {
         Assert.Null(Machine.FindDotnet("/opt/weightswarm/", "/opt/weightswarm"));
         Assert.Equal("/opt/dotnet", Machine.FindDotnet("/opt/dotnet/shared/Microsoft.NETCore.App/10.0.1/", "/opt/w/"));
@@ -136,7 +136,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_WithDotnetInAHomeFolder_BringsItAlong()
+    public async Task Install_WithDotnetInAHomeFolder_CopiesTheRuntime()
     {
         using var machine = new FakeMachine();
         PublicFiles.Write(machine.Root + "/home/ann/.dotnet/host/fxr/10/libhostfxr.so", "host");
@@ -161,7 +161,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_OfFilesThatOnlyTheirOwnerMayRead_LetsEverybodyRunThem()
+    public async Task Install_OwnerOnlyFiles_BecomeWorldReadable()
     {
         using var machine = new FakeMachine();
         const UnixFileMode own = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
@@ -179,7 +179,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_WhenAProgramFails_SaysWhichAndHow()
+    public async Task Install_WhenAProgramFails_ReportsCommandAndOutput()
     {
         using var machine = new FakeMachine { Results = { ["systemctl restart"] = new(1, "no such unit") } };
         var result = await Run(machine, "install");
@@ -204,7 +204,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Uninstall_RemovesUnitAndProgram_AndKeepsEveryByteOfData()
+    public async Task Uninstall_RemovesUnitAndProgram_AndKeepsData()
     {
         using var machine = new FakeMachine();
         await Run(machine, "install");
@@ -221,7 +221,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Uninstall_OfWhatIsNotInstalled_DoesNothing()
+    public async Task Uninstall_WhenNotInstalled_DoesNothing()
     {
         using var machine = new FakeMachine();
         Assert.Equal(0, (await Run(machine, "uninstall")).Code);
@@ -229,7 +229,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Status_PrintsWhatSystemdSays()
+    public async Task Status_PrintsTheSystemdState()
     {
         using var machine = new FakeMachine
         {
@@ -251,7 +251,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task State_GivenToService_IsUsage()
+    public async Task StateOption_IsAUsageError()
     {
         using var machine = new FakeMachine();
         Assert.Equal(2, (await Run(machine, "install", "--state", "/elsewhere")).Code);

@@ -27,7 +27,7 @@ public sealed class CompletionTests
     [InlineData("weightswarm network cre", "weightswarm network create ")]
     [InlineData("weightswarm network create --pace dr", "weightswarm network create --pace drill ")]
     [InlineData("weightswarm add --dry", "weightswarm add --dry-run ")]
-    public async Task Zsh_CompletesWhatIsClear(string line, string expected) =>
+    public async Task Zsh_CompletesUnambiguousPrefixes(string line, string expected) =>
         Assert.Equal($"<{expected}>", await ZshAsync(line));
 
     private static async Task<string> BashAsync(string line) => await RunAsync("bash", """
@@ -67,7 +67,7 @@ public sealed class CompletionTests
         try
         {
             var path = Path.Combine(folder, "completion");
-            await File.WriteAllTextAsync(path, (await CliRun.Of("completion", shell)).Out);
+            await File.WriteAllTextAsync(path, (await CliRun.ExecuteAsync("completion", shell)).Out);
             string[] arguments = shell == "fish" ? ["--no-config", "-c", script] : ["-c", script, shell];
             using var process = Process.Start(new ProcessStartInfo(shell, [.. arguments, path, line])
             {
@@ -76,10 +76,10 @@ public sealed class CompletionTests
                 RedirectStandardInput = true,
             })!;
             process.StandardInput.Close();
-            using var late = new CancellationTokenSource(_timeout);
-            var error = process.StandardError.ReadToEndAsync(late.Token);
-            var output = await process.StandardOutput.ReadToEndAsync(late.Token);
-            await process.WaitForExitAsync(late.Token);
+            using var timeout = new CancellationTokenSource(_timeout);
+            var error = process.StandardError.ReadToEndAsync(timeout.Token);
+            var output = await process.StandardOutput.ReadToEndAsync(timeout.Token);
+            await process.WaitForExitAsync(timeout.Token);
             Assert.True((await error).Length == 0, $"{shell}: {await error}");
             return string.Join(' ', output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order());
         }

@@ -8,18 +8,18 @@ namespace WeightSwarm.Tests.Cli.Usage;
 public sealed class ManualPageTests
 {
     [Fact]
-    public async Task Page_IsRead_WithoutAWarning_AndTellsEveryVerb()
+    public async Task Page_RendersWithoutWarnings_AndListsCommands()
     {
-        var page = await ReadAsync((await CliRun.Of("manual")).Out);
-        foreach (var verb in new[] { "donate", "network create", "network curator add", "restore", "completion" })
-            Assert.Matches($@"(?m)^   {verb}\b", page);
+        var page = await RenderAsync((await CliRun.ExecuteAsync("manual")).Out);
+        foreach (var command in new[] { "donate", "network create", "network curator add", "restore", "completion" })
+            Assert.Matches($@"(?m)^   {command}\b", page);
         Assert.Contains("--pace drill|real", page, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Page_HasTheExitCodes_OfTheDocs()
+    public async Task Page_ExitCodes_MatchTheDocs()
     {
-        var page = Regex.Replace(await ReadAsync((await CliRun.Of("manual")).Out), @"\s+", " ");
+        var page = Regex.Replace(await RenderAsync((await CliRun.ExecuteAsync("manual")).Out), @"\s+", " ");
         var rows = Regex.Matches(RepositoryFiles.Text("docs/reference/cli.md"), @"(?m)^\| (\d+) \| (.+) \|$");
         Assert.InRange(rows.Count, 10, 20);
         foreach (Match row in rows)
@@ -28,7 +28,7 @@ public sealed class ManualPageTests
                 StringComparison.Ordinal);
     }
 
-    private static async Task<string> ReadAsync(string page)
+    private static async Task<string> RenderAsync(string page)
     {
         var path = Path.GetTempFileName();
         try

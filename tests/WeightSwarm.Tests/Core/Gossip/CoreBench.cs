@@ -15,9 +15,9 @@ internal sealed class CoreBench
 {
     private long _lastSession;
 
-    public CoreBench(bool drill = true, BucketRules? buckets = null, SimDisk? disk = null, long clockOffMs = 0)
+    public CoreBench(bool drill = true, BucketRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0)
     {
-        Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffMs };
+        Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffsetMs };
         Core = new SwarmCore(new CoreDependencies(
             TestRecords.Network, TestRecords.Alice, TestRecords.Alice, disk ?? new SimDisk(1L << 40), 1,
             new byte[32])
@@ -55,17 +55,17 @@ internal sealed class CoreBench
     public void Publish(Policy policy) =>
         Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, policy)));
 
-    public static IPEndPoint AddressOf(int peer) => new(new IPAddress([10, 0, (byte)peer, 1]), 7000);
+    public static IPEndPoint GetPeerAddress(int peer) => new(new IPAddress([10, 0, (byte)peer, 1]), 7000);
 
     public (SessionId Session, IReadOnlyList<CoreOutput> Outputs) Open(int peer, bool outbound = false)
     {
         var session = new SessionId(++_lastSession);
         return (session, Handle(
-            new CoreInput.SessionOpened(session, new SimKey(7, peer).Id, outbound, AddressOf(peer))));
+            new CoreInput.SessionOpened(session, new SimKey(7, peer).Id, outbound, GetPeerAddress(peer))));
     }
 
     /// <summary>Opens a stream and completes the handshake.</summary>
-    public SessionId Greeted(int peer, bool outbound = false)
+    public SessionId OpenEstablished(int peer, bool outbound = false)
     {
         var (session, _) = Open(peer, outbound);
         Frame(session, Hello());
@@ -73,9 +73,9 @@ internal sealed class CoreBench
     }
 
     /// <summary>Opens a stream and makes it an overlay link.</summary>
-    public SessionId Linked(int peer)
+    public SessionId OpenLink(int peer)
     {
-        var session = Greeted(peer);
+        var session = OpenEstablished(peer);
         Frame(session, new V1.Frame { Neighbour = new V1.Neighbour { Active = true } });
         return session;
     }
@@ -100,10 +100,10 @@ internal sealed class CoreBench
     public static V1.Frame IHave(WeightSwarm.Core.Protocol.Records.Record record) =>
         new() { IHave = new V1.IHave { Ids = { record.Id.Prefix } } };
 
-    public static List<V1.Frame> To(IEnumerable<CoreOutput> outputs, SessionId session) =>
+    public static List<V1.Frame> GetFramesTo(IEnumerable<CoreOutput> outputs, SessionId session) =>
         [.. outputs.OfType<CoreOutput.Send>().Where(s => s.Session == session).Select(s => s.Frame)];
 
-    public static string? CloseOf(IEnumerable<CoreOutput> outputs, SessionId session) =>
+    public static string? GetCloseReason(IEnumerable<CoreOutput> outputs, SessionId session) =>
         outputs.OfType<CoreOutput.Close>().FirstOrDefault(c => c.Session == session)?.Reason;
 
     public WeightSwarm.Core.Protocol.Records.Record NodeRecord(int key, ulong seq = 1, params IPEndPoint[] addresses)

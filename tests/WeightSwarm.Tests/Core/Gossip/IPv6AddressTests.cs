@@ -14,30 +14,30 @@ public sealed class IPv6AddressTests
     private readonly CoreBench _bench = new();
 
     [Fact]
-    public void Record_GivesIPv6_ToThoseWhoHaveIt_AndMakesNoMonitor()
+    public void DualStackNode_AdvertisesIPv6InIpv6PortFieldOnly()
     {
         Describe((IPAddress.Any, 7100, 7101), (_own, 6890, 6891));
-        var session = _bench.Greeted(2, outbound: true);
+        var session = _bench.OpenEstablished(2, outbound: true);
         _bench.Ticks(1_000);
-        Assert.Equal([("10.0.1.1", 7100u, 0u), ("2a01::1", 0u, 6890u)], Endpoints());
+        Assert.Equal([("10.0.1.1", 7100u, 0u), ("2a01::1", 0u, 6890u)], GetEndpoints());
 
         _bench.Frame(session, new V1.Frame { Reached = new V1.Reached { Dialled = false } });
         _bench.Ticks(5_000);
-        Assert.Equal([("10.0.1.1", 0u, 0u), ("2a01::1", 0u, 6890u)], Endpoints());
+        Assert.Equal([("10.0.1.1", 0u, 0u), ("2a01::1", 0u, 6890u)], GetEndpoints());
     }
 
     [Fact]
-    public void Record_OfANodeWithIPv6Alone_GivesItToAll()
+    public void IPv6OnlyNode_AdvertisesRegularGossipPort()
     {
         Describe((_own, 6890, 6891));
         _bench.Ticks(1_000);
-        Assert.Equal([("2a01::1", 6890u, 0u)], Endpoints());
+        Assert.Equal([("2a01::1", 6890u, 0u)], GetEndpoints());
     }
 
     [Theory]
     [InlineData("2a01::1", true)]
     [InlineData("10.0.1.1", false)]
-    public void Dial_OverIPv6_IsForThoseWhoHaveIt(string own, bool dials)
+    public void Dial_OverIPv6_RequiresLocalIPv6Address(string own, bool dials)
     {
         Describe((IPAddress.Parse(own), 6890, 6891));
         var body = new V1.Node
@@ -53,7 +53,7 @@ public sealed class IPv6AddressTests
         var record = EnvelopeCodec.Write(
             new WeightSwarm.Simulation.World.SimKey(7, 3), TestRecords.Network, RecordKind.Node, [], body, 1,
             _bench.Now.UnixMs, 30_000);
-        _bench.Frame(_bench.Greeted(2), CoreBench.Push(record));
+        _bench.Frame(_bench.OpenEstablished(2), CoreBench.Push(record));
 
         var dialled = _bench.Ticks(10_000).OfType<CoreOutput.Dial>().Select(d => d.Address.ToString()).ToList();
 
@@ -63,6 +63,6 @@ public sealed class IPv6AddressTests
     private void Describe(params (IPAddress, int, int)[] endpoints) =>
         _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription([.. endpoints], "", "", false, "1", 1)));
 
-    private List<(string, uint, uint)> Endpoints() => [.. _bench.Core.Nodes[_bench.Core.Self].Endpoints
+    private List<(string, uint, uint)> GetEndpoints() => [.. _bench.Core.Nodes[_bench.Core.Self].Endpoints
         .Select(e => (new IPAddress(e.Ip.Span).ToString(), e.GossipPort, e.Ipv6GossipPort))];
 }

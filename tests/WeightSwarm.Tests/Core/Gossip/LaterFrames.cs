@@ -15,10 +15,10 @@ internal static class LaterFrames
     ];
 
     /// <summary>A frame of a kind unknown to this version.</summary>
-    public static V1.Frame OfUnknownKind { get; } = V1.Frame.Parser.ParseFrom(UnknownFields);
+    public static V1.Frame UnknownKindFrame { get; } = V1.Frame.Parser.ParseFrom(UnknownFields);
 
     /// <summary>Returns a copy of the message with unknown fields appended.</summary>
-    public static T With<T>(T message)
+    public static T AddUnknownFields<T>(T message)
         where T : IMessage<T> =>
         (T)message.Descriptor.Parser.ParseFrom([.. message.ToByteArray(), .. UnknownFields]);
 
@@ -26,17 +26,17 @@ internal static class LaterFrames
     /// Encodes a frame as a later version would: protocol 2, with unknown fields in the frame, its payload and every
     /// range. Envelopes are unchanged, because a later version adds fields only to their signed bodies.
     /// </summary>
-    public static byte[] BytesOf(V1.Frame frame)
+    public static byte[] Encode(V1.Frame frame)
     {
         var later = frame.Clone();
         if (later.Hello is { } hello) hello.Protocol = 2;
         if (later.Reconcile is { } message)
             for (var i = 0; i < message.Ranges.Count; i++)
-                message.Ranges[i] = With(message.Ranges[i]);
+                message.Ranges[i] = AddUnknownFields(message.Ranges[i]);
         var kind = V1.Frame.Descriptor.Oneofs.Single().Accessor.GetCaseFieldDescriptor(later);
-        var carried = (IMessage)kind.Accessor.GetValue(later);
-        byte[] more = [.. carried.ToByteArray(), .. UnknownFields];
-        kind.Accessor.SetValue(later, carried.Descriptor.Parser.ParseFrom(more));
-        return With(later).ToByteArray();
+        var payload = (IMessage)kind.Accessor.GetValue(later);
+        byte[] extended = [.. payload.ToByteArray(), .. UnknownFields];
+        kind.Accessor.SetValue(later, payload.Descriptor.Parser.ParseFrom(extended));
+        return AddUnknownFields(later).ToByteArray();
     }
 }

@@ -13,31 +13,34 @@ public sealed class LaterVersionTests
 {
     private readonly CoreBench _bench = new();
 
-    private Record Later(RecordKind kind = RecordKind.Node, byte[]? subject = null, IMessage? body = null) =>
-        TestRecords.Of(TestRecords.Bob, kind, subject ?? [], body ?? LaterFrames.With(new V1.Node { Version = "2.0" }),
+    private Record CreateLaterRecord(
+        RecordKind kind = RecordKind.Node, byte[]? subject = null, IMessage? body = null) =>
+        TestRecords.CreateSigned(
+            TestRecords.Bob, kind, subject ?? [], body ?? LaterFrames.AddUnknownFields(new V1.Node { Version = "2.0" }),
             issuedMs: _bench.Now.UnixMs, ttlMs: 30_000);
 
     [Theory]
     [InlineData(RecordKind.Node)]
     [InlineData((RecordKind)999)]
-    public void Record_WithUnknownFields_IsKeptPassedOnAndGivenBackByteForByte(RecordKind kind)
+    public void Record_WithUnknownFields_IsStoredForwardedAndServedUnchanged(RecordKind kind)
     {
-        var (from, to) = (_bench.Linked(2), _bench.Linked(3));
-        var record = Later(kind);
+        var (from, to) = (_bench.OpenLink(2), _bench.OpenLink(3));
+        var record = CreateLaterRecord(kind);
         Assert.EndsWith(
             Convert.ToHexString(LaterFrames.UnknownFields), Convert.ToHexString(record.Body), StringComparison.Ordinal);
         var outputs = _bench.Frame(from, Push(record));
-        Assert.Equal(record.Bytes.ToArray(), Assert.Single(To(outputs, to)).Push.Envelopes[0].ToByteArray());
+        Assert.Equal(record.Bytes.ToArray(), Assert.Single(GetFramesTo(outputs, to)).Push.Envelopes[0].ToByteArray());
         Assert.Contains(
             outputs, o => o is CoreOutput.Persist p && p.Record.Bytes.Span.SequenceEqual(record.Bytes.Span));
         var want = new V1.Frame { Want = new V1.Want { Ids = ByteString.CopyFrom(record.Id.ToArray()) } };
-        Assert.Equal(record.Bytes.ToArray(), To(_bench.Frame(to, want), to).Single().Push.Envelopes[0].ToByteArray());
+        Assert.Equal(
+            record.Bytes.ToArray(), GetFramesTo(_bench.Frame(to, want), to).Single().Push.Envelopes[0].ToByteArray());
     }
 
     [Fact]
-    public void Record_OfAnEarlierRun_ComesBackByteForByte()
+    public void Record_RestoredAfterRestart_IsUnchanged()
     {
-        var record = Later();
+        var record = CreateLaterRecord();
         _bench.Handle(new CoreInput.RecordsRestored([record.Bytes]));
         var kept = _bench.Core.Records.Single(r => r.Id == record.Id);
         Assert.Equal(record.Bytes.ToArray(), kept.Bytes.ToArray());
@@ -46,57 +49,59 @@ public sealed class LaterVersionTests
 
     /// <summary>The signature does not cover such a field, so any relay could put anything in it.</summary>
     [Fact]
-    public void Envelope_WithAnUnknownField_IsRefused()
+    public void Envelope_WithUnknownField_IsRejected()
     {
-        var session = _bench.Linked(2);
-        var push = new V1.Push { Envelopes = { ByteString.CopyFrom([.. Later().Bytes.Span, 0x48, 1]) } };
+        var session = _bench.OpenLink(2);
+        var push = new V1.Push { Envelopes = { ByteString.CopyFrom([.. CreateLaterRecord().Bytes.Span, 0x48, 1]) } };
         var outputs = _bench.Frame(session, new V1.Frame { Push = push });
-        Assert.Contains("Malformed", CloseOf(outputs, session), StringComparison.Ordinal);
+        Assert.Contains("Malformed", GetCloseReason(outputs, session), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Frame_OfAnUnknownKind_IsIgnoredAndTheStreamLives()
+    public void Frame_OfUnknownKind_IsIgnored_AndStreamStaysOpen()
     {
-        var session = _bench.Greeted(2);
-        Assert.Equal(V1.Frame.KindOneofCase.None, LaterFrames.OfUnknownKind.KindCase);
-        Assert.Empty(_bench.Frame(session, LaterFrames.OfUnknownKind));
+        var session = _bench.OpenEstablished(2);
+        Assert.Equal(V1.Frame.KindOneofCase.None, LaterFrames.UnknownKindFrame.KindCase);
+        Assert.Empty(_bench.Frame(session, LaterFrames.UnknownKindFrame));
         Assert.Empty(_bench.Core.Violations);
-        var ping = LaterFrames.With(new V1.Frame { Ping = LaterFrames.With(new V1.Ping { Nonce = 5 }) });
-        Assert.Equal(5UL, Assert.Single(To(_bench.Frame(session, ping), session)).Pong.Nonce);
+        var ping = LaterFrames.AddUnknownFields(
+            new V1.Frame { Ping = LaterFrames.AddUnknownFields(new V1.Ping { Nonce = 5 }) });
+        Assert.Equal(5UL, Assert.Single(GetFramesTo(_bench.Frame(session, ping), session)).Pong.Nonce);
     }
 
     [Fact]
-    public void Frame_OfAnUnknownKind_IsPaidForLikeAnyOther()
+    public void Frame_OfUnknownKind_IsRateLimited()
     {
-        var session = _bench.Greeted(2);
-        for (var i = 0; i < 512; i++) _bench.Frame(session, LaterFrames.OfUnknownKind);
+        var session = _bench.OpenEstablished(2);
+        for (var i = 0; i < 512; i++) _bench.Frame(session, LaterFrames.UnknownKindFrame);
         Assert.NotEmpty(_bench.Core.Violations);
     }
 
     [Fact]
-    public void Frame_OfAnUnknownKindBeforeTheHello_EndsTheStream()
+    public void Frame_OfUnknownKindBeforeHello_ClosesStream()
     {
         var (session, _) = _bench.Open(2);
         Assert.Contains(
-            "hello", CloseOf(_bench.Frame(session, LaterFrames.OfUnknownKind), session), StringComparison.Ordinal);
+            "hello", GetCloseReason(_bench.Frame(session, LaterFrames.UnknownKindFrame), session),
+            StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Hello_OfALaterProtocolWithMoreInIt_IsGreeted()
+    public void Hello_OfLaterProtocolWithUnknownFields_IsAccepted()
     {
         var (session, _) = _bench.Open(2);
-        var hello = V1.Frame.Parser.ParseFrom(LaterFrames.BytesOf(Hello()));
+        var hello = V1.Frame.Parser.ParseFrom(LaterFrames.Encode(Hello()));
         Assert.Equal(2U, hello.Hello.Protocol);
-        Assert.Null(CloseOf(_bench.Frame(session, hello), session));
+        Assert.Null(GetCloseReason(_bench.Frame(session, hello), session));
         Assert.Single(_bench.Core.Peers);
     }
 
     [Fact]
-    public void Charter_WithAnUnknownTimingsAndRule_IsReadAsTheStrictOnes()
+    public void Charter_WithUnknownTimingsAndDomainRule_UsesStrictDefaults()
     {
         var body = RecordBodies.MapCharter("later", Policy.Default);
         (body.Policy.Pace, body.Policy.Domains) = ((V1.PaceName)9, (V1.DomainRule)9);
-        var record = TestRecords.Of(TestRecords.Founder, RecordKind.Charter, [], body, seq: 2);
+        var record = TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Charter, [], body, seq: 2);
         _bench.Handle(new CoreInput.Publish(record));
         Assert.Equal("later", _bench.Core.Charter!.Name);
         var policy = _bench.Core.Charter.Policy;
@@ -108,7 +113,7 @@ public sealed class LaterVersionTests
     {
         var body = RecordBodies.MapEntry(TestRecords.EntryValue("a/b"));
         body.State = (V1.EntryState)9;
-        var record = TestRecords.Of(
+        var record = TestRecords.CreateSigned(
             TestRecords.Founder, RecordKind.Entry, body.InfoHashV2.ToByteArray(), body, issuedMs: _bench.Now.UnixMs);
         Assert.Contains(_bench.Handle(new CoreInput.Publish(record)), o => o is CoreOutput.Persist);
         Assert.False(RecordBodies.MapEntry(record).Active);
@@ -118,10 +123,10 @@ public sealed class LaterVersionTests
     /// Zero means no timestamp: a peer that omits its time must not appear to have a clock set to 1970.
     /// </summary>
     [Fact]
-    public void Pong_WithoutATime_IsNoWordOnTheClock()
+    public void Pong_WithoutTimestamp_DoesNotMakeClockSuspect()
     {
-        var session = _bench.Greeted(2);
-        var pings = To(_bench.Ticks(100), session).Where(f => f.Ping is not null).ToList();
+        var session = _bench.OpenEstablished(2);
+        var pings = GetFramesTo(_bench.Ticks(100), session).Where(f => f.Ping is not null).ToList();
         _bench.Frame(session, new V1.Frame { Pong = new V1.Pong { Nonce = pings.Single().Ping.Nonce } });
         Assert.Null(_bench.Core.ClockSuspectReason);
         Assert.InRange(_bench.Core.Peers.Single().RttMs, 0, 1000);

@@ -19,11 +19,11 @@ internal sealed class MixedSwarm
     private Instant _now = TestRecords.Now;
     private long _lastSession;
 
-    internal sealed class Node(SwarmCore core, int number, bool isNext)
+    internal sealed class Node(SwarmCore core, int number, bool isNextVersion)
     {
         public SwarmCore Core => core;
         public int Number => number;
-        public bool IsNext => isNext;
+        public bool IsNextVersion => isNextVersion;
         public Dictionary<SessionId, (Node Peer, SessionId There)> Streams { get; } = [];
         public bool HasAll(IEnumerable<Record> records) =>
             records.All(r => Core.Records.Any(kept => kept.Bytes.Span.SequenceEqual(r.Bytes.Span)));
@@ -34,24 +34,24 @@ internal sealed class MixedSwarm
 
     public Instant Now => _now;
 
-    public Node Add(bool isNext)
+    public Node Add(bool isNextVersion)
     {
         var number = _nodes.Count + 1;
         var (key, secret) = (new SimKey(7, number), new byte[32]);
         secret[0] = (byte)number;
         var core = new SwarmCore(
             new CoreDependencies(TestRecords.Network, key, key, new SimDisk(1L << 40), (ulong)number, secret), _now);
-        _nodes.Add(new Node(core, number, isNext));
+        _nodes.Add(new Node(core, number, isNextVersion));
         return _nodes[^1];
     }
 
     public void Connect(Node from, Node to)
     {
-        var (here, there) = (new SessionId(++_lastSession), new SessionId(++_lastSession));
-        from.Streams[here] = (to, there);
-        to.Streams[there] = (from, here);
-        Handle(from, new CoreInput.SessionOpened(here, to.Core.Self, true, CoreBench.AddressOf(to.Number)));
-        Handle(to, new CoreInput.SessionOpened(there, from.Core.Self, false, CoreBench.AddressOf(from.Number)));
+        var (local, remote) = (new SessionId(++_lastSession), new SessionId(++_lastSession));
+        from.Streams[local] = (to, remote);
+        to.Streams[remote] = (from, local);
+        Handle(from, new CoreInput.SessionOpened(local, to.Core.Self, true, CoreBench.GetPeerAddress(to.Number)));
+        Handle(to, new CoreInput.SessionOpened(remote, from.Core.Self, false, CoreBench.GetPeerAddress(from.Number)));
         Deliver();
     }
 
@@ -61,7 +61,7 @@ internal sealed class MixedSwarm
         Deliver();
     }
 
-    public void Pass(long ms)
+    public void Advance(long ms)
     {
         for (var end = _now.MonotonicMs + ms; _now.MonotonicMs < end;)
         {
@@ -69,9 +69,9 @@ internal sealed class MixedSwarm
             foreach (var node in _nodes)
             {
                 Handle(node, new CoreInput.Tick());
-                if (node.IsNext && _now.MonotonicMs % 1_000 == 0)
-                    foreach (var (peer, there) in node.Streams.Values)
-                        _sent.Enqueue((peer, there, LaterFrames.UnknownFields));
+                if (node.IsNextVersion && _now.MonotonicMs % 1_000 == 0)
+                    foreach (var (peer, remote) in node.Streams.Values)
+                        _sent.Enqueue((peer, remote, LaterFrames.UnknownFields));
             }
             Deliver();
         }
@@ -81,7 +81,7 @@ internal sealed class MixedSwarm
     {
         foreach (var output in node.Core.Handle(input, _now))
             if (output is CoreOutput.Send send && node.Streams.TryGetValue(send.Session, out var stream))
-                _sent.Enqueue((stream.Peer, stream.There, node.IsNext ? LaterFrames.BytesOf(send.Frame)
+                _sent.Enqueue((stream.Peer, stream.There, node.IsNextVersion ? LaterFrames.Encode(send.Frame)
                     : Google.Protobuf.MessageExtensions.ToByteArray(send.Frame)));
             else if (output is CoreOutput.Close close)
                 _closed.Add($"node {node.Number}: {close.Reason}");

@@ -20,19 +20,19 @@ public sealed class MutationTests
     private readonly SplitMix64 _random = new(Seed);
 
     [Fact]
-    public void Handle_AHundredThousandMutatedFrames_NeverThrowsAndStaysSmall()
+    public void Handle_MutatedFrames_NeverThrowsAndUsesBoundedMemory()
     {
         var bench = new CoreBench();
-        var samples = Samples(bench);
+        var samples = CreateSampleFrames(bench);
         var peer = 2;
-        var session = bench.Linked(peer);
+        var session = bench.OpenLink(peer);
         var before = GC.GetTotalMemory(forceFullCollection: true);
         for (var i = 0; i < Mutations; i++)
         {
             var bytes = Mutate(samples[(int)_random.NextBelow(samples.Count)], samples);
             if (!TryParse(bytes, out var frame)) continue;
             // A peer that sends invalid data is disconnected and soon banned, so continue with a new one.
-            if (!bench.Core.Peers.Any()) session = bench.Linked(++peer);
+            if (!bench.Core.Peers.Any()) session = bench.OpenLink(++peer);
             Feed(bench, session, frame, $"mutation {i} of seed {Seed}: {Convert.ToHexString(bytes)}");
             if (i % 100 == 0) bench.Ticks(100);
         }
@@ -42,13 +42,13 @@ public sealed class MutationTests
     }
 
     [Fact]
-    public void Handle_MutatedBodiesThatAreRightlySigned_NeverThrows()
+    public void Handle_MutatedBodiesWithValidSignature_NeverThrows()
     {
         var bench = new CoreBench();
         var peer = 2;
-        var session = bench.Linked(peer);
-        var bodies = Bodies();
-        var taken = 0;
+        var session = bench.OpenLink(peer);
+        var bodies = CreateSampleBodies();
+        var accepted = 0;
         for (var i = 0; i < 20_000; i++)
         {
             var (kind, subject, body) = bodies[(int)_random.NextBelow(bodies.Count)];
@@ -58,16 +58,17 @@ public sealed class MutationTests
             // Leave the charter intact: a founder can always break their own network, which says nothing about
             // robustness.
             if (kind == RecordKind.Charter) key = TestRecords.Bob;
-            if (!bench.Core.Peers.Any()) session = bench.Linked(++peer);
-            var push = new V1.Push { Envelopes = { Signed(key, kind, subject, mutated, bench.Now, (ulong)i) } };
+            if (!bench.Core.Peers.Any()) session = bench.OpenLink(++peer);
+            var push = new V1.Push { Envelopes = { SignEnvelope(key, kind, subject, mutated, bench.Now, (ulong)i) } };
             var before = bench.Core.Records.Count();
             Feed(bench, session, new V1.Frame { Push = push },
                 $"mutation {i} of seed {Seed}: {kind} {Convert.ToHexString(mutated)}");
-            if (bench.Core.Records.Count() > before) taken++;
+            if (bench.Core.Records.Count() > before) accepted++;
             if (i % 50 == 0) bench.Ticks(1_000);
         }
         Assert.True(
-            taken > 100, $"only {taken} mutations were accepted: the test does not reach the code after validation");
+            accepted > 100,
+            $"only {accepted} mutations were accepted: the test does not reach the code after validation");
         Assert.NotNull(bench.Core.View);
         Assert.NotEmpty(bench.Core.View.Nodes);
     }
@@ -77,16 +78,16 @@ public sealed class MutationTests
     [InlineData(RecordKind.Node, "0A000AFFFFFFFF078004")]
     [InlineData(RecordKind.Charter, "12001AFFFFFFFF078004")]
     [InlineData(RecordKind.Charter, "1A001AFFFFFFFF078004")]
-    public void Handle_ARightlySignedBodyWithAnEnormousLength_IsRefused(RecordKind kind, string body)
+    public void Handle_SignedBodyWithHugeLength_IsRejected(RecordKind kind, string body)
     {
         var bench = new CoreBench();
-        var session = bench.Linked(2);
-        var bytes = Signed(TestRecords.Bob, kind, [], Convert.FromHexString(body), bench.Now, 1);
+        var session = bench.OpenLink(2);
+        var bytes = SignEnvelope(TestRecords.Bob, kind, [], Convert.FromHexString(body), bench.Now, 1);
         Feed(bench, session, new V1.Frame { Push = new V1.Push { Envelopes = { bytes } } }, body);
         Assert.Empty(bench.Core.Peers);
     }
 
-    private static void Feed(CoreBench bench, SessionId session, V1.Frame frame, string what)
+    private static void Feed(CoreBench bench, SessionId session, V1.Frame frame, string context)
     {
         try
         {
@@ -95,7 +96,7 @@ public sealed class MutationTests
         }
         catch (Exception e) when (e is not Xunit.Sdk.XunitException)
         {
-            Assert.Fail($"{what}\n{e}");
+            Assert.Fail($"{context}\n{e}");
         }
     }
 
@@ -114,7 +115,8 @@ public sealed class MutationTests
     }
 
     /// <summary>Signs arbitrary bytes as a record body, using the layout in records.proto.</summary>
-    private static ByteString Signed(SimKey key, RecordKind kind, byte[] subject, byte[] body, Instant now, ulong seq)
+    private static ByteString SignEnvelope(
+        SimKey key, RecordKind kind, byte[] subject, byte[] body, Instant now, ulong seq)
     {
         var envelope = new V1.Envelope
         {
@@ -167,10 +169,10 @@ public sealed class MutationTests
         return [.. bytes];
     }
 
-    private static List<byte[]> Samples(CoreBench bench)
+    private static List<byte[]> CreateSampleFrames(CoreBench bench)
     {
         var entry = TestRecords.Entry(TestRecords.Founder, "a/b");
-        var node = bench.NodeRecord(9, 1, CoreBench.AddressOf(9));
+        var node = bench.NodeRecord(9, 1, CoreBench.GetPeerAddress(9));
         var reconciler = new WeightSwarm.Core.Protocol.Reconciliation.Reconciler(new());
         V1.Frame[] frames =
         [
@@ -187,7 +189,7 @@ public sealed class MutationTests
         return [.. frames.Select(f => f.ToByteArray())];
     }
 
-    private static List<(RecordKind Kind, byte[] Subject, byte[] Body)> Bodies()
+    private static List<(RecordKind Kind, byte[] Subject, byte[] Body)> CreateSampleBodies()
     {
         var model = Hash256.Compute("model"u8);
         var slice = RecordBodies.CreateSliceSubject(model, 1);

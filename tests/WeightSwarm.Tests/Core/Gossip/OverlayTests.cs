@@ -8,7 +8,7 @@ public sealed class OverlayTests
 {
     private static readonly Policy _drill = new(3, Timings.Drill, DomainRule.Node, 64 << 20);
 
-    private static SimWorld Started(ulong seed, int nodes)
+    private static SimWorld StartWorld(ulong seed, int nodes)
     {
         var world = new SimWorld(seed, nodes, _drill, null);
         world.Start(0);
@@ -24,8 +24,8 @@ public sealed class OverlayTests
     [InlineData(3UL)]
     public void Broadcast_AmongTwelveNodes_PrunesToATreeAndReachesAll(ulong seed)
     {
-        using var world = Started(seed, 12);
-        Assert.True(Frames(world, V1.Frame.KindOneofCase.Prune) > 0, "nothing was pruned");
+        using var world = StartWorld(seed, 12);
+        Assert.True(CountFrames(world, V1.Frame.KindOneofCase.Prune) > 0, "nothing was pruned");
         var entry = world.AddModel(3, 1, 4, 1 << 20);
         world.RunFor(1_000);
         Assert.All(world.Live, n => Assert.Contains(n.Core.View!.Models, m => m.Entry.ModelId == entry.ModelId));
@@ -35,59 +35,59 @@ public sealed class OverlayTests
     [Theory]
     [InlineData(4UL)]
     [InlineData(5UL)]
-    public void Broadcast_WithLinksThatDieSilently_IsGraftedAndReachesAll(ulong seed)
+    public void Broadcast_WithSilentLinkFailures_GraftsAndReachesAll(ulong seed)
     {
-        using var world = Started(seed, 12);
-        var before = Frames(world, V1.Frame.KindOneofCase.Graft);
+        using var world = StartWorld(seed, 12);
+        var before = CountFrames(world, V1.Frame.KindOneofCase.Graft);
         // From now on, half of one node's links silently drop all traffic; its other links still work.
         for (var other = 1; other < 7; other++)
         {
-            world.Net.Terrain.Block(11, other);
-            world.Net.Terrain.Block(other, 11);
+            world.Net.Topology.Block(11, other);
+            world.Net.Topology.Block(other, 11);
         }
         var entry = world.AddModel(3, 1, 4, 1 << 20);
         world.RunUntil("the partly cut-off node learns of the model", 5_000, 100,
             () => world.Live.All(n => n.Core.View!.Models.Any(m => m.Entry.ModelId == entry.ModelId)));
         world.RunFor(5_000);
-        Assert.True(Frames(world, V1.Frame.KindOneofCase.Graft) > before, "nothing was grafted");
-        world.RunUntil("views equal", 20_000, 100, world.ViewsEqual, world.HowViewsDiffer);
+        Assert.True(CountFrames(world, V1.Frame.KindOneofCase.Graft) > before, "nothing was grafted");
+        world.RunUntil("views equal", 20_000, 100, world.ViewsEqual, world.DescribeViewDifferences);
     }
 
     [Fact]
-    public void Views_WithStreamsBreakingAllTheTime_BecomeEqualOnceTheyStop()
+    public void Views_AfterRepeatedStreamFailures_Converge()
     {
-        using var world = Started(6, 10);
+        using var world = StartWorld(6, 10);
         for (var i = 0; i < 100; i++)
         {
-            world.Net.BreakOne();
+            world.Net.BreakRandomStream();
             world.RunFor(200);
         }
-        world.RunUntil("views equal", 20_000, 100, world.ViewsEqual, world.HowViewsDiffer);
-        Assert.All(world.Live, n => Assert.All(world.Live, o => Assert.False(n.Misses(o.Id))));
+        world.RunUntil("views equal", 20_000, 100, world.ViewsEqual, world.DescribeViewDifferences);
+        Assert.All(world.Live, n => Assert.All(world.Live, o => Assert.False(n.ConsidersAbsent(o.Id))));
     }
 
     [Fact]
-    public void Streams_AmongManyNodes_StayFew()
+    public void StreamCount_WithManyNodes_StaysBounded()
     {
-        using var world = Started(7, 40);
+        using var world = StartWorld(7, 40);
         world.RunFor(60_000);
         Assert.All(world.Live, n => Assert.InRange(n.Core.Peers.Count(), 6, 36));
     }
 
     [Fact]
-    public void DeadNode_IsMissedByAllAndNobodyElseIs()
+    public void DeadNode_IsOnlyNodeConsideredAbsent()
     {
-        using var world = Started(8, 20);
+        using var world = StartWorld(8, 20);
         world.Stop(13, hostToo: true);
         var dead = world.Nodes[13].Id;
         world.RunUntil(
-            "all nodes consider the dead node absent", 8_000, 100, () => world.Live.All(n => n.Misses(dead)));
+            "all nodes consider the dead node absent", 8_000, 100, () => world.Live.All(n => n.ConsidersAbsent(dead)));
         // Its record expires with the lease, and its assignments move to other nodes.
         world.RunFor(60_000);
         Assert.All(world.Live, n => Assert.False(n.Core.Nodes.ContainsKey(dead)));
-        Assert.All(world.Live, n => Assert.All(world.Live, o => Assert.False(n.Misses(o.Id))));
+        Assert.All(world.Live, n => Assert.All(world.Live, o => Assert.False(n.ConsidersAbsent(o.Id))));
     }
 
-    private static long Frames(SimWorld world, V1.Frame.KindOneofCase kind) =>
+    private static long CountFrames(SimWorld world, V1.Frame.KindOneofCase kind) =>
         world.Metrics.ByKind.Where(k => k.Kind == kind).Sum(k => k.Count);
 }

@@ -58,7 +58,7 @@ public sealed class PermanentCatalogueTests
         var entry = EntryValue("org/model");
         _bench.Handle(new CoreInput.Publish(Charter(Founder, 2, Policy.Default, Curator(Bob, ""))));
         _bench.Handle(new CoreInput.Publish(
-            Of(Founder, RecordKind.Entry, entry.ModelId.ToArray(),
+            CreateSigned(Founder, RecordKind.Entry, entry.ModelId.ToArray(),
                 RecordBodies.CreateInheritedWithdrawal(entry, default))));
         Assert.False(_bench.Core.FindWithdrawal(entry.ModelId)!.ByFounder);
         _bench.Handle(new CoreInput.Publish(Entry(Bob, "org/model")));
@@ -73,7 +73,7 @@ public sealed class PermanentCatalogueTests
         var expired = NodeRecord(Bob, 1, Now.UnixMs);
         var outputs = bench.Handle(new CoreInput.RecordsRestored([Entry(Bob, "org/model").Bytes, expired.Bytes]));
         Assert.Equal(expired.Id, Assert.Single(outputs.OfType<CoreOutput.Forget>()).Record.Id);
-        bench.Frame(bench.Greeted(3), CoreBench.Push(Charter(Founder, Policy.Default, Curator(Bob, ""))));
+        bench.Frame(bench.OpenEstablished(3), CoreBench.Push(Charter(Founder, Policy.Default, Curator(Bob, ""))));
         Assert.Single(bench.Core.View!.Models);
     }
 
@@ -89,6 +89,7 @@ public sealed class PermanentCatalogueTests
     private int ReconcileFromEmpty(SessionId session)
     {
         var opening = new V1.Frame { Reconcile = new Reconciler(new RecordIndex()).Start(1, new byte[16]) };
-        return CoreBench.To(_bench.Frame(session, opening), session).Sum(frame => frame.Push?.Envelopes.Count ?? 0);
+        return CoreBench.GetFramesTo(_bench.Frame(session, opening), session)
+            .Sum(frame => frame.Push?.Envelopes.Count ?? 0);
     }
 }

@@ -28,8 +28,8 @@ public sealed class PrivateHandshakeTests
         var (session, opened) = bench.Open(2);
         var published = bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
         List<CoreOutput> outputs = [.. opened, .. published, .. bench.Ticks(15_000)];
-        Assert.Empty(To(outputs, session));
-        Assert.Equal("silent", CloseOf(outputs, session));
+        Assert.Empty(GetFramesTo(outputs, session));
+        Assert.Equal("silent", GetCloseReason(outputs, session));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class PrivateHandshakeTests
     }
 
     [Fact]
-    public void Proof_OfAnotherKeyDirectionOrNetwork_IsRejected()
+    public void Proof_WithWrongKeyDirectionOrNetwork_IsRejected()
     {
         var other = new SimKey(7, 3).Id;
         V1.Frame[] frames =
@@ -57,8 +57,8 @@ public sealed class PrivateHandshakeTests
         {
             var (session, _) = _bench.Open(2);
             var outputs = _bench.Frame(session, frame);
-            Assert.Empty(To(outputs, session));
-            Assert.Equal("another network", CloseOf(outputs, session));
+            Assert.Empty(GetFramesTo(outputs, session));
+            Assert.Equal("another network", GetCloseReason(outputs, session));
         }
     }
 
@@ -66,21 +66,21 @@ public sealed class PrivateHandshakeTests
     public void Dialler_SendsOnlyItsProof_UntilTheListenerShowsTheId()
     {
         var (session, opened) = _bench.Open(2, outbound: true);
-        Assert.Equal([Proof(_self, _peer)], To(opened, session));
+        Assert.Equal([Proof(_self, _peer)], GetFramesTo(opened, session));
         Assert.Equal(Kind.Hello, Kinds(_bench.Frame(session, Hello()), session)[0]);
 
         var (echoing, sent) = _bench.Open(3, outbound: true);
-        var outputs = _bench.Frame(echoing, To(sent, echoing)[0]);
-        Assert.Empty(To(outputs, echoing));
-        Assert.NotNull(CloseOf(outputs, echoing));
+        var outputs = _bench.Frame(echoing, GetFramesTo(sent, echoing)[0]);
+        Assert.Empty(GetFramesTo(outputs, echoing));
+        Assert.NotNull(GetCloseReason(outputs, echoing));
     }
 
     [Fact]
     public void Dialler_WaitsForAnOldListenersHello()
     {
         var session = new SessionId(9);
-        var opened = new CoreInput.SessionOpened(session, _peer, true, AddressOf(2)) { PeerAcceptsProof = false };
-        Assert.Empty(To(_bench.Handle(opened), session));
+        var opened = new CoreInput.SessionOpened(session, _peer, true, GetPeerAddress(2)) { PeerAcceptsProof = false };
+        Assert.Empty(GetFramesTo(_bench.Handle(opened), session));
         Assert.Equal(Kind.Hello, Kinds(_bench.Frame(session, Hello()), session)[0]);
     }
 
@@ -88,14 +88,15 @@ public sealed class PrivateHandshakeTests
     public void Proof_MatchesTheVector()
     {
         static NodeId Filled(byte value) => new(new(Enumerable.Repeat(value, 32).ToArray()));
-        var vector = Vectors.Of("frames", "frames").EnumerateArray().Single(v => v.Text("kind") == "membership");
+        var vector = Vectors.LoadSection("frames", "frames").EnumerateArray()
+            .Single(v => v.Text("kind") == "membership");
         Assert.Equal(
             vector.Bytes("frame"),
             Proof(Filled(1), Filled(2), new NetworkId(Vectors.Load("keys").Hash("network"))).ToByteArray());
     }
 
     private static List<Kind> Kinds(IEnumerable<CoreOutput> outputs, SessionId session) =>
-        To(outputs, session).ConvertAll(frame => frame.KindCase);
+        GetFramesTo(outputs, session).ConvertAll(frame => frame.KindCase);
 
     private static V1.Frame Proof(NodeId dialler, NodeId listener, NetworkId? network = null) => new()
     {

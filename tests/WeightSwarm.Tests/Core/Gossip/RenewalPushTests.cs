@@ -24,18 +24,19 @@ public sealed class RenewalPushTests
     public RenewalPushTests()
     {
         var (now, old) = (_bench.Now.UnixMs, _bench.Now.UnixMs - 40_000);
-        _node = Of(RecordKind.Node, [], new V1.Node { FreeBytes = 9 }, old);
-        _holding = Of(RecordKind.Holding, Hash256.Compute("a"u8).ToArray(), new V1.Holding(), old);
-        _fresh = Of(RecordKind.Holding, Hash256.Compute("b"u8).ToArray(), new V1.Holding(), now);
-        _renewal = Of(RecordKind.Renewal, [], Renewals.Write([_node.Id.Prefix, _holding.Id.Prefix]), now - 6_000);
+        _node = CreateRecord(RecordKind.Node, [], new V1.Node { FreeBytes = 9 }, old);
+        _holding = CreateRecord(RecordKind.Holding, Hash256.Compute("a"u8).ToArray(), new V1.Holding(), old);
+        _fresh = CreateRecord(RecordKind.Holding, Hash256.Compute("b"u8).ToArray(), new V1.Holding(), now);
+        _renewal = CreateRecord(
+            RecordKind.Renewal, [], Renewals.Write([_node.Id.Prefix, _holding.Id.Prefix]), now - 6_000);
     }
 
-    private static Record Of(RecordKind kind, byte[] subject, IMessage body, long issuedMs) =>
-        TestRecords.Of(_author, kind, subject, body, 30_000, (ulong)issuedMs, issuedMs);
+    private static Record CreateRecord(RecordKind kind, byte[] subject, IMessage body, long issuedMs) =>
+        TestRecords.CreateSigned(_author, kind, subject, body, 30_000, (ulong)issuedMs, issuedMs);
 
-    private void KnowAll()
+    private void ReceiveAllRecords()
     {
-        var from = _bench.Greeted(30);
+        var from = _bench.OpenEstablished(30);
         _bench.Frame(from, Push(_renewal, _node, _holding, _fresh));
         Assert.All(new[] { _renewal, _node, _holding, _fresh }, r => Assert.Contains(r.Id, Ids(_bench.Core.Records)));
     }
@@ -45,82 +46,83 @@ public sealed class RenewalPushTests
     private static V1.Frame Want(params Record[] records) =>
         new() { Want = new V1.Want { Ids = ByteString.CopyFrom([.. records.SelectMany(r => r.Id.ToArray())]) } };
 
-    private static IEnumerable<Hash256> Pushed(IEnumerable<CoreOutput> outputs, SessionId to) => To(outputs, to)
+    private static IEnumerable<Hash256> GetPushedIds(IEnumerable<CoreOutput> outputs, SessionId to) =>
+        GetFramesTo(outputs, to)
         .Where(f => f.Push is not null).SelectMany(f => f.Push.Envelopes)
         .Select(e => EnvelopeCodec.Read(e.Memory, TestRecords.Network)!.Id);
 
     [Fact]
-    public void Push_OfWhatLivesByARenewal_IsTakenOnlyBehindIt()
+    public void Push_RenewedRecord_IsAcceptedOnlyAfterItsRenewal()
     {
-        var from = _bench.Linked(2);
+        var from = _bench.OpenLink(2);
         Assert.Empty(_bench.Frame(from, Push(_node)).OfType<CoreOutput.Persist>());
         Assert.Equal(2, _bench.Frame(from, Push(_renewal, _node)).OfType<CoreOutput.Persist>().Count());
         Assert.True(_bench.Core.Nodes.ContainsKey(_author.Id));
     }
 
     [Fact]
-    public void Push_OfWhatLivesByARenewal_IsNoNewsForNeighbours()
+    public void Push_RenewedRecord_IsAnnouncedButNotForwarded()
     {
-        var (from, eager) = (_bench.Linked(2), _bench.Linked(3));
+        var (from, eager) = (_bench.OpenLink(2), _bench.OpenLink(3));
         // Until a new link's second reconciliation ends, incoming records are left to reconciliation.
         _bench.Ticks(2_400);
         foreach (var link in new[] { from, eager }) _bench.Frame(link, new V1.Frame { Ping = new V1.Ping() });
         List<CoreOutput> outputs = [.. _bench.Frame(from, Push(_renewal, _node)), .. _bench.Ticks(500)];
-        Assert.Empty(Pushed(outputs, eager));
+        Assert.Empty(GetPushedIds(outputs, eager));
         Assert.Equal(
             new[] { _renewal.Id.Prefix, _node.Id.Prefix }.Order(),
-            To(outputs, eager).Where(f => f.IHave is not null).SelectMany(f => f.IHave.Ids).Order());
+            GetFramesTo(outputs, eager).Where(f => f.IHave is not null).SelectMany(f => f.IHave.Ids).Order());
     }
 
     [Fact]
-    public void Want_OfWhatLivesByARenewal_IsAnsweredWithItInFrontOnce()
+    public void Want_RenewedRecords_SendsTheRenewalFirstAndOnce()
     {
-        KnowAll();
-        var to = _bench.Greeted(3);
+        ReceiveAllRecords();
+        var to = _bench.OpenEstablished(3);
         Assert.Equal(
             [_renewal.Id, _node.Id, _holding.Id, _fresh.Id],
-            Pushed(_bench.Frame(to, Want(_node, _holding, _fresh)), to));
+            GetPushedIds(_bench.Frame(to, Want(_node, _holding, _fresh)), to));
         // The renewal was just sent, so the first request is ignored. A second one means that the peer lacks it.
-        Assert.Empty(Pushed(_bench.Frame(to, Want(_renewal)), to));
-        Assert.Equal([_renewal.Id], Pushed(_bench.Frame(to, Want(_renewal)), to));
-        Assert.Equal([_holding.Id], Pushed(_bench.Frame(to, Want(_holding)), to));
+        Assert.Empty(GetPushedIds(_bench.Frame(to, Want(_renewal)), to));
+        Assert.Equal([_renewal.Id], GetPushedIds(_bench.Frame(to, Want(_renewal)), to));
+        Assert.Equal([_holding.Id], GetPushedIds(_bench.Frame(to, Want(_holding)), to));
     }
 
     [Fact]
-    public void Want_WhenTheLastOneWasAWhileAgo_HasTheRenewalInFrontAgain()
+    public void Want_RepeatedLater_ResendsTheRenewal()
     {
-        KnowAll();
-        var to = _bench.Greeted(3);
+        ReceiveAllRecords();
+        var to = _bench.OpenEstablished(3);
         _bench.Frame(to, Want(_node));
         _bench.Wait(Timings.Drill.ReconcileMs / 2);
-        Assert.Equal([_renewal.Id, _node.Id], Pushed(_bench.Frame(to, Want(_node)), to));
+        Assert.Equal([_renewal.Id, _node.Id], GetPushedIds(_bench.Frame(to, Want(_node)), to));
     }
 
     [Fact]
-    public void Want_OfWhatLivesByItself_IsAnsweredWithItAlone()
+    public void Want_UnexpiredRecord_SendsNoRenewal()
     {
-        KnowAll();
-        var to = _bench.Greeted(3);
-        Assert.Equal([_fresh.Id], Pushed(_bench.Frame(to, Want(_fresh)), to));
+        ReceiveAllRecords();
+        var to = _bench.OpenEstablished(3);
+        Assert.Equal([_fresh.Id], GetPushedIds(_bench.Frame(to, Want(_fresh)), to));
     }
 
     [Fact]
-    public void Graft_OfWhatLivesByARenewal_IsAnsweredWithItInFront()
+    public void Graft_RenewedRecord_SendsTheRenewalFirst()
     {
-        KnowAll();
-        var to = _bench.Linked(3);
+        ReceiveAllRecords();
+        var to = _bench.OpenLink(3);
         var graft = new V1.Frame { Graft = new V1.Graft { Ids = { _holding.Id.Prefix } } };
-        Assert.Equal([_renewal.Id, _holding.Id], Pushed(_bench.Frame(to, graft), to));
+        Assert.Equal([_renewal.Id, _holding.Id], GetPushedIds(_bench.Frame(to, graft), to));
     }
 
     [Fact]
-    public void Reconcile_WithWhoHasNothing_PushesTheRenewalBeforeWhatItKeepsAndOnce()
+    public void Reconcile_WithEmptyPeer_PushesTheRenewalFirstAndOnce()
     {
-        KnowAll();
+        ReceiveAllRecords();
         _bench.Ticks(2_000);
-        var to = _bench.Greeted(3);
+        var to = _bench.OpenEstablished(3);
         var open = new Reconciler(new RecordIndex()).Start(7, FingerprintKey.DeriveSalt(new byte[32], 1));
-        var pushed = Pushed(_bench.Frame(to, new V1.Frame { Reconcile = open }), to).ToList();
+        var pushed = GetPushedIds(_bench.Frame(to, new V1.Frame { Reconcile = open }), to).ToList();
         Assert.Equal(pushed.Distinct().Count(), pushed.Count);
         Assert.All(new[] { _node, _holding }, r =>
             Assert.InRange(pushed.IndexOf(r.Id), pushed.IndexOf(_renewal.Id) + 1, pushed.Count));
@@ -128,7 +130,7 @@ public sealed class RenewalPushTests
     }
 
     [Fact]
-    public void Restored_InAnyOrder_TakesWhatARenewalKeeps()
+    public void RecordsRestored_InAnyOrder_KeepsRenewedRecords()
     {
         _bench.Handle(new CoreInput.RecordsRestored([_holding.Bytes, _node.Bytes, _fresh.Bytes, _renewal.Bytes]));
         Assert.All(
@@ -137,18 +139,18 @@ public sealed class RenewalPushTests
 
     /// <summary>Like any record, a renewal shows that its author was alive when it was signed.</summary>
     [Fact]
-    public void Renewal_OfANode_KeepsItsAddressesAndMembership()
+    public void Renewal_ForNodeRecord_KeepsTheNodeAMember()
     {
-        var from = _bench.Linked(2);
-        var node = _bench.NodeRecord(9, 1, AddressOf(9));
+        var from = _bench.OpenLink(2);
+        var node = _bench.NodeRecord(9, 1, GetPeerAddress(9));
         _bench.Frame(from, Push(node));
-        for (var again = 1; again <= 6; again++)
+        for (var round = 1; round <= 6; round++)
         {
             _bench.Ticks(20_000);
             var now = _bench.Now.UnixMs;
-            _bench.Frame(_bench.Greeted(40 + again), Push(
-                Of(RecordKind.Renewal, [], Renewals.Write([node.Id.Prefix]), now)));
-            Assert.True(_bench.Core.Nodes.ContainsKey(_author.Id), $"after renewal {again}");
+            _bench.Frame(_bench.OpenEstablished(40 + round), Push(
+                CreateRecord(RecordKind.Renewal, [], Renewals.Write([node.Id.Prefix]), now)));
+            Assert.True(_bench.Core.Nodes.ContainsKey(_author.Id), $"after renewal {round}");
         }
         _bench.Ticks(36_000);
         Assert.False(_bench.Core.Nodes.ContainsKey(_author.Id));

@@ -14,7 +14,7 @@ public sealed class StaleAddressTests
     public void NewInvite_AmongDeadPeersOfEarlierRuns_IsDialledPromptly()
     {
         var dead = Enumerable.Range(0, 256)
-            .Select(i => new Anchor(NodeId.FromPublicKey([(byte)i]), CoreBench.AddressOf(i)));
+            .Select(i => new Anchor(NodeId.FromPublicKey([(byte)i]), CoreBench.GetPeerAddress(i)));
         _bench.Handle(new CoreInput.PeersRestored(new SavedPeerState { Reached = [.. dead] }));
         TimeOutDials(rounds: 6);
         var invite = IPEndPoint.Parse("10.1.0.1:7000");
@@ -43,7 +43,7 @@ public sealed class StaleAddressTests
     [Fact]
     public void Address_WhoseConnectionThisNodeRejected_IsDialledAgain()
     {
-        var address = CoreBench.AddressOf(2);
+        var address = CoreBench.GetPeerAddress(2);
         _bench.Handle(new CoreInput.Bootstrap([address]));
         Assert.Single(_bench.Ticks(100).OfType<CoreOutput.Dial>());
         // Four streams per peer are the limit.
@@ -51,7 +51,7 @@ public sealed class StaleAddressTests
 
         var (session, outputs) = _bench.Open(2, outbound: true);
 
-        Assert.NotNull(CoreBench.CloseOf(outputs, session));
+        Assert.NotNull(CoreBench.GetCloseReason(outputs, session));
         Assert.Contains(address, TimeOutDials(rounds: 3));
     }
 

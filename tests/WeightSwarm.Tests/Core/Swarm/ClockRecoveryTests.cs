@@ -25,7 +25,7 @@ public sealed class ClockRecoveryTests
         var peer = new RecordSet(Network, Bob);
         peer.Offer(earlier, Now);
         var node = Start(offMs, earlier);
-        SessionId? session = hasPeer ? node.Linked(2) : null;
+        SessionId? session = hasPeer ? node.OpenLink(2) : null;
 
         node.SetClock(Now.UnixMs + Minute);
         if (session is { } open) Confirm(node, open);
@@ -39,11 +39,11 @@ public sealed class ClockRecoveryTests
     public void SettingTheClock_AsksPeersForTheirTimeImmediately_AndTheReplyConfirmsIt()
     {
         var node = Start(-14 * Day);
-        var session = node.Linked(2);
+        var session = node.OpenLink(2);
         node.Ticks(2000);
 
         node.SetClock(Now.UnixMs + Minute);
-        var ping = Assert.Single(CoreBench.To(node.Ticks(100), session), frame => frame.Ping is not null).Ping;
+        var ping = Assert.Single(CoreBench.GetFramesTo(node.Ticks(100), session), frame => frame.Ping is not null).Ping;
         node.Frame(session, new V1.Frame { Pong = new V1.Pong { Nonce = ping.Nonce, UnixMs = ping.UnixMs } });
 
         Assert.True(node.Core.IsClockConfirmed);
@@ -66,7 +66,7 @@ public sealed class ClockRecoveryTests
 
         node.SetClock(Now.UnixMs + Minute);
         // A peer returns a record from the node's previous run, dated after the start of this run.
-        node.Frame(node.Linked(2), CoreBench.Push(NodeRecord(Alice, (ulong)Now.UnixMs, Now.UnixMs)));
+        node.Frame(node.OpenLink(2), CoreBench.Push(NodeRecord(Alice, (ulong)Now.UnixMs, Now.UnixMs)));
         Assert.Empty(SelfDiagnostics.CheckCore(node.Core));
     }
 
@@ -74,10 +74,10 @@ public sealed class ClockRecoveryTests
     public void FutureDatedEntry_IsReplacedByALowerNumber_OnlyOnceTheClockIsConfirmed()
     {
         var (entry, aheadMs) = (EntryValue("org/misdated"), Now.UnixMs + 365 * Day);
-        var node = Start(0, Of(
+        var node = Start(0, CreateSigned(
             Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), Day, (ulong)aheadMs,
             aheadMs));
-        var (session, push) = (node.Linked(2), CoreBench.Push(Entry(Founder, "org/redated")));
+        var (session, push) = (node.OpenLink(2), CoreBench.Push(Entry(Founder, "org/redated")));
         node.Frame(session, push);
         Assert.Equal("org/misdated", node.Core.View!.Models.Single().Entry.Model);
         Confirm(node, session);
@@ -87,7 +87,7 @@ public sealed class ClockRecoveryTests
 
     private CoreBench Start(long offMs, params Record[] stored)
     {
-        var node = new CoreBench(drill: false, disk: _disk, clockOffMs: offMs);
+        var node = new CoreBench(drill: false, disk: _disk, clockOffsetMs: offMs);
         node.Handle(new CoreInput.DescriptionChanged(new SelfDescription([], "", "", false, "", node.Now.UnixMs)));
         node.Handle(
             new CoreInput.RecordsRestored([Charter(Founder, Policy.Default).Bytes, .. stored.Select(r => r.Bytes)]));

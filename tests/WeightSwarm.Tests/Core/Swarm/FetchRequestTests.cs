@@ -17,7 +17,7 @@ public sealed class FetchRequestTests
         {
             Declines = [new DeclineRule { Name = "org/declined" }],
         }));
-        var entry = NamedEntry.Of(model, "main", 1);
+        var entry = NamedEntry.Create(model, "main", 1);
 
         var outputs = bench.Handle(new CoreInput.FetchRequested(entry, 0));
 

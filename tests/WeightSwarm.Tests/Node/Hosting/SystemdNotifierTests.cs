@@ -14,7 +14,7 @@ public sealed class SystemdNotifierTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Messages_RealSocket_ArriveAsSystemdReadsThem(bool isAbstract)
+    public void Messages_RealSocket_UseTheSystemdFormat(bool isAbstract)
     {
         var name = isAbstract ? $"weightswarm-test-{Guid.NewGuid():N}" : _folder.At("notify");
         using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
@@ -33,7 +33,7 @@ public sealed class SystemdNotifierTests : IDisposable
     }
 
     [Fact]
-    public void Messages_NobodyThere_SaySo()
+    public void Messages_WithoutListener_ReturnDisabledOrFailed()
     {
         Assert.Equal(NotifyOutcome.Disabled, new SystemdNotifier("", null).NotifyReady("x"));
         Assert.Equal(NotifyOutcome.Failed, new SystemdNotifier(_folder.At("gone"), null).NotifyReady("x"));

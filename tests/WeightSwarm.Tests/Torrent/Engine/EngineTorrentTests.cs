@@ -11,7 +11,7 @@ public sealed class EngineTorrentTests
             new TorrentSpec { Metainfo = default, SaveFolder = "/unused" });
 
     [Fact]
-    public void Announce_DuringACheck_WaitsForItsEnd()
+    public void Announce_DuringACheck_IsDeferredUntilItEnds()
     {
         Assert.False(_torrent.TryAnnounce(2));
         Assert.False(_torrent.Finish());
@@ -26,7 +26,7 @@ public sealed class EngineTorrentTests
     }
 
     [Fact]
-    public void CatchUp_AlertsWereLost_NamesWhatWasNotAnnounced()
+    public void CatchUp_AfterLostAlerts_ReturnsUnannouncedPieces()
     {
         _torrent.EndCheck(new bool[4]);
         _torrent.TryAnnounce(1);
@@ -36,7 +36,7 @@ public sealed class EngineTorrentTests
     }
 
     [Fact]
-    public void BeginCheck_AfterAnError_ForgetsItAndAnnouncesAgain()
+    public void StartCheck_AfterAnError_ClearsItAndAnnouncesAgain()
     {
         _torrent.EndCheck([true, true, true, true]);
         Assert.True(_torrent.Stop("the disk is gone"));

@@ -4,27 +4,27 @@ namespace WeightSwarm.Tests.Torrent.Engine;
 
 public sealed class FlushWaitQueueTests
 {
-    private readonly FlushWaitQueue _line = new();
+    private readonly FlushWaitQueue _queue = new();
 
     [Fact]
-    public void Report_ForTheOnlyWaiter_EndsIt()
+    public void OnFlushed_SingleWaiter_CompletesIt()
     {
-        var waiter = _line.Enqueue();
+        var waiter = _queue.Enqueue();
 
-        Assert.False(_line.OnFlushed());
+        Assert.False(_queue.OnFlushed());
         Assert.True(waiter.IsCompletedSuccessfully);
     }
 
     [Fact]
-    public void Report_OfAnEarlierFlush_DoesNotEndALaterWaiter()
+    public void OnFlushed_ForEarlierFlush_DoesNotCompleteLaterWaiter()
     {
         // The torrent finished, so a flush report is pending that does not cover later writes.
-        _line.Expect();
-        var waiter = _line.Enqueue();
+        _queue.Expect();
+        var waiter = _queue.Enqueue();
 
-        Assert.True(_line.OnFlushed());
+        Assert.True(_queue.OnFlushed());
         Assert.False(waiter.IsCompleted);
-        _line.OnFlushed();
+        _queue.OnFlushed();
         Assert.True(waiter.IsCompletedSuccessfully);
     }
 
@@ -32,47 +32,47 @@ public sealed class FlushWaitQueueTests
     public void Expect_WhileWaiting_WaitsForOneMore()
     {
         // The two reports can arrive in either order.
-        var waiter = _line.Enqueue();
-        _line.Expect();
+        var waiter = _queue.Enqueue();
+        _queue.Expect();
 
-        Assert.True(_line.OnFlushed());
+        Assert.True(_queue.OnFlushed());
         Assert.False(waiter.IsCompleted);
-        _line.OnFlushed();
+        _queue.OnFlushed();
         Assert.True(waiter.IsCompletedSuccessfully);
     }
 
     [Fact]
-    public void Report_ThatNeverComes_IsMadeUpForByAskingAgain()
+    public void MissingReport_TriggersAnotherFlush()
     {
-        _line.Expect();
-        var waiter = _line.Enqueue();
+        _queue.Expect();
+        var waiter = _queue.Enqueue();
 
         // Only the waiter's own flush is reported. The queue requests another, which completes the waiter.
-        Assert.True(_line.OnFlushed());
-        Assert.False(_line.OnFlushed());
+        Assert.True(_queue.OnFlushed());
+        Assert.False(_queue.OnFlushed());
         Assert.True(waiter.IsCompletedSuccessfully);
     }
 
     [Fact]
-    public void Report_WithTwoWaiters_EndsThemInOrder()
+    public void OnFlushed_TwoWaiters_CompletesThemInOrder()
     {
-        var first = _line.Enqueue();
-        var second = _line.Enqueue();
+        var first = _queue.Enqueue();
+        var second = _queue.Enqueue();
 
-        Assert.True(_line.OnFlushed());
+        Assert.True(_queue.OnFlushed());
         Assert.True(first.IsCompletedSuccessfully);
         Assert.False(second.IsCompleted);
-        Assert.False(_line.OnFlushed());
+        Assert.False(_queue.OnFlushed());
         Assert.True(second.IsCompletedSuccessfully);
     }
 
     [Fact]
-    public void Fail_BeforeAndAfterJoining_EndsAllWithTheCause()
+    public void Fail_FaultsCurrentAndLaterWaiters()
     {
-        var before = _line.Enqueue();
+        var before = _queue.Enqueue();
         var cause = new InvalidOperationException("gone");
-        _line.Fail(cause);
-        var after = _line.Enqueue();
+        _queue.Fail(cause);
+        var after = _queue.Enqueue();
 
         Assert.Same(cause, before.Exception!.InnerException);
         Assert.Same(cause, after.Exception!.InnerException);

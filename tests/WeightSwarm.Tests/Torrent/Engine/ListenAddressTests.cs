@@ -9,11 +9,11 @@ public sealed class ListenAddressTests
     [InlineData("127.0.0.1:0")]
     [InlineData("127.0.0.1:4711")]
     [InlineData("0.0.0.0:4711")]
-    public void WithOnePort_AddressOrPortGiven_ChangesNothing(string listen) =>
+    public void ResolveWildcardPort_AddressOrPortGiven_ChangesNothing(string listen) =>
         Assert.Equal(IPEndPoint.Parse(listen), ListenAddress.ResolveWildcardPort(IPEndPoint.Parse(listen)));
 
     [Fact]
-    public void WithOnePort_AllAddressesAndAnyPort_ChoosesThePort()
+    public void ResolveWildcardPort_AllAddressesAndAnyPort_ChoosesThePort()
     {
         var listen = ListenAddress.ResolveWildcardPort(new IPEndPoint(IPAddress.Any, 0));
 

@@ -10,31 +10,31 @@ public sealed class PortMappingsTests
     private readonly PortMappings _ports = new();
 
     [Fact]
-    public void Of_IsWhatWasSaidLast_AndOnlyWhileItHolds()
+    public void GetExternalPort_ReturnsLatestMapping_UntilItFails()
     {
         _ports.RecordRequest(6890, [Other], [OwnAgain]);
-        Said(Own, 7000);
-        Said(Other, 7001);
+        ReportMapped(Own, 7000);
+        ReportMapped(Other, 7001);
         Assert.Equal((7001, 7000), (_ports.GetExternalPort(isOther: true), _ports.GetExternalPort(isOther: false)));
 
-        Said(OwnAgain, 7002);
+        ReportMapped(OwnAgain, 7002);
         Assert.Equal(7002, _ports.GetExternalPort(isOther: false));
 
-        _ports.OnMappingFailed(At(Other));
+        _ports.OnMappingFailed(CreateMapping(Other));
         Assert.Null(_ports.GetExternalPort(isOther: true));
     }
 
     [Fact]
-    public void Keep_ForgetsWhatLedToAnAddressThatIsGone()
+    public void RetainAddresses_DropsMappingsOfRemovedAddresses()
     {
-        Said(Own, 7000);
+        ReportMapped(Own, 7000);
         _ports.RetainAddresses(new HashSet<string> { "192.168.0.2" });
         Assert.Equal(7000, _ports.GetExternalPort(isOther: false));
         _ports.RetainAddresses(new HashSet<string> { "192.168.0.3" });
         Assert.Null(_ports.GetExternalPort(isOther: false));
     }
 
-    private void Said(int number, int port) => _ports.OnMapped(At(number), port);
+    private void ReportMapped(int number, int port) => _ports.OnMapped(CreateMapping(number), port);
 
-    private static PortMappings.Mapping At(int number) => new(0, "192.168.0.2", number);
+    private static PortMappings.Mapping CreateMapping(int number) => new(0, "192.168.0.2", number);
 }

@@ -35,7 +35,7 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
             CopyCountStatus.Lost => $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
             CopyCountStatus.OverGrace => $"not counted: {DescribeAbsence(at, node)}, longer than {Grace}",
             CopyCountStatus.Probation => "not counted: " + DescribeProbation(node),
-            CopyCountStatus.FailedAudit => $"not counted: failed an audit " +
+            CopyCountStatus.FailedAudit => "not counted: failed an audit " +
                 $"{DurationText.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.GetFailedAuditMs(at, slice)))} ago",
             _ => "not counted: " + DescribeConflict(nodes.FindCountedConflict(node, out var by), by),
         });
@@ -65,7 +65,7 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
     private string DescribeProbation(int node)
     {
         var why = nodes.Young[node]
-            ? $"new node, on probation for another " +
+            ? "new node, on probation for another " +
                 $"{DurationText.FormatCompact(nodes.Nodes[node].ProbationEndMs!.Value - nodes.Now.MonotonicMs)}"
             : "on probation because other parts on this node failed audits";
         return $"{why}; at most {tally.ProbationMax} of {count.Counts.Target} copies may be on such nodes";

@@ -24,5 +24,5 @@ internal sealed class ExportedFiles(IdenticalFiles identical)
     }
 
     private static bool IsBeingFetched(DonatedFile file) =>
-        file.Slices.Any(slice => file.Replica[slice] is SliceState.Reading or SliceState.Fetching);
+        file.Slices.Any(slice => file.Replica[slice] is SliceState.Scanning or SliceState.Fetching);
 }

@@ -43,7 +43,7 @@ internal sealed class SharedDamage(IdenticalFiles identical, HoldingTracker hold
                 .ToList();
             foreach (var each in waiting)
             {
-                other.Replica.SetState(each, SliceState.Doubted);
+                other.Replica.SetState(each, SliceState.Suspect);
                 other.Replica.SuspectViaSharedFile.Add(each);
             }
             if (waiting.Count > 0) await torrents.PrioritiseAsync(other.Replica, stopping);

@@ -45,7 +45,7 @@ internal sealed class SliceFetcher(
         // Repairs continue even if the planner no longer needs the slice, because most of the data is present.
         if (!table.Models.TryGetValue(model, out var replica) || replica.Mending.Contains(slice)
             || slice >= replica.Entry.Slices
-            || replica[slice] is not (SliceState.Reading or SliceState.Fetching)) return;
+            || replica[slice] is not (SliceState.Scanning or SliceState.Fetching)) return;
         replica.SetState(slice, SliceState.Missing);
         holdings.Drop(replica, slice);
         await torrents.PrioritiseAsync(replica, stopping);
@@ -111,10 +111,10 @@ internal sealed class SliceFetcher(
             replica.PartlyCounted.Add(slice);
         }
         ExportedFiles.Unprotect(replica, slice);
-        replica.SetState(slice, replica.Unscanned.Contains(slice) ? SliceState.Reading : SliceState.Fetching);
+        replica.SetState(slice, replica.Unscanned.Contains(slice) ? SliceState.Scanning : SliceState.Fetching);
         holdings.PublishCapacity();
         if (replica.Stopped) await torrents.RestartAsync(replica, stopping);
-        if (replica[slice] == SliceState.Reading) leftovers.ScanPending(replica, stopping);
+        if (replica[slice] == SliceState.Scanning) leftovers.ScanPending(replica, stopping);
         if (replica[slice] != SliceState.Fetching) return;
         await torrents.PrioritiseAsync(replica, stopping);
         await torrents.ConnectAsync(replica, stopping);

@@ -59,7 +59,7 @@ internal sealed partial class HoldingTracker(
     /// </summary>
     public void MarkSuspect(LocalReplica replica, int slice, string reason)
     {
-        Withdraw(replica, slice, reason, SliceState.Doubted);
+        Withdraw(replica, slice, reason, SliceState.Suspect);
         store.Scrubs.MarkSuspect(replica.LocalKey, slice);
         PublishCapacity();
     }

@@ -120,10 +120,10 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
 
     public SliceSet Held => slices.GetSlices(SliceState.Held);
     public SliceSet Trash => slices.GetSlices(SliceState.Trash);
-    public SliceSet Suspect => slices.GetSlices(SliceState.Doubted);
-    public SliceSet Scanning => slices.GetSlices(SliceState.Reading);
+    public SliceSet Suspect => slices.GetSlices(SliceState.Suspect);
+    public SliceSet Scanning => slices.GetSlices(SliceState.Scanning);
     public SliceSet Fetching => slices.GetSlices(SliceState.Fetching);
-    public SliceSet Flushing => slices.GetSlices(SliceState.Securing);
+    public SliceSet Flushing => slices.GetSlices(SliceState.Flushing);
 
     /// <summary>Slices in any state other than missing.</summary>
     public SliceSet NotMissing =>
@@ -171,12 +171,12 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
         if (to is SliceState.Held or SliceState.Missing) SuspectViaSharedFile.Remove(slice);
         if (to == SliceState.Held) IsDeduplicated = false;
         if (to == SliceState.Held && Mending.Contains(slice)) _lastRepair[slice] = ++_repairs;
-        if (from == SliceState.Reading) BeingScanned = BeingScanned?.Without(slice);
+        if (from == SliceState.Scanning) BeingScanned = BeingScanned?.Without(slice);
         // After an unfinished scan or flush, the data on disk is unknown.
-        if (to == SliceState.Reading) Unscanned = Unscanned.Without(slice);
-        else if (to == SliceState.Missing && from is SliceState.Reading or SliceState.Securing)
+        if (to == SliceState.Scanning) Unscanned = Unscanned.Without(slice);
+        else if (to == SliceState.Missing && from is SliceState.Scanning or SliceState.Flushing)
             Unscanned = Unscanned.With(slice);
-        if (to is not (SliceState.Fetching or SliceState.Securing)) Mending = Mending.Without(slice);
+        if (to is not (SliceState.Fetching or SliceState.Flushing)) Mending = Mending.Without(slice);
     }
 
     /// <summary>Starts fetching the corrupt pieces of a formerly held slice.</summary>

@@ -19,7 +19,7 @@ internal sealed class SliceFlusher(EngineHost host, FetchQueue queue)
     /// <summary>Starts flushing a slice. The result is queued as <see cref="FetchQueue.SliceFlushed"/>.</summary>
     public void StartFlush(LocalReplica replica, int slice, CancellationToken stopping)
     {
-        replica.SetState(slice, SliceState.Securing);
+        replica.SetState(slice, SliceState.Flushing);
         queue.RunInBackground(() => FlushAsync(replica, slice, stopping));
     }
 

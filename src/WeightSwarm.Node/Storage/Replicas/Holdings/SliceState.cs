@@ -6,15 +6,15 @@ internal enum SliceState
     /// <summary>Neither held nor wanted.</summary>
     Missing,
     /// <summary>Wanted; waiting for or undergoing a scan for data left by an earlier run.</summary>
-    Reading,
+    Scanning,
     /// <summary>Wanted and requested; some pieces are still missing.</summary>
     Fetching,
     /// <summary>Complete, and being made durable (fsync).</summary>
-    Securing,
+    Flushing,
     /// <summary>Verified, durable, recorded and advertised.</summary>
     Held,
     /// <summary>Formerly held, but withdrawn because of suspected corruption; awaiting re-verification.</summary>
-    Doubted,
+    Suspect,
     /// <summary>Released. The data is still in place and served, but not advertised as held.</summary>
     Trash,
 }

@@ -22,7 +22,7 @@ internal sealed class SliceStates
         for (var slice = 0; slice < slices; slice++)
             _states[slice] = held.Contains(slice) ? SliceState.Held
                 : trash.Contains(slice) ? SliceState.Trash
-                : suspect.Contains(slice) ? SliceState.Doubted : SliceState.Missing;
+                : suspect.Contains(slice) ? SliceState.Suspect : SliceState.Missing;
         _sets = [.. Enum.GetValues<SliceState>().Select(state =>
             SliceSet.Create(Enumerable.Range(0, slices).Where(slice => _states[slice] == state)))];
     }
@@ -40,14 +40,14 @@ internal sealed class SliceStates
     public static bool CanTransition(SliceState from, SliceState to) => from switch
     {
         // Flushing: a scan of the folder found all of its pieces.
-        SliceState.Missing => to is SliceState.Reading or SliceState.Fetching or SliceState.Securing,
-        SliceState.Reading => to is SliceState.Fetching or SliceState.Missing,
+        SliceState.Missing => to is SliceState.Scanning or SliceState.Fetching or SliceState.Flushing,
+        SliceState.Scanning => to is SliceState.Fetching or SliceState.Missing,
         // Suspect: another model that shares the file may have repaired it.
-        SliceState.Fetching => to is SliceState.Securing or SliceState.Missing or SliceState.Doubted,
-        SliceState.Securing => to is SliceState.Held or SliceState.Missing,
-        SliceState.Held => to is SliceState.Doubted or SliceState.Trash or SliceState.Missing,
+        SliceState.Fetching => to is SliceState.Flushing or SliceState.Missing or SliceState.Suspect,
+        SliceState.Flushing => to is SliceState.Held or SliceState.Missing,
+        SliceState.Held => to is SliceState.Suspect or SliceState.Trash or SliceState.Missing,
         // Fetching: its corrupt pieces. Flushing: an owner's file that is intact and is never written to.
-        SliceState.Doubted => to is SliceState.Fetching or SliceState.Securing or SliceState.Missing,
+        SliceState.Suspect => to is SliceState.Fetching or SliceState.Flushing or SliceState.Missing,
         SliceState.Trash => to is SliceState.Held or SliceState.Missing,
         _ => false,
     };

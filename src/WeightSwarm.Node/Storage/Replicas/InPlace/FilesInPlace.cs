@@ -221,9 +221,9 @@ internal sealed partial class FilesInPlace(
             subject, $"{entry.Model}: no longer fully served from {folder}: {description}",
             Directory.Exists(key.Folder) && folder == key.Folder
                 ? $"Restore the original files, or run `weightswarm add {ShellText.Quote(folder)}` to serve the " +
-                    $"current files and clear this problem"
+                    "current files and clear this problem"
                 : $"Restore the original files, or run `weightswarm unshare {ShellText.Quote(entry.Model)}` to clear " +
-                    $"this problem",
+                    "this problem",
             key.Model);
         if (isNew) LogChanged(entry.Model, folder, description);
     }

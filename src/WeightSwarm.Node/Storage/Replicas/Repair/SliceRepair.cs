@@ -37,7 +37,7 @@ internal sealed partial class SliceRepair(
                 if (await IsBenignAsync(replica, finding, stopping)) return;
                 await QuarantineAsync(replica, finding, stopping);
             }
-            if (finding.IsComplete && FindReplica(finding) == replica && replica[finding.Slice] == SliceState.Doubted)
+            if (finding.IsComplete && FindReplica(finding) == replica && replica[finding.Slice] == SliceState.Suspect)
                 await RepairAsync(replica, finding, stopping);
         }
         catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
@@ -50,7 +50,7 @@ internal sealed partial class SliceRepair(
         table.Models.TryGetValue(finding.Key.Model, out var replica) && replica.LocalKey == finding.Key
             && (finding.PiecesPerSlice ?? replica.Entry.PiecesPerSlice) == replica.Entry.PiecesPerSlice
             && finding.Bad.All(bad => replica.Entry.GetSliceIndex(bad.Piece) == finding.Slice)
-            && replica[finding.Slice] is (SliceState.Held or SliceState.Doubted) ? replica : null;
+            && replica[finding.Slice] is (SliceState.Held or SliceState.Suspect) ? replica : null;
 
     /// <summary>A change made by the owner, or an unavailable volume, is not corruption.</summary>
     private async Task<bool> IsBenignAsync(
@@ -59,7 +59,7 @@ internal sealed partial class SliceRepair(
         if (replica.Donation is { } id) return ledger.GetStatus(id) is not { State: not DonationState.Away };
         var path = Path.Combine(replica.LocalKey.Folder, finding.Bad[0].Path);
         if (!await inPlace.IsCausedByOwnerAsync(replica, path, stopping)) return false;
-        if (replica[finding.Slice] == SliceState.Doubted) replica.SetState(finding.Slice, SliceState.Missing);
+        if (replica[finding.Slice] == SliceState.Suspect) replica.SetState(finding.Slice, SliceState.Missing);
         return true;
     }
 
@@ -114,7 +114,7 @@ internal sealed partial class SliceRepair(
             new ReplicaWarnings.Damage(folder, slice),
             $"{replica.Entry.Model}: part {slice} is no longer shared from {folder}: {finding.Bad[0].Detail}",
             replica.InPlace
-                ? $"Your files are never modified: restore the original data, for example with `weightswarm restore " +
+                ? "Your files are never modified: restore the original data, for example with `weightswarm restore " +
                     $"{ShellText.Quote(replica.Entry.Model)} DIR`, then run `weightswarm add {ShellText.Quote(folder)}`"
                 : replica.IsShared ? "Other nodes will replace it"
                 : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",

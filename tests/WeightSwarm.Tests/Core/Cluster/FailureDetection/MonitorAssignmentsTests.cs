@@ -15,13 +15,13 @@ public sealed class MonitorAssignmentsTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Duties_AsNodesComeAndGo_AreThoseWhoseMonitorsHaveThisNode(ulong seed)
+    public void Subjects_UnderChurn_AreNodesWhoseMonitorsIncludeSelf(ulong seed)
     {
         var random = new SplitMix64(seed);
         var self = _nodes[0];
-        var duties = new MonitorAssignments(self);
+        var assignments = new MonitorAssignments(self);
         SortedSet<NodeId> known = [], reachable = [];
-        var most = 0;
+        var maxSubjects = 0;
         for (var step = 0; step < 600; step++)
         {
             var node = _nodes[random.NextBelow(_nodes.Length)];
@@ -29,21 +29,22 @@ public sealed class MonitorAssignmentsTests
             if (random.NextBelow(40) == 0 && known.Remove(node))
             {
                 reachable.Remove(node);
-                duties.Rebuild(known, reachable);
+                assignments.Rebuild(known, reachable);
             }
             else
             {
                 var arrival = new Arrival(node, known.Add(node), hasAddress && reachable.Add(node));
                 if (!arrival.IsNew && !arrival.GainedAddress) continue;
-                if (!duties.TryApply(arrival)) duties.Rebuild(known, reachable);
+                if (!assignments.TryApply(arrival)) assignments.Rebuild(known, reachable);
             }
             Assert.Equal(
-                known.Where(s => s != self && Monitors.Select(s, reachable).Contains(self)), duties.Subjects);
-            Assert.Equal(Monitors.Select(self, reachable), duties.GetMonitors(self));
-            most = Math.Max(most, duties.Subjects.Count);
+                known.Where(s => s != self && Monitors.Select(s, reachable).Contains(self)), assignments.Subjects);
+            Assert.Equal(Monitors.Select(self, reachable), assignments.GetMonitors(self));
+            maxSubjects = Math.Max(maxSubjects, assignments.Subjects.Count);
         }
         // On average, a node monitors as many nodes as monitor it.
         Assert.True(
-            most >= Monitors.PerNode / 2, $"at most {most} concurrent assignments: too few for a meaningful test");
+            maxSubjects >= Monitors.PerNode / 2,
+            $"at most {maxSubjects} concurrent assignments: too few for a meaningful test");
     }
 }

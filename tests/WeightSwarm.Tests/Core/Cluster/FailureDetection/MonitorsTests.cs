@@ -9,7 +9,7 @@ public sealed class MonitorsTests
         [.. Enumerable.Range(0, 200).Select(i => NodeId.FromPublicKey(BitConverter.GetBytes(i)))];
 
     [Fact]
-    public void Of_AMember_AreEightOthersInOneOrder()
+    public void Select_ReturnsEightOtherNodes_InStableOrder()
     {
         foreach (var subject in _members)
         {
@@ -21,10 +21,11 @@ public sealed class MonitorsTests
     }
 
     [Fact]
-    public void Of_ASmallNetwork_AreAllOthers() => Assert.Equal(4, Monitors.Select(_members[0], _members[..5]).Count);
+    public void Select_SmallNetwork_ReturnsAllOtherNodes() =>
+        Assert.Equal(4, Monitors.Select(_members[0], _members[..5]).Count);
 
     [Fact]
-    public void Of_AfterALoss_ChangeOnlyWhereTheLostOneWatched()
+    public void Select_AfterNodeLoss_ChangesOnlyItsSubjects()
     {
         var lost = _members[17];
         foreach (var subject in _members.Where(m => m != lost))
@@ -37,11 +38,11 @@ public sealed class MonitorsTests
     }
 
     [Fact]
-    public void Of_AllMembers_SpreadTheDuties()
+    public void Select_AllMembers_SpreadsAssignmentsEvenly()
     {
-        var duties = _members.SelectMany(m => Monitors.Select(m, _members)).GroupBy(m => m).Select(g => g.Count())
+        var assignments = _members.SelectMany(m => Monitors.Select(m, _members)).GroupBy(m => m).Select(g => g.Count())
             .ToList();
-        Assert.True(duties.Count > 195, $"{duties.Count} of 200 nodes have assignments");
-        Assert.True(duties.Max() <= 24, $"one node has {duties.Max()} assignments; the mean is 8");
+        Assert.True(assignments.Count > 195, $"{assignments.Count} of 200 nodes have assignments");
+        Assert.True(assignments.Max() <= 24, $"one node has {assignments.Max()} assignments; the mean is 8");
     }
 }

@@ -7,119 +7,119 @@ public sealed class LivenessStateTests
 {
     private static readonly NodeId[] _ids = [.. Enumerable.Range(0, 12).Select(i => NodeId.FromPublicKey([(byte)i]))];
     private static readonly NodeId _self = _ids[0], _subject = _ids[1];
-    private static readonly NodeId[] _watchers = _ids[2..10];
+    private static readonly NodeId[] _monitors = _ids[2..10];
 
     private readonly LivenessState _state = new(_self, startedMs: 1000);
 
-    private long? Absent => _state.GetAbsentSinceMs(_subject, _watchers);
+    private long? AbsentSinceMs => _state.GetAbsentSinceMs(_subject, _monitors);
 
-    private void Down(int watcher, long sinceMs, long castMs) =>
-        _state.AddObservation(_watchers[watcher], _subject, down: true, sinceMs, castMs);
+    private void VoteDown(int monitor, long sinceMs, long castMs) =>
+        _state.AddObservation(_monitors[monitor], _subject, down: true, sinceMs, castMs);
 
     [Fact]
-    public void AbsentSince_WithTwoVotesOfEight_IsPresent()
+    public void AbsentSince_WithTwoVotesOfEight_IsNull()
     {
-        Down(0, 5000, 8000);
-        Down(1, 5000, 8000);
-        Assert.Null(Absent);
+        VoteDown(0, 5000, 8000);
+        VoteDown(1, 5000, 8000);
+        Assert.Null(AbsentSinceMs);
     }
 
     [Fact]
-    public void AbsentSince_WithThreeVotes_IsSinceTheThird()
+    public void AbsentSince_WithThreeVotes_IsThirdEarliestTime()
     {
-        Down(0, 5000, 8000);
-        Down(1, 6000, 8000);
-        Down(2, 7000, 8000);
-        Assert.Equal(7000, Absent);
-        Down(3, 6500, 9000);
-        Assert.Equal(6500, Absent);
+        VoteDown(0, 5000, 8000);
+        VoteDown(1, 6000, 8000);
+        VoteDown(2, 7000, 8000);
+        Assert.Equal(7000, AbsentSinceMs);
+        VoteDown(3, 6500, 9000);
+        Assert.Equal(6500, AbsentSinceMs);
     }
 
     [Fact]
-    public void AbsentSince_OfNodesThatAreNoMonitors_CountsNothing()
+    public void AbsentSince_IgnoresVotesFromNonMonitors()
     {
         for (var i = 0; i < 8; i++)
             _state.AddObservation(NodeId.FromPublicKey([100, (byte)i]), _subject, down: true, 5000, 8000);
-        Assert.Null(Absent);
+        Assert.Null(AbsentSinceMs);
     }
 
     [Fact]
-    public void AbsentSince_OnceTheNodeWasHeardLater_IsPresent()
+    public void AbsentSince_AfterLaterHeartbeat_IsNull()
     {
-        for (var i = 0; i < 8; i++) Down(i, 5000, 8000);
-        Assert.NotNull(Absent);
+        for (var i = 0; i < 8; i++) VoteDown(i, 5000, 8000);
+        Assert.NotNull(AbsentSinceMs);
         _state.MarkAlive(_subject, 8000);
-        Assert.Null(Absent);
+        Assert.Null(AbsentSinceMs);
         _state.MarkAlive(_subject, 100);
-        Assert.Null(Absent);
+        Assert.Null(AbsentSinceMs);
     }
 
     [Fact]
-    public void AbsentSince_AfterOneTookItsWordBack_StillHearsTheOthers()
+    public void AbsentSince_AfterOneRetraction_CountsRemainingVotes()
     {
-        for (var i = 0; i < 5; i++) Down(i, 5000, 8000);
-        _state.AddObservation(_watchers[0], _subject, down: false, 9000, 9000);
-        Assert.Equal(5000, Absent);
-        _state.AddObservation(_watchers[1], _subject, down: false, 9000, 9000);
-        _state.RemoveObservation(_watchers[2], _subject);
-        Assert.Null(Absent);
+        for (var i = 0; i < 5; i++) VoteDown(i, 5000, 8000);
+        _state.AddObservation(_monitors[0], _subject, down: false, 9000, 9000);
+        Assert.Equal(5000, AbsentSinceMs);
+        _state.AddObservation(_monitors[1], _subject, down: false, 9000, 9000);
+        _state.RemoveObservation(_monitors[2], _subject);
+        Assert.Null(AbsentSinceMs);
     }
 
     [Fact]
-    public void AbsentSince_WithOwnSilence_CountsOneVoteOfItsOwn()
+    public void AbsentSince_LocallyObservedSilence_CountsAsOneVote()
     {
         _state.MarkAlive(_subject, 4000);
-        Down(0, 4500, 8000);
-        Down(1, 4600, 8000);
-        Assert.Null(Absent);
+        VoteDown(0, 4500, 8000);
+        VoteDown(1, 4600, 8000);
+        Assert.Null(AbsentSinceMs);
         _state.SetSilent(_subject, true);
-        Assert.Equal(4600, Absent);
+        Assert.Equal(4600, AbsentSinceMs);
         _state.SetSilent(_subject, false);
-        Assert.Null(Absent);
+        Assert.Null(AbsentSinceMs);
     }
 
     [Fact]
-    public void AbsentSince_WhenMostMonitorsAreGoneThemselves_NeedsFewerVotes()
+    public void AbsentSince_WhenMostMonitorsAreSilent_NeedsFewerVotes()
     {
-        Down(0, 5000, 8000);
-        for (var i = 1; i < 8; i++) _state.SetSilent(_watchers[i], true);
-        Assert.Equal(5000, Absent);
+        VoteDown(0, 5000, 8000);
+        for (var i = 1; i < 8; i++) _state.SetSilent(_monitors[i], true);
+        Assert.Equal(5000, AbsentSinceMs);
     }
 
     [Fact]
-    public void AbsentSince_WhenOthersSawTheMonitorsGo_NeedsFewerVotes()
+    public void AbsentSince_WhenMonitorsAreReportedDown_NeedsFewerVotes()
     {
-        Down(0, 5000, 8000);
-        Down(1, 5000, 8000);
+        VoteDown(0, 5000, 8000);
+        VoteDown(1, 5000, 8000);
         for (var i = 2; i < 8; i++)
-            foreach (var voter in new[] { _watchers[0], _watchers[1], _ids[11] })
-                _state.AddObservation(voter, _watchers[i], down: true, 5000, 8000);
-        Assert.Equal(5000, Absent);
+            foreach (var voter in new[] { _monitors[0], _monitors[1], _ids[11] })
+                _state.AddObservation(voter, _monitors[i], down: true, 5000, 8000);
+        Assert.Equal(5000, AbsentSinceMs);
     }
 
     /// <summary>Each dead node has only one live monitor, so waiting for the other's vote would never end.</summary>
     [Fact]
-    public void AbsentSince_OfTwoThatDiedAndMonitorEachOther_NeedsNoVoteOfTheOther()
+    public void AbsentSince_DeadNodesMonitoringEachOther_NeedNoMutualVote()
     {
-        for (var i = 0; i < 6; i++) _state.SetSilent(_watchers[i], true);
-        Down(7, 5000, 8000);
-        Assert.Null(Absent);
-        _state.AddObservation(_ids[11], _watchers[6], down: true, 5000, 8000);
-        Assert.Equal(5000, Absent);
+        for (var i = 0; i < 6; i++) _state.SetSilent(_monitors[i], true);
+        VoteDown(7, 5000, 8000);
+        Assert.Null(AbsentSinceMs);
+        _state.AddObservation(_ids[11], _monitors[6], down: true, 5000, 8000);
+        Assert.Equal(5000, AbsentSinceMs);
         // A wrongly suspected node refutes the suspicion and regains its vote.
-        _state.MarkAlive(_watchers[6], 8001);
-        Assert.Null(Absent);
+        _state.MarkAlive(_monitors[6], 8001);
+        Assert.Null(AbsentSinceMs);
     }
 
     [Fact]
-    public void AbsentSince_OfItself_IsNever()
+    public void AbsentSince_ForSelf_IsNull()
     {
-        foreach (var watcher in _watchers) _state.AddObservation(watcher, _self, down: true, 5000, 8000);
-        Assert.Null(_state.GetAbsentSinceMs(_self, _watchers));
+        foreach (var monitor in _monitors) _state.AddObservation(monitor, _self, down: true, 5000, 8000);
+        Assert.Null(_state.GetAbsentSinceMs(_self, _monitors));
     }
 
     [Fact]
-    public void AbsentSince_InANetworkOfTwo_IsTheOneVote()
+    public void AbsentSince_InTwoNodeNetwork_NeedsOneVote()
     {
         _state.SetSilent(_subject, true);
         Assert.Equal(1000, _state.GetAbsentSinceMs(_subject, [_self]));

@@ -20,14 +20,14 @@ public sealed class LocalHealthTests
     [InlineData(1_000, 1)]
     [InlineData(5_000, 2)]
     [InlineData(600_000, 8)]
-    public void Lagged_CountsByHowLate(long byMs, int score)
+    public void OnLag_RaisesScoreWithDelay(long byMs, int score)
     {
         _health.OnLag(byMs, _now, _timings);
         Assert.Equal(score, _health.GetScore(_now, _timings));
     }
 
     [Fact]
-    public void Score_FadesByOneInEachProbePeriod_AndSaysWhen()
+    public void Score_DropsByOnePerProbePeriod_AndReportsNextDueTime()
     {
         _health.OnLag(5_000, _now, _timings);
         Assert.Equal(_now.MonotonicMs + _timings.ProbeMs, _health.GetNextDueMs(_now, _timings));
@@ -38,7 +38,7 @@ public sealed class LocalHealthTests
     }
 
     [Fact]
-    public void Heard_LessThanHalf_MakesItSickAfterTwoPeriods_AndHearingAgainHealsIt()
+    public void UpdateResponding_LessThanHalf_DegradesAfterTwoPeriods_ThenRecovers()
     {
         _health.UpdateResponding(3, 8, _now, _timings);
         Assert.Equal(1, _health.GetScore(_now, _timings));
@@ -53,7 +53,7 @@ public sealed class LocalHealthTests
     [InlineData(4, 8)]
     [InlineData(0, 3)]
     [InlineData(0, 0)]
-    public void Heard_HalfOrOfFew_IsNoEvidence(int reached, int watched)
+    public void UpdateResponding_HalfOrTooFewSubjects_KeepsScoreAtZero(int reached, int watched)
     {
         _health.UpdateResponding(reached, watched, _now, _timings);
         Assert.Equal(0, _health.GetScore(_now.Plus(9 * _timings.ProbeMs), _timings));
@@ -61,55 +61,55 @@ public sealed class LocalHealthTests
 
     /// <summary>A lagging node reports why it is degraded, and reports no peer as down until it recovers.</summary>
     [Fact]
-    public void Core_ThatLags_AccusesNobody_UntilItIsWellAgain()
+    public void LaggingCore_CastsNoDownVotes_UntilItRecovers()
     {
-        var (bench, heard) = Monitor();
-        Assert.Equal(0, Accusations(bench, heard, seconds: 2, lagMs: 0));
+        var (bench, heard) = CreateMonitor();
+        Assert.Equal(0, CountDownVotes(bench, heard, seconds: 2, lagMs: 0));
 
-        Assert.Equal(0, Accusations(bench, heard, seconds: 8, lagMs: 6_000));
+        Assert.Equal(0, CountDownVotes(bench, heard, seconds: 8, lagMs: 6_000));
         Assert.Contains("6000 ms late", bench.Core.DegradedReason, StringComparison.Ordinal);
 
-        Assert.Equal(1, Accusations(bench, heard, seconds: 18, lagMs: 0));
+        Assert.Equal(1, CountDownVotes(bench, heard, seconds: 18, lagMs: 0));
         Assert.Null(bench.Core.DegradedReason);
     }
 
     /// <summary>A longer timeout does not retract a down vote; only hearing from the node does.</summary>
     [Fact]
-    public void Core_ThatBecomesSick_DoesNotTakeItsWordBack()
+    public void DegradedCore_DoesNotRetractDownVote()
     {
-        var (bench, heard) = Monitor();
-        Assert.Equal(1, Observations(bench, heard, seconds: 8, lagMs: 0, down: true));
+        var (bench, heard) = CreateMonitor();
+        Assert.Equal(1, CountObservations(bench, heard, seconds: 8, lagMs: 0, down: true));
 
-        Assert.Equal(0, Observations(bench, heard, seconds: 4, lagMs: 6_000, down: false));
+        Assert.Equal(0, CountObservations(bench, heard, seconds: 4, lagMs: 6_000, down: false));
 
-        var back = bench.Linked(3);
+        var back = bench.OpenLink(3);
         bench.Frame(back, new V1.Frame { Ping = new V1.Ping { Nonce = 1 } });
-        Assert.Equal(1, Observations(bench, heard, seconds: 1, lagMs: 0, down: false));
+        Assert.Equal(1, CountObservations(bench, heard, seconds: 1, lagMs: 0, down: false));
     }
 
     /// <summary>Creates a core that monitors node 3 and has a link to node 2.</summary>
-    private static (CoreBench Bench, SessionId Heard) Monitor()
+    private static (CoreBench Bench, SessionId Heard) CreateMonitor()
     {
         var bench = new CoreBench();
         bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription(
             [(IPAddress.Parse("10.9.9.9"), 7000, 7001)], "", "", false, "test", 0)));
-        var heard = bench.Linked(2);
-        bench.Linked(3);
-        bench.Frame(heard, CoreBench.Push(bench.NodeRecord(3, 1, CoreBench.AddressOf(3))));
+        var heard = bench.OpenLink(2);
+        bench.OpenLink(3);
+        bench.Frame(heard, CoreBench.Push(bench.NodeRecord(3, 1, CoreBench.GetPeerAddress(3))));
         return (bench, heard);
     }
 
-    private static int Accusations(CoreBench bench, SessionId heard, int seconds, long lagMs) =>
-        Observations(bench, heard, seconds, lagMs, down: true);
+    private static int CountDownVotes(CoreBench bench, SessionId heard, int seconds, long lagMs) =>
+        CountObservations(bench, heard, seconds, lagMs, down: true);
 
     /// <summary>Counts this node's observations while node 2 sends heartbeats and node 3 stays silent.</summary>
-    private static int Observations(CoreBench bench, SessionId heard, int seconds, long lagMs, bool down)
+    private static int CountObservations(CoreBench bench, SessionId heard, int seconds, long lagMs, bool down)
     {
         List<CoreOutput> outputs = [];
         for (var second = 0; second < seconds; second++)
         {
             if (lagMs > 0) outputs.AddRange(bench.Handle(new CoreInput.Lagged(lagMs)));
-            var record = bench.NodeRecord(2, (ulong)bench.Now.MonotonicMs, CoreBench.AddressOf(2));
+            var record = bench.NodeRecord(2, (ulong)bench.Now.MonotonicMs, CoreBench.GetPeerAddress(2));
             outputs.AddRange(bench.Frame(heard, CoreBench.Push(record)));
             outputs.AddRange(bench.Ticks(1000));
         }

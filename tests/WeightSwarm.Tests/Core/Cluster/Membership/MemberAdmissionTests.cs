@@ -12,7 +12,7 @@ public sealed class MemberAdmissionTests
     private static readonly Policy _open = Policy.Default;
     private static readonly Policy _private = Policy.Default with { Domains = DomainRule.Node };
 
-    private readonly MemberAdmission _census = new(SwarmFixture.Id(0));
+    private readonly MemberAdmission _admission = new(SwarmFixture.Id(0));
 
     [Theory]
     [InlineData("203.0.113.{0}", 8)]
@@ -22,102 +22,102 @@ public sealed class MemberAdmissionTests
     [InlineData("203.{0}.113.1", 200)]
     [InlineData("192.168.1.{0}", 200)]
     [InlineData("127.0.0.1", 200)]
-    public void Came_OfManyOfOneNetwork_AdmitsSoMany(string pattern, int admitted)
+    public void OnNodeRecord_ManyNodesInOneSubnet_AdmitsUpToLimit(string pattern, int admitted)
     {
-        _census.ApplyPolicy(_open);
+        _admission.ApplyPolicy(_open);
         for (var node = 1; node <= 200; node++)
-            Comes(node, string.Format(null, pattern, node), atMs: node);
-        Assert.Equal(admitted, Enumerable.Range(1, 200).Count(n => _census.IsAdmitted(SwarmFixture.Id(n))));
-        Assert.True(_census.IsAdmitted(SwarmFixture.Id(1)));
-        Assert.Equal(200 - admitted, _census.OverLimitCount);
+            Announce(node, string.Format(null, pattern, node), atMs: node);
+        Assert.Equal(admitted, Enumerable.Range(1, 200).Count(n => _admission.IsAdmitted(SwarmFixture.Id(n))));
+        Assert.True(_admission.IsAdmitted(SwarmFixture.Id(1)));
+        Assert.Equal(200 - admitted, _admission.OverLimitCount);
     }
 
     [Fact]
-    public void Came_InAPrivateNetwork_AdmitsEverybodyAndDoubtsNobody()
+    public void OnNodeRecord_InPrivateNetwork_AdmitsAllWithoutProbation()
     {
-        _census.ApplyPolicy(_private);
-        for (var node = 1; node <= 50; node++) Comes(node, $"203.0.113.{node}", atMs: node * Day);
-        Assert.Equal(0, _census.OverLimitCount);
-        Assert.All(Enumerable.Range(1, 50), node => Assert.Null(_census.GetProbationEndMs(SwarmFixture.Id(node))));
+        _admission.ApplyPolicy(_private);
+        for (var node = 1; node <= 50; node++) Announce(node, $"203.0.113.{node}", atMs: node * Day);
+        Assert.Equal(0, _admission.OverLimitCount);
+        Assert.All(Enumerable.Range(1, 50), node => Assert.Null(_admission.GetProbationEndMs(SwarmFixture.Id(node))));
     }
 
     [Fact]
-    public void Left_OfOneOfACrowd_LetsTheNextIn()
+    public void OnLeft_InFullSubnet_AdmitsNextNode()
     {
-        _census.ApplyPolicy(_open);
-        for (var node = 1; node <= 10; node++) Comes(node, $"203.0.113.{node}", atMs: node);
-        Assert.Equal([SwarmFixture.Id(9)], _census.OnLeft(SwarmFixture.Id(3)));
-        Assert.False(_census.IsAdmitted(SwarmFixture.Id(10)));
-        Comes(3, "203.0.113.3", atMs: 20);
-        Assert.False(_census.IsAdmitted(SwarmFixture.Id(3)));
+        _admission.ApplyPolicy(_open);
+        for (var node = 1; node <= 10; node++) Announce(node, $"203.0.113.{node}", atMs: node);
+        Assert.Equal([SwarmFixture.Id(9)], _admission.OnLeft(SwarmFixture.Id(3)));
+        Assert.False(_admission.IsAdmitted(SwarmFixture.Id(10)));
+        Announce(3, "203.0.113.3", atMs: 20);
+        Assert.False(_admission.IsAdmitted(SwarmFixture.Id(3)));
     }
 
     [Fact]
-    public void Came_WithAnotherAddress_MovesToItsNetwork()
+    public void OnNodeRecord_WithNewAddress_MovesNodeToNewSubnet()
     {
-        _census.ApplyPolicy(_open);
-        for (var node = 1; node <= 9; node++) Comes(node, $"203.0.113.{node}", atMs: node);
-        Comes(9, "198.51.100.9", atMs: 10);
-        Assert.True(_census.IsAdmitted(SwarmFixture.Id(9)));
-        Comes(1, "198.51.100.1", atMs: 11);
-        Comes(10, "203.0.113.10", atMs: 12);
-        Assert.True(_census.IsAdmitted(SwarmFixture.Id(10)));
+        _admission.ApplyPolicy(_open);
+        for (var node = 1; node <= 9; node++) Announce(node, $"203.0.113.{node}", atMs: node);
+        Announce(9, "198.51.100.9", atMs: 10);
+        Assert.True(_admission.IsAdmitted(SwarmFixture.Id(9)));
+        Announce(1, "198.51.100.1", atMs: 11);
+        Announce(10, "203.0.113.10", atMs: 12);
+        Assert.True(_admission.IsAdmitted(SwarmFixture.Id(10)));
     }
 
     /// <summary>
     /// Nodes known from earlier runs take priority over newcomers, in whatever order their records arrive.
     /// </summary>
     [Fact]
-    public void Rule_AfterTheMembers_AdmitsThoseKnownLongest()
+    public void ApplyPolicy_AfterNodeRecords_AdmitsLongestKnownNodes()
     {
-        for (var node = 1; node <= 8; node++) _census.RestoreFirstSeen(SwarmFixture.Id(100 + node), -node * Day);
-        for (var node = 1; node <= 8; node++) Comes(node, $"203.0.113.{node}", atMs: 1);
-        for (var node = 101; node <= 108; node++) Comes(node, $"203.0.113.{node}", atMs: 2);
-        _census.ApplyPolicy(_open);
-        Assert.All(Enumerable.Range(101, 8), node => Assert.True(_census.IsAdmitted(SwarmFixture.Id(node))));
-        Assert.All(Enumerable.Range(1, 8), node => Assert.False(_census.IsAdmitted(SwarmFixture.Id(node))));
+        for (var node = 1; node <= 8; node++) _admission.RestoreFirstSeen(SwarmFixture.Id(100 + node), -node * Day);
+        for (var node = 1; node <= 8; node++) Announce(node, $"203.0.113.{node}", atMs: 1);
+        for (var node = 101; node <= 108; node++) Announce(node, $"203.0.113.{node}", atMs: 2);
+        _admission.ApplyPolicy(_open);
+        Assert.All(Enumerable.Range(101, 8), node => Assert.True(_admission.IsAdmitted(SwarmFixture.Id(node))));
+        Assert.All(Enumerable.Range(1, 8), node => Assert.False(_admission.IsAdmitted(SwarmFixture.Id(node))));
     }
 
     [Fact]
-    public void YoungUntil_OfOneWhoCameAfterTheFirstDay_IsThreeWeeksAfterThat()
+    public void Probation_NodeSeenAfterFirstDay_LastsThreeWeeks()
     {
-        _census.ApplyPolicy(_open);
-        Comes(1, "203.0.113.1", atMs: 0);
-        Comes(2, "203.0.114.1", atMs: Day);
-        Comes(3, "203.0.115.1", atMs: Day + 1);
-        Assert.Null(_census.GetProbationEndMs(SwarmFixture.Id(0)));
-        Assert.Null(_census.GetProbationEndMs(SwarmFixture.Id(1)));
-        Assert.Null(_census.GetProbationEndMs(SwarmFixture.Id(2)));
-        Assert.Equal(22 * Day + 1, _census.GetProbationEndMs(SwarmFixture.Id(3)));
+        _admission.ApplyPolicy(_open);
+        Announce(1, "203.0.113.1", atMs: 0);
+        Announce(2, "203.0.114.1", atMs: Day);
+        Announce(3, "203.0.115.1", atMs: Day + 1);
+        Assert.Null(_admission.GetProbationEndMs(SwarmFixture.Id(0)));
+        Assert.Null(_admission.GetProbationEndMs(SwarmFixture.Id(1)));
+        Assert.Null(_admission.GetProbationEndMs(SwarmFixture.Id(2)));
+        Assert.Equal(22 * Day + 1, _admission.GetProbationEndMs(SwarmFixture.Id(3)));
     }
 
     [Fact]
-    public void YoungUntil_OfOneWhoLeftAndCameBack_CountsFromTheFirstTime()
+    public void Probation_NodeThatRejoins_CountsFromFirstSeen()
     {
-        _census.ApplyPolicy(_open);
-        Comes(1, "203.0.113.1", atMs: 0);
-        Comes(2, "203.0.114.1", atMs: 2 * Day);
-        _census.OnLeft(SwarmFixture.Id(2));
-        Comes(2, "203.0.114.1", atMs: 9 * Day);
-        Assert.Equal(23 * Day, _census.GetProbationEndMs(SwarmFixture.Id(2)));
+        _admission.ApplyPolicy(_open);
+        Announce(1, "203.0.113.1", atMs: 0);
+        Announce(2, "203.0.114.1", atMs: 2 * Day);
+        _admission.OnLeft(SwarmFixture.Id(2));
+        Announce(2, "203.0.114.1", atMs: 9 * Day);
+        Assert.Equal(23 * Day, _admission.GetProbationEndMs(SwarmFixture.Id(2)));
     }
 
     [Fact]
-    public void YoungUntil_AfterARestart_IsWhatItWas()
+    public void Probation_AfterRestart_IsUnchanged()
     {
-        _census.RestoreFirstSeen(SwarmFixture.Id(0), -30 * Day);
-        _census.RestoreFirstSeen(SwarmFixture.Id(1), -2 * Day);
-        _census.RestoreFirstSeen(SwarmFixture.Id(2), -29 * Day - 1);
-        _census.ApplyPolicy(_open);
-        Comes(1, "203.0.113.1", atMs: 0);
-        Comes(2, "203.0.114.1", atMs: 0);
-        Comes(3, "203.0.115.1", atMs: 0);
-        Assert.Equal(19 * Day, _census.GetProbationEndMs(SwarmFixture.Id(1)));
-        Assert.Null(_census.GetProbationEndMs(SwarmFixture.Id(2)));
-        Assert.Equal(21 * Day, _census.GetProbationEndMs(SwarmFixture.Id(3)));
+        _admission.RestoreFirstSeen(SwarmFixture.Id(0), -30 * Day);
+        _admission.RestoreFirstSeen(SwarmFixture.Id(1), -2 * Day);
+        _admission.RestoreFirstSeen(SwarmFixture.Id(2), -29 * Day - 1);
+        _admission.ApplyPolicy(_open);
+        Announce(1, "203.0.113.1", atMs: 0);
+        Announce(2, "203.0.114.1", atMs: 0);
+        Announce(3, "203.0.115.1", atMs: 0);
+        Assert.Equal(19 * Day, _admission.GetProbationEndMs(SwarmFixture.Id(1)));
+        Assert.Null(_admission.GetProbationEndMs(SwarmFixture.Id(2)));
+        Assert.Equal(21 * Day, _admission.GetProbationEndMs(SwarmFixture.Id(3)));
     }
 
-    private void Comes(int node, string address, long atMs) =>
-        _census.OnNodeRecord(
+    private void Announce(int node, string address, long atMs) =>
+        _admission.OnNodeRecord(
             SwarmFixture.Id(node), [IPAddress.Parse(address)], new Instant(atMs, 1_800_000_000_000 + atMs));
 }

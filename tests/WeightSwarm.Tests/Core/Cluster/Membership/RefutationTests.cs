@@ -19,13 +19,13 @@ public sealed class RefutationTests
 
     public RefutationTests()
     {
-        _link = _bench.Linked(2);
+        _link = _bench.OpenLink(2);
         foreach (var node in (int[])[.. _monitors, 9])
-            _bench.Frame(_link, CoreBench.Push(_bench.NodeRecord(node, 1, CoreBench.AddressOf(node))));
+            _bench.Frame(_link, CoreBench.Push(_bench.NodeRecord(node, 1, CoreBench.GetPeerAddress(node))));
         _bench.Ticks(1_000);
     }
 
-    private Record Down(int monitor, long issuedMs) => TestRecords.Of(
+    private Record CreateDownVote(int monitor, long issuedMs) => TestRecords.CreateSigned(
         new SimKey(7, monitor), RecordKind.Observation, _subject.Hash.ToArray(),
         new V1.Observation { Down = true, SinceMs = (ulong)issuedMs - 100 }, 30_000, (ulong)issuedMs, issuedMs);
 
@@ -36,31 +36,31 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void Votes_ThatComeAfterTheDenialOfThem_DoNotCount()
+    public void Votes_ArrivingAfterTheirRefutation_DoNotCount()
     {
         var cast = _bench.Now.UnixMs;
         _bench.Wait(Timings.Drill.ProbeMs / 2);
         Push(_bench.NodeRecord(9, 2));
-        foreach (var monitor in _monitors) Push(Down(monitor, cast + 10));
+        foreach (var monitor in _monitors) Push(CreateDownVote(monitor, cast + 10));
         Assert.Null(_bench.Core.GetAbsentSinceMs(_subject));
     }
 
     [Fact]
-    public void Votes_ThatAreNewerThanTheLastWord_Count()
+    public void Votes_NewerThanLastNodeRecord_Count()
     {
         Push(_bench.NodeRecord(9, 2));
-        foreach (var monitor in _monitors) Push(Down(monitor, _bench.Now.UnixMs));
+        foreach (var monitor in _monitors) Push(CreateDownVote(monitor, _bench.Now.UnixMs));
         Assert.NotNull(_bench.Core.GetAbsentSinceMs(_subject));
     }
 
     /// <summary>Otherwise a node whose clock is ahead would count as alive for minutes after it died.</summary>
     [Fact]
-    public void Votes_ThatAreMuchOlderThanTheLastWordByTheirClocks_Count()
+    public void Votes_TimestampedLongBeforeLastNodeRecord_Count()
     {
         var cast = _bench.Now.UnixMs;
         _bench.Wait(Timings.Drill.ProbeMs);
         Push(_bench.NodeRecord(9, 2));
-        foreach (var monitor in _monitors) Push(Down(monitor, cast));
+        foreach (var monitor in _monitors) Push(CreateDownVote(monitor, cast));
         Assert.NotNull(_bench.Core.GetAbsentSinceMs(_subject));
     }
 }

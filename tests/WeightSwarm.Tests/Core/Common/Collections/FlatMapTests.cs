@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Core.Common.Collections;
 public sealed class FlatMapTests
 {
     /// <summary>A key with a constant hash code, so that lookups depend on equality alone.</summary>
-    private readonly record struct Clashing(int Number)
+    private readonly record struct CollidingKey(int Number)
     {
         public override int GetHashCode() => 7;
     }
@@ -15,15 +15,15 @@ public sealed class FlatMapTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void FlatMap_UnderRandomChanges_AgreesWithADictionary(ulong seed) =>
-        AgreesWithADictionary(seed, static number => number);
+    public void FlatMap_UnderRandomChanges_MatchesDictionary(ulong seed) =>
+        AssertMatchesDictionary(seed, static number => number);
 
     [Fact]
-    public void FlatMap_OfKeysThatClash_AgreesWithADictionary() =>
-        AgreesWithADictionary(4, static number => new Clashing(number));
+    public void FlatMap_WithCollidingKeys_MatchesDictionary() =>
+        AssertMatchesDictionary(4, static number => new CollidingKey(number));
 
     [Fact]
-    public void RemoveWhere_ACondition_SeesEachOnceAndLeavesTheRest()
+    public void RemoveWhere_VisitsEachEntryOnce_AndKeepsNonMatching()
     {
         var map = new FlatMap<int, int>(salt: 5);
         for (var key = 0; key < 1000; key++) map.GetOrAddRef(key) = key;
@@ -41,7 +41,7 @@ public sealed class FlatMapTests
         return true;
     }
 
-    private static void AgreesWithADictionary<TKey>(ulong seed, Func<int, TKey> keyOf)
+    private static void AssertMatchesDictionary<TKey>(ulong seed, Func<int, TKey> createKey)
         where TKey : struct, IEquatable<TKey>
     {
         var random = new SplitMix64(seed);
@@ -49,10 +49,10 @@ public sealed class FlatMapTests
         var model = new Dictionary<TKey, long>();
         for (var step = 0; step < 20_000; step++)
         {
-            var key = keyOf((int)random.NextBelow(300));
+            var key = createKey((int)random.NextBelow(300));
             if (random.NextBelow(3) == 0) Assert.Equal(model.Remove(key), map.Remove(key));
             else map.GetOrAddRef(key) = model[key] = step;
-            var other = keyOf((int)random.NextBelow(300));
+            var other = createKey((int)random.NextBelow(300));
             Assert.Equal(model.TryGetValue(other, out var expected), map.TryGetValue(other, out var found));
             Assert.Equal((expected, model.Count), (found, map.Count));
             Assert.Equal(expected, map.Find(other));

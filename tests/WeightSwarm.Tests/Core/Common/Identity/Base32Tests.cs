@@ -15,14 +15,14 @@ public sealed class Base32Tests
     [InlineData("foob", "mzxw6yq")]
     [InlineData("fooba", "mzxw6ytb")]
     [InlineData("foobar", "mzxw6ytboi")]
-    public void Encode_OfTheRfcsVectors_IsWhatTheRfcSays(string text, string encoded)
+    public void Encode_MatchesRfcVectors(string text, string encoded)
     {
         var bytes = Encoding.ASCII.GetBytes(text);
         Assert.Equal(encoded, Base32.Encode(bytes));
-        Assert.True(Base32.TryDecode(encoded, out var back));
-        Assert.Equal(bytes, back);
-        Assert.True(Base32.TryDecode(encoded.ToUpperInvariant(), out back));
-        Assert.Equal(bytes, back);
+        Assert.True(Base32.TryDecode(encoded, out var decoded));
+        Assert.Equal(bytes, decoded);
+        Assert.True(Base32.TryDecode(encoded.ToUpperInvariant(), out decoded));
+        Assert.Equal(bytes, decoded);
     }
 
     [Theory]
@@ -32,9 +32,9 @@ public sealed class Base32Tests
     [InlineData("m1")]
     [InlineData("my======")]
     [InlineData("mé")]
-    public void TryDecode_WhatNoBytesEncodeTo_SaysNo(string text) => Assert.False(Base32.TryDecode(text, out _));
+    public void TryDecode_InvalidEncoding_ReturnsFalse(string text) => Assert.False(Base32.TryDecode(text, out _));
 
     [Property]
-    public bool TryDecode_AfterEncode_GivesTheSameBytes(byte[] bytes) =>
-        Base32.TryDecode(Base32.Encode(bytes), out var back) && back.AsSpan().SequenceEqual(bytes);
+    public bool TryDecode_AfterEncode_RoundTrips(byte[] bytes) =>
+        Base32.TryDecode(Base32.Encode(bytes), out var decoded) && decoded.AsSpan().SequenceEqual(bytes);
 }

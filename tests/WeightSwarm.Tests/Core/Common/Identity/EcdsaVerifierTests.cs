@@ -10,7 +10,7 @@ public sealed class EcdsaVerifierTests
     private readonly EcdsaVerifier _verifier = new();
 
     [Fact]
-    public void Verify_ARightSignature_SaysYesAndAnythingElseNo()
+    public void Verify_AcceptsOnlyValidSignature()
     {
         using var key = new EcdsaKey();
         var signature = key.Sign("data"u8);
@@ -24,19 +24,19 @@ public sealed class EcdsaVerifierTests
     }
 
     [Fact]
-    public void Verify_AKeyOfAnotherCurve_SaysNo()
+    public void Verify_KeyOnAnotherCurve_ReturnsFalse()
     {
         using var key = new EcdsaKey(ECCurve.NamedCurves.brainpoolP256r1);
         Assert.False(_verifier.Verify(key.PublicKey, "data"u8, key.Sign("data"u8)));
     }
 
     [Fact]
-    public void NodeId_AsText_IsReadBack()
+    public void NodeId_AsText_RoundTrips()
     {
         var id = NodeId.FromPublicKey("key"u8);
         Assert.Equal(52, id.ToString().Length);
-        Assert.True(NodeId.TryParse(id.ToString(), out var back));
-        Assert.Equal(id, back);
+        Assert.True(NodeId.TryParse(id.ToString(), out var parsed));
+        Assert.Equal(id, parsed);
         Assert.False(NodeId.TryParse(id.ToString()[1..], out _));
         Assert.Equal(Hash256.Compute("key"u8), id.Hash);
         Assert.StartsWith(id.ShortId, id.ToString(), StringComparison.Ordinal);

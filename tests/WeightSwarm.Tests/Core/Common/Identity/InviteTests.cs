@@ -11,7 +11,7 @@ public sealed class InviteTests
         [new IPEndPoint(IPAddress.Parse("203.0.113.7"), 7000), new IPEndPoint(IPAddress.Parse("2001:db8::1"), 65535)]);
 
     [Fact]
-    public void Parse_OfItsOwnText_GivesTheSameInvite()
+    public void Parse_AfterToString_RoundTrips()
     {
         var invite = Invite.Parse($"  {Sample}\n", out var problem);
         Assert.Equal("", problem);
@@ -20,7 +20,7 @@ public sealed class InviteTests
     }
 
     [Fact]
-    public void Parse_OfUpperCase_GivesTheSameInvite() =>
+    public void Parse_UpperCase_GivesSameInvite() =>
         Assert.Equal(Sample.Network, Invite.Parse(Sample.ToString().ToUpperInvariant(), out _)!.Network);
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class InviteTests
     [InlineData("<{0}>")]
     [InlineData("```\n{0}\n```")]
     [InlineData("Join with wsw1 and what follows: '{0}', and tell me whether it works!")]
-    public void Parse_OfWhatPeopleCopy_FindsTheInvite(string around)
+    public void Parse_PastedWithSurroundingText_FindsInvite(string around)
     {
         var text = Sample.ToString();
         string[] forms =
@@ -54,7 +54,7 @@ public sealed class InviteTests
     }
 
     [Fact]
-    public void Parse_WithAnyOneCharacterMistyped_SaysNoAndWhy()
+    public void Parse_AnySingleTypo_FailsWithReason()
     {
         var text = Sample.ToString();
         for (var at = 0; at < text.Length; at++)
@@ -66,7 +66,7 @@ public sealed class InviteTests
     }
 
     [Fact]
-    public void Parse_WithAPieceMissing_SaysNoAndWhy()
+    public void Parse_Truncated_FailsWithReason()
     {
         var text = Sample.ToString();
         for (var length = 0; length < text.Length; length++)
@@ -77,7 +77,7 @@ public sealed class InviteTests
     }
 
     [Fact]
-    public void Parse_WithARightChecksumOverAWrongAddress_SaysNo()
+    public void Parse_InvalidAddressWithValidChecksum_Fails()
     {
         byte[] body = [.. new byte[32], 1, 5, 1, 2, 3, 4, 5, 0, 80];
         var text = "wsw1" + Base32.Encode([.. body, .. Hash256.Compute(body).ToArray()[..4]]);
@@ -86,5 +86,5 @@ public sealed class InviteTests
     }
 
     [Fact]
-    public void Parse_OfAVeryLongText_SaysNo() => Assert.Null(Invite.Parse("wsw1" + new string('a', 100_000), out _));
+    public void Parse_VeryLongText_Fails() => Assert.Null(Invite.Parse("wsw1" + new string('a', 100_000), out _));
 }

@@ -25,11 +25,11 @@ public class FileGlobTests
     [InlineData("a*b*c", "aXbXbXc", true)]
     [InlineData("a*b*c", "aXbXbXd", false)]
     [InlineData("/a", "a", false)]
-    public void Matches_Path_AsItIsWritten(string pattern, string path, bool expected) =>
+    public void Matches_FollowsGlobRules(string pattern, string path, bool expected) =>
         Assert.Equal(expected, new FileGlob(pattern).Matches(path));
 
     [Fact]
-    public void Matches_PatternMadeToBeSlow_Ends()
+    public void Matches_PathologicalPattern_Terminates()
     {
         var segments = string.Concat(Enumerable.Repeat("**/*a*a*a*/", 90)) + "b";
         var path = string.Concat(Enumerable.Repeat("aaaaaaaa/", 63)) + "c";
@@ -40,6 +40,6 @@ public class FileGlobTests
     [Theory]
     [InlineData("")]
     [InlineData(null)]
-    public void Pattern_EmptyOrTooLong_IsRefused(string? pattern) =>
+    public void Pattern_EmptyOrTooLong_IsRejected(string? pattern) =>
         Assert.Throws<ArgumentException>(() => new FileGlob(pattern ?? new string('a', 1025)));
 }

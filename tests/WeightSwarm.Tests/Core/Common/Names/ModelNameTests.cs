@@ -10,7 +10,7 @@ public sealed class ModelNameTests
     [InlineData("meta-llama/Llama-3.1-8B")]
     [InlineData("a/b")]
     [InlineData("A_b.c-d/0.x_y")]
-    public void Parse_GoodName_KeepsItsSpelling(string text)
+    public void Parse_ValidName_KeepsSpelling(string text)
     {
         var name = ModelName.Parse(text, out var reason);
         Assert.True(name is not null, reason);
@@ -31,10 +31,10 @@ public sealed class ModelNameTests
     [InlineData("-a/b", "starts or ends")]
     [InlineData("a/b-", "starts or ends")]
     [InlineData("a/b.git", "'.git'")]
-    public void Parse_BadName_SaysWhatIsWrong(string text, string because)
+    public void Parse_InvalidName_ReportsReason(string text, string expectedReason)
     {
         Assert.Null(ModelName.Parse(text, out var reason));
-        Assert.Contains(because, reason, StringComparison.Ordinal);
+        Assert.Contains(expectedReason, reason, StringComparison.Ordinal);
         Assert.Contains("ORG/MODEL", reason, StringComparison.Ordinal);
     }
 
@@ -47,7 +47,7 @@ public sealed class ModelNameTests
     }
 
     [Fact]
-    public void TorrentName_Revision_IsTheCommitOrTheName()
+    public void GetTorrentName_IsCommitHashOrModelName()
     {
         var name = ModelName.Parse("org/model", out _)!;
         Assert.Equal(Commit, name.GetTorrentName(Commit));
@@ -62,6 +62,6 @@ public sealed class ModelNameTests
     [InlineData("", false)]
     [InlineData("a b", false)]
     [InlineData("a\nb", false)]
-    public void RevisionFault_Revisions_AreChecked(string revision, bool good) =>
-        Assert.Equal(good, ModelName.ValidateRevision(revision) is null);
+    public void ValidateRevision_AcceptsOnlyValidRevisions(string revision, bool valid) =>
+        Assert.Equal(valid, ModelName.ValidateRevision(revision) is null);
 }

@@ -13,7 +13,7 @@ public sealed class ModelPathTests
     [InlineData("a/b c/d?e*f:g|h")]
     [InlineData("模型/β.safetensors")]
     [InlineData("x/.pad/y")]
-    public void Fault_GoodPath_IsNull(string path) => Assert.Null(ModelPath.Validate(path));
+    public void Validate_ValidPath_ReturnsNull(string path) => Assert.Null(ModelPath.Validate(path));
 
     [Theory]
     [InlineData("", "is empty")]
@@ -25,11 +25,11 @@ public sealed class ModelPathTests
     [InlineData("a\uFFFD", "not plain UTF-8")]
     [InlineData("a\uD800", "not plain UTF-8")]
     [InlineData(".Pad/x", ".pad")]
-    public void Fault_BadPath_SaysWhatIsWrong(string path, string because) =>
-        Assert.Contains(because, ModelPath.Validate(path)!, StringComparison.Ordinal);
+    public void Validate_InvalidPath_ReportsReason(string path, string expectedReason) =>
+        Assert.Contains(expectedReason, ModelPath.Validate(path)!, StringComparison.Ordinal);
 
     [Fact]
-    public void Fault_LongPath_IsBoundedInBytes()
+    public void Validate_LimitsLengthInBytes()
     {
         Assert.Null(ModelPath.ValidateSegment(new string('é', 120)));
         Assert.NotNull(ModelPath.ValidateSegment(new string('é', 121)));
@@ -38,16 +38,16 @@ public sealed class ModelPathTests
     }
 
     [Fact]
-    public void Compare_AnyPaths_IsTheOrderOfTheirSegmentsInUtf8()
+    public void Compare_OrdersByUtf8Segments()
     {
         string[] names = ["a", "a b", "a-", "a.x", "aa", "b", "é", "\uE000", "\uFFFC", "\U0001F600", "A", "~"];
         var paths = names.Concat(names.SelectMany(one => names.Select(other => $"{one}/{other}"))).ToArray();
         foreach (var left in paths)
             foreach (var right in paths)
-                Assert.Equal(Math.Sign(BySegments(left, right)), Math.Sign(ModelPath.Compare(left, right)));
+                Assert.Equal(Math.Sign(CompareBySegments(left, right)), Math.Sign(ModelPath.Compare(left, right)));
     }
 
-    private static int BySegments(string left, string right)
+    private static int CompareBySegments(string left, string right)
     {
         var (a, b) = (left.Split('/'), right.Split('/'));
         for (var i = 0; i < Math.Min(a.Length, b.Length); i++)

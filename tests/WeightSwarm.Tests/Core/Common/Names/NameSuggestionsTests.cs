@@ -15,9 +15,9 @@ public sealed class NameSuggestionsTests
     [InlineData("x")]
     [InlineData("")]
     [InlineData("bogus")]
-    public void Of_AMistypedName_IsTheNearestFirst(string typed, params string[] meant) =>
-        Assert.Equal(meant, NameSuggestions.Find(typed, _names));
+    public void Find_MistypedName_ReturnsClosestFirst(string typed, params string[] expected) =>
+        Assert.Equal(expected, NameSuggestions.Find(typed, _names));
 
     [Fact]
-    public void Question_OfNoName_IsNothing() => Assert.Empty(NameSuggestions.FormatQuestion([]));
+    public void FormatQuestion_WithoutNames_IsEmpty() => Assert.Empty(NameSuggestions.FormatQuestion([]));
 }

@@ -15,7 +15,7 @@ public sealed class CuratorRecordTests
     private readonly RecordSet _set = new(Network, Alice);
 
     [Fact]
-    public void Charter_WithCurators_SurvivesItsWayThroughARecord()
+    public void Charter_WithCurators_RoundTripsThroughRecord()
     {
         var curator = Curator(Alice, "org/", 5, 1L << 40);
         var charter = RecordBodies.MapCharter(Charter(Founder, Policy.Default, curator));
@@ -26,7 +26,7 @@ public sealed class CuratorRecordTests
     }
 
     [Fact]
-    public void Revoked_CuratorsEntriesLeaveTheSet_AndStayOut()
+    public void RevokedCurator_EntriesAreDropped_AndRejectedAfterwards()
     {
         Offer(Charter(Founder, 1, Policy.Default, Curator(Alice, "")));
         var (hers, founders) = (Entry(Alice, "org/model"), Entry(Founder, "org/model"));
@@ -38,13 +38,13 @@ public sealed class CuratorRecordTests
         Assert.NotNull(_set.Find(founders.Id));
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(hers, Now));
         // Backdating an entry to before the revocation does not help.
-        var backdated = Of(Alice, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
+        var backdated = CreateSigned(Alice, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
             RecordBodies.MapEntry(EntryValue("org/x")), Day, seq: 9, issuedMs: Now.UnixMs - Hour);
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(backdated, Now));
     }
 
     [Fact]
-    public void Narrowed_ScopeTakesOutWhatLiesOutside()
+    public void NarrowedScope_DropsEntriesOutsideIt()
     {
         Offer(Charter(Founder, 1, Policy.Default, Curator(Alice, "")));
         Offer(Entry(Alice, "org/model"));
@@ -53,60 +53,60 @@ public sealed class CuratorRecordTests
     }
 
     [Fact]
-    public void Proposals_OfOne_AreTheNewestSixteen_WhateverTheirOrder()
+    public void Proposals_KeepNewestSixteenPerProposer_InAnyArrivalOrder()
     {
-        const int made = Proposal.MaxPerProposer + 5;
-        var all = Enumerable.Range(1, made).Select(n => ProposalOf(Alice, n)).ToList();
+        const int total = Proposal.MaxPerProposer + 5;
+        var all = Enumerable.Range(1, total).Select(n => CreateProposal(Alice, n)).ToList();
         var other = new RecordSet(Network, Alice);
-        foreach (var record in all) Take(_set, record);
-        foreach (var record in Enumerable.Reverse(all)) Take(other, record);
+        foreach (var record in all) OfferAndTrim(_set, record);
+        foreach (var record in Enumerable.Reverse(all)) OfferAndTrim(other, record);
         var newest = all.Skip(5).Select(r => r.Id).Order().ToList();
         Assert.Equal(newest, _set.Records.Select(r => r.Id).Order());
         Assert.Equal(newest, other.Records.Select(r => r.Id).Order());
         Assert.Equal(Acceptance.Stale, _set.Offer(all[0], Now));
         // The limit applies per proposer.
-        Assert.Equal(Acceptance.Accepted, _set.Offer(ProposalOf(Bob, 1), Now));
+        Assert.Equal(Acceptance.Accepted, _set.Offer(CreateProposal(Bob, 1), Now));
     }
 
     [Fact]
-    public void Refusal_NeedsACuratorOfThatName()
+    public void Refusal_RequiresCuratorWithModelInScope()
     {
         Offer(Charter(Founder, 1, Policy.Default, Curator(Alice, "org/")));
-        Assert.Equal(Acceptance.Accepted, _set.Offer(RefusalOf(Alice, "org/model"), Now));
-        Assert.Equal(Acceptance.NotAuthorised, _set.Offer(RefusalOf(Alice, "else/model"), Now));
-        Assert.Equal(Acceptance.NotAuthorised, _set.Offer(RefusalOf(Bob, "org/model"), Now));
+        Assert.Equal(Acceptance.Accepted, _set.Offer(CreateRefusal(Alice, "org/model"), Now));
+        Assert.Equal(Acceptance.NotAuthorised, _set.Offer(CreateRefusal(Alice, "else/model"), Now));
+        Assert.Equal(Acceptance.NotAuthorised, _set.Offer(CreateRefusal(Bob, "org/model"), Now));
     }
 
     [Fact]
-    public void Proposal_ThatIsNoEntry_OrWithdrawn_IsMalformed()
+    public void Proposal_WithInvalidContentOrLifetime_IsRejected()
     {
         var entry = EntryValue("org/model");
         var subject = entry.ModelId.ToArray();
         Assert.Equal(Acceptance.Malformed, _set.Offer(
-            Of(Alice, RecordKind.Proposal, subject, new V1.Proposal { Note = "nothing" }), Now));
-        Assert.Equal(Acceptance.Malformed, _set.Offer(Of(
+            CreateSigned(Alice, RecordKind.Proposal, subject, new V1.Proposal { Note = "nothing" }), Now));
+        Assert.Equal(Acceptance.Malformed, _set.Offer(CreateSigned(
             Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry with { Active = false }, "")), Now));
-        Assert.Equal(Acceptance.Malformed, _set.Offer(Of(
+        Assert.Equal(Acceptance.Malformed, _set.Offer(CreateSigned(
             Alice, RecordKind.Proposal, new byte[32], RecordBodies.MapProposal(entry, "")), Now));
-        Assert.Equal(Acceptance.Malformed, _set.Offer(Of(
+        Assert.Equal(Acceptance.Malformed, _set.Offer(CreateSigned(
             Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry, new string('x', 257))), Now));
-        Assert.Equal(Acceptance.TooLongLived, _set.Offer(Of(
+        Assert.Equal(Acceptance.TooLongLived, _set.Offer(CreateSigned(
             Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry, ""), 91 * Day), Now));
     }
 
-    private static Record ProposalOf(SimKey key, int number)
+    private static Record CreateProposal(SimKey key, int number)
     {
         var model = Hash256.Compute(Encoding.UTF8.GetBytes($"model {number}"));
         var entry = EntryValue($"org/model-{number}") with { ModelId = model };
         var body = RecordBodies.MapProposal(entry, "please");
-        return Of(key, RecordKind.Proposal, model.ToArray(), body, seq: (ulong)number);
+        return CreateSigned(key, RecordKind.Proposal, model.ToArray(), body, seq: (ulong)number);
     }
 
-    private static Record RefusalOf(SimKey key, string model) => Of(
+    private static Record CreateRefusal(SimKey key, string model) => CreateSigned(
         key, RecordKind.Refusal, RecordBodies.CreateRefusalSubject(Hash256.Compute("model"u8), Bob.Id),
         new V1.Refusal { Model = model, Reason = "not open" });
 
-    private static void Take(RecordSet set, Record record)
+    private static void OfferAndTrim(RecordSet set, Record record)
     {
         if (set.Offer(record, Now) == Acceptance.Accepted) set.DropOldProposals(record);
     }

@@ -22,10 +22,10 @@ public sealed class ByteSizeTests
     [InlineData("0.0019 kB", 1)]
     [InlineData("7.9EiB", 9108079886394091110)]
     [InlineData("9223372036854775807", long.MaxValue)]
-    public void TryParse_GoodText_GivesBytes(string text, long bytes)
+    public void TryParse_ValidText_ReturnsBytes(string text, long bytes)
     {
-        Assert.True(ByteSize.TryParse(text, out var got));
-        Assert.Equal(bytes, got);
+        Assert.True(ByteSize.TryParse(text, out var parsed));
+        Assert.Equal(bytes, parsed);
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class ByteSizeTests
     [InlineData("9223372036854775808")]
     [InlineData("99999999999999999999999999999999999")]
     [InlineData("१GB")]
-    public void TryParse_BadText_SaysNo(string text) => Assert.False(ByteSize.TryParse(text, out _));
+    public void TryParse_InvalidText_ReturnsFalse(string text) => Assert.False(ByteSize.TryParse(text, out _));
 
     [Theory]
     [InlineData(0, "0 B")]
@@ -70,15 +70,15 @@ public sealed class ByteSizeTests
     public void Format_Size_HasOneDecimal(long bytes, string text) => Assert.Equal(text, ByteSize.Format(bytes));
 
     [Property]
-    public void TryParse_ItsOwnFormat_IsWithinHalfATenth(long draw)
+    public void TryParse_AfterFormat_IsWithinFivePercent(long draw)
     {
         var bytes = Math.Abs(draw % 9_000_000_000_000_000_000);
         var text = ByteSize.Format(bytes);
-        Assert.True(ByteSize.TryParse(text, out var got), text);
-        var off = Math.Abs(got - (decimal)bytes);
-        Assert.True(off <= Math.Max(0.5m, bytes * 0.05m), $"{bytes} -> {text} -> {got}");
-        Assert.True(ByteSize.TryParse(bytes.ToString(CultureInfo.InvariantCulture), out got));
-        Assert.Equal(bytes, got);
+        Assert.True(ByteSize.TryParse(text, out var parsed), text);
+        var error = Math.Abs(parsed - (decimal)bytes);
+        Assert.True(error <= Math.Max(0.5m, bytes * 0.05m), $"{bytes} -> {text} -> {parsed}");
+        Assert.True(ByteSize.TryParse(bytes.ToString(CultureInfo.InvariantCulture), out parsed));
+        Assert.Equal(bytes, parsed);
     }
 
     [Theory]

@@ -10,7 +10,7 @@ public sealed class Hash256Tests
     private const string Abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
 
     [Fact]
-    public void Of_Abc_IsTheStandardsValue()
+    public void Compute_MatchesFipsExample()
     {
         var hash = Hash256.Compute(Encoding.ASCII.GetBytes("abc"));
         Assert.Equal(Abc, hash.ToString());
@@ -24,17 +24,17 @@ public sealed class Hash256Tests
     [InlineData("")]
     [InlineData("ba")]
     [InlineData("zz7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad")]
-    public void TryParseHex_OfSomethingElse_SaysNo(string text) => Assert.False(Hash256.TryParseHex(text, out _));
+    public void TryParseHex_InvalidText_ReturnsFalse(string text) => Assert.False(Hash256.TryParseHex(text, out _));
 
     [Fact]
-    public void Constructor_OfAnotherLength_SaysWhich() =>
-        Assert.Contains("31", Refused(31).Message, StringComparison.Ordinal);
+    public void Constructor_WrongLength_ReportsLength() =>
+        Assert.Contains("31", AssertRejected(31).Message, StringComparison.Ordinal);
 
-    private static ArgumentException Refused(int length) =>
+    private static ArgumentException AssertRejected(int length) =>
         Assert.Throws<ArgumentException>(() => new Hash256(new byte[length]));
 
     [Property]
-    public bool CompareTo_OrdersAsBytesDo(ulong first, ulong second, byte common)
+    public bool CompareTo_MatchesByteOrder(ulong first, ulong second, byte common)
     {
         var a = Hash256.Compute(BitConverter.GetBytes(first)).ToArray();
         var b = Hash256.Compute(BitConverter.GetBytes(second)).ToArray();

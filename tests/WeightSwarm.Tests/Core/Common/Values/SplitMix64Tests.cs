@@ -6,7 +6,7 @@ public sealed class SplitMix64Tests
 {
     /// <summary>The published sequence of the reference implementation for seed 1234567.</summary>
     [Fact]
-    public void Next_OfTheReferenceSeed_GivesTheReferenceSequence()
+    public void Next_WithReferenceSeed_MatchesReferenceSequence()
     {
         var random = new SplitMix64(1234567);
         ulong[] expected =
@@ -17,7 +17,7 @@ public sealed class SplitMix64Tests
     }
 
     [Fact]
-    public void Below_ABound_StaysBelowAndReachesEverything()
+    public void NextBelow_IsUniformBelowBound()
     {
         var random = new SplitMix64(1);
         var counts = new int[7];
@@ -28,11 +28,11 @@ public sealed class SplitMix64Tests
     }
 
     [Fact]
-    public void Split_GivesASequenceOfItsOwn()
+    public void Split_GivesIndependentSequence()
     {
         var random = new SplitMix64(1);
-        var part = random.Split();
-        Assert.NotEqual(random.Next(), part.Next());
+        var child = random.Split();
+        Assert.NotEqual(random.Next(), child.Next());
         Assert.Equal(new SplitMix64(new SplitMix64(1).Next()).Next(), new SplitMix64(1).Split().Next());
     }
 }

@@ -10,12 +10,12 @@ public class GgufParserTests
     [InlineData(3, false)]
     [InlineData(1, true)]
     [InlineData(3, true)]
-    public void Run_WholeFile_CountsByType(uint version, bool bigEndian)
+    public void Parse_ValidFile_CountsByType(uint version, bool bigEndian)
     {
         var file = GgufWriter.Small(version, bigEndian);
         foreach (var chunk in (int[])[1, 9, 1000])
         {
-            var parser = Feeder.Run(new GgufParser("f.gguf", file.Length), file, chunk);
+            var parser = ParserFeeder.Run(new GgufParser("f.gguf", file.Length), file, chunk);
             Assert.Null(parser.Error);
             Assert.Equal((version, "llama", 515), (parser.Version, parser.Architecture, parser.Totals.Parameters));
             Assert.Equal([new("Q4_K", 512, 288), new("F32", 3, 12)], parser.Totals.Dtypes.AsEnumerable());
@@ -23,95 +23,99 @@ public class GgufParserTests
     }
 
     [Fact]
-    public void Run_EveryTruncation_IsAFault()
+    public void Parse_AnyTruncation_Fails()
     {
         var file = GgufWriter.Small(3, false);
         for (var length = 0; length < file.Length; length++)
-            Assert.NotNull(Feeder.Run(new GgufParser("f.gguf", length), file.AsSpan(0, length)).Error);
+            Assert.NotNull(ParserFeeder.Run(new GgufParser("f.gguf", length), file.AsSpan(0, length)).Error);
     }
 
     [Fact]
-    public void Run_TruncatedData_NamesTheEndAndTheTensor()
+    public void Parse_TruncatedData_ReportsOffsetAndTensor()
     {
         var file = GgufWriter.Small(3, false)[..^4];
-        var fault = FaultOf(file);
-        Assert.Equal(file.Length, fault!.Offset);
+        var error = GetError(file);
+        Assert.Equal(file.Length, error!.Offset);
         Assert.Contains(
-            $"truncated: it ends here, but 'norm' extends to {file.Length + 4}", fault.Message,
+            $"truncated: it ends here, but 'norm' extends to {file.Length + 4}", error.Message,
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Run_NewerVersion_IsNoFault()
+    public void Parse_NewerVersion_IsUnsupportedButNotAnError()
     {
-        var parser = Feeder.Run(new GgufParser("f", 24), new GgufWriter(4, false).Start(0, 0).Data(1, 0));
+        var parser = ParserFeeder.Run(new GgufParser("f", 24), new GgufWriter(4, false).Start(0, 0).Data(1, 0));
         Assert.Null(parser.Error);
         Assert.False(parser.IsSupportedVersion);
     }
 
     [Fact]
-    public void Run_NoTensors_Passes() => Assert.Null(FaultOf(new GgufWriter(3, false).Start(0, 0).Data(1, 0)));
+    public void Parse_NoTensors_Passes() => Assert.Null(GetError(new GgufWriter(3, false).Start(0, 0).Data(1, 0)));
 
     [Fact]
-    public void Run_BrokenHeader_SaysWhatIsWrong()
+    public void Parse_InvalidHeader_ReportsReason()
     {
-        Broken("does not start with 'GGUF'", [.. "GGML"u8, 3, 0, 0, 0]);
-        Broken("the version 0 is invalid", [.. "GGUF"u8, 0, 0, 0, 0]);
-        Broken("it claims 1000001 tensors", New().Start(1_000_001, 0).Data(1, 0));
-        Broken("it claims 100001 keys", New().Start(0, 100_001).Data(1, 0));
-        Broken("a key has 65536 bytes", New().Start(0, 1).U64(65_536).Data(1, 0));
-        Broken("has the unknown type 13", New().Start(0, 1).Text("k").U32(13).Data(1, 8));
-        Broken("the key 'k' appears twice",
-            New().Start(0, 2).Text("k").U32(4).U32(1).Text("k").U32(4).U32(1).Data(1, 0));
-        Broken("a string has 1073741825 bytes", New().Start(0, 1).Text("k").U32(8).U64((1 << 30) + 1).Data(1, 0));
-        Broken("a string has 100 bytes, but only 10 remain in the file",
-            New().Start(0, 1).Text("k").U32(8).U64(100).Data(1, 10));
-        Broken("an array has 16777217 elements",
-            New().Start(0, 1).Text("k").U32(9).U32(0).U64((1 << 24) + 1).Data(1, 0));
-        Broken("an array has 9 elements of 8 bytes", New().Start(0, 1).Text("k").U32(9).U32(12).U64(9).Data(1, 71));
-        Broken("nested more than 4 levels deep", Nested(5));
-        Broken("general.alignment is 3", New().Start(0, 1).Text("general.alignment").U32(4).U32(3).Data(1, 0));
+        AssertError("does not start with 'GGUF'", [.. "GGML"u8, 3, 0, 0, 0]);
+        AssertError("the version 0 is invalid", [.. "GGUF"u8, 0, 0, 0, 0]);
+        AssertError("it claims 1000001 tensors", CreateWriter().Start(1_000_001, 0).Data(1, 0));
+        AssertError("it claims 100001 keys", CreateWriter().Start(0, 100_001).Data(1, 0));
+        AssertError("a key has 65536 bytes", CreateWriter().Start(0, 1).U64(65_536).Data(1, 0));
+        AssertError("has the unknown type 13", CreateWriter().Start(0, 1).Text("k").U32(13).Data(1, 8));
+        AssertError("the key 'k' appears twice",
+            CreateWriter().Start(0, 2).Text("k").U32(4).U32(1).Text("k").U32(4).U32(1).Data(1, 0));
+        AssertError(
+            "a string has 1073741825 bytes", CreateWriter().Start(0, 1).Text("k").U32(8).U64((1 << 30) + 1).Data(1, 0));
+        AssertError("a string has 100 bytes, but only 10 remain in the file",
+            CreateWriter().Start(0, 1).Text("k").U32(8).U64(100).Data(1, 10));
+        AssertError("an array has 16777217 elements",
+            CreateWriter().Start(0, 1).Text("k").U32(9).U32(0).U64((1 << 24) + 1).Data(1, 0));
+        AssertError("an array has 9 elements of 8 bytes",
+            CreateWriter().Start(0, 1).Text("k").U32(9).U32(12).U64(9).Data(1, 71));
+        AssertError("nested more than 4 levels deep", CreateNestedArrays(5));
+        AssertError(
+            "general.alignment is 3", CreateWriter().Start(0, 1).Text("general.alignment").U32(4).U32(3).Data(1, 0));
     }
 
     [Fact]
-    public void Run_BrokenTensors_SaysWhatIsWrong()
+    public void Parse_InvalidTensors_ReportsReason()
     {
-        Broken("'t' has 9 dimensions", Tensor(9, [], 0, 0, 0));
-        Broken("a tensor's name has 1025 bytes", New().Start(1, 0).U64(1025).Data(1, 0));
-        Broken("a dimension of 4294967297", Tensor(1, [(1UL << 32) + 1], 0, 0, 0));
-        Broken("too many elements in total", Tensor(3, [1UL << 32, 1UL << 32, 2], 0, 0, 0));
-        Broken("not a multiple of 32", Tensor(1, [1], 0, 8, 96));
-        Broken("it is truncated|the file is truncated", Tensor(1, [1], 0, 1 << 20, 64));
-        Broken("rows of 100 elements, but blocks of Q4_0 have 32", Tensor(1, [100], 2, 0, 96));
-        Broken("elements, more than fit", Tensor(1, [1 << 20], 77, 0, 96));
-        Broken("before the end of 'a'", New().Start(2, 0).Text("a").U32(1).U64(16).U32(0).U64(0)
+        AssertError("'t' has 9 dimensions", CreateTensorFile(9, [], 0, 0, 0));
+        AssertError("a tensor's name has 1025 bytes", CreateWriter().Start(1, 0).U64(1025).Data(1, 0));
+        AssertError("a dimension of 4294967297", CreateTensorFile(1, [(1UL << 32) + 1], 0, 0, 0));
+        AssertError("too many elements in total", CreateTensorFile(3, [1UL << 32, 1UL << 32, 2], 0, 0, 0));
+        AssertError("not a multiple of 32", CreateTensorFile(1, [1], 0, 8, 96));
+        AssertError("it is truncated|the file is truncated", CreateTensorFile(1, [1], 0, 1 << 20, 64));
+        AssertError("rows of 100 elements, but blocks of Q4_0 have 32", CreateTensorFile(1, [100], 2, 0, 96));
+        AssertError("elements, more than fit", CreateTensorFile(1, [1 << 20], 77, 0, 96));
+        AssertError("before the end of 'a'", CreateWriter().Start(2, 0).Text("a").U32(1).U64(16).U32(0).U64(0)
             .Text("b").U32(1).U64(1).U32(0).U64(32).Data(32, 200));
-        Broken("more than one tensor is named 'a'", New().Start(2, 0).Text("a").U32(1).U64(1).U32(0).U64(0)
+        AssertError(
+            "more than one tensor is named 'a'", CreateWriter().Start(2, 0).Text("a").U32(1).U64(1).U32(0).U64(0)
             .Text("a").U32(1).U64(1).U32(0).U64(32).Data(32, 200));
     }
 
     [Fact]
-    public void Run_TypeOfUnknownSize_IsCountedWithoutBytes()
+    public void Parse_TypeOfUnknownSize_IsCountedWithoutBytes()
     {
-        var file = Tensor(1, [64], 77, 0, 100);
-        var parser = Feeder.Run(new GgufParser("f", file.Length), file);
+        var file = CreateTensorFile(1, [64], 77, 0, 100);
+        var parser = ParserFeeder.Run(new GgufParser("f", file.Length), file);
         Assert.Null(parser.Error);
         Assert.Equal([new("type_77", 64, 0)], parser.Totals.Dtypes.AsEnumerable());
     }
 
     [Fact]
-    public void Run_OneOfSeveralFiles_SaysHowManyThereAre()
+    public void Parse_SplitFile_ReportsSplitCount()
     {
-        var file = New().Start(0, 1).Text("split.count").U32(2).Raw([3, 0]).Data(1, 0);
-        Assert.Equal(3, Feeder.Run(new GgufParser("f", file.Length), file, 1).Splits);
+        var file = CreateWriter().Start(0, 1).Text("split.count").U32(2).Raw([3, 0]).Data(1, 0);
+        Assert.Equal(3, ParserFeeder.Run(new GgufParser("f", file.Length), file, 1).Splits);
     }
 
     [Fact]
-    public void Run_TokenizerInOneLongString_Passes()
+    public void Parse_TokenizerInOneLongString_Passes()
     {
         const int Length = 17_500_000;
-        var file = New().Start(0, 1).Text("tokenizer.huggingface.json").U32(8).U64(Length).Data(1, Length);
-        Assert.Null(Feeder.Run(new GgufParser("f", file.Length), file, 1 << 18).Error);
+        var file = CreateWriter().Start(0, 1).Text("tokenizer.huggingface.json").U32(8).U64(Length).Data(1, Length);
+        Assert.Null(ParserFeeder.Run(new GgufParser("f", file.Length), file, 1 << 18).Error);
     }
 
     [Theory]
@@ -119,51 +123,51 @@ public class GgufParserTests
     [InlineData(42U, 256UL, 72)]
     // As a fork of llama.cpp writes it.
     [InlineData(42U, 256UL, 68)]
-    public void Run_TypesOfOneAndTwoBits_HaveTheirSize(uint type, ulong elements, int bytes)
+    public void Parse_OneAndTwoBitTypes_HaveCorrectSize(uint type, ulong elements, int bytes)
     {
         var after = (ulong)(bytes + 31) / 32 * 32;
-        var file = New().Start(2, 0).Text("a").U32(1).U64(elements).U32(type).U64(0)
+        var file = CreateWriter().Start(2, 0).Text("a").U32(1).U64(elements).U32(type).U64(0)
             .Text("b").U32(1).U64(1).U32(0).U64(after).Data(32, (int)after + 4);
-        Assert.Null(FaultOf(file));
-        Assert.NotNull(FaultOf(file[..^1]));
-        Assert.Null(FaultOf(Tensor(1, [elements], type, 0, bytes)));
-        Assert.NotNull(FaultOf(Tensor(1, [elements], type, 0, 30)));
+        Assert.Null(GetError(file));
+        Assert.NotNull(GetError(file[..^1]));
+        Assert.Null(GetError(CreateTensorFile(1, [elements], type, 0, bytes)));
+        Assert.NotNull(GetError(CreateTensorFile(1, [elements], type, 0, 30)));
     }
 
     [Fact]
-    public void Run_GapBetweenTensors_IsRefusedAsGgmlDoes()
+    public void Parse_GapBetweenTensors_IsRejectedAsInGgml()
     {
-        Broken("such a gap", New().Start(2, 0).Text("a").U32(1).U64(1).U32(0).U64(0)
+        AssertError("such a gap", CreateWriter().Start(2, 0).Text("a").U32(1).U64(1).U32(0).U64(0)
             .Text("b").U32(1).U64(1).U32(0).U64(64).Data(32, 200));
-        Broken("the first tensor, starts at data offset 32", Tensor(1, [1], 0, 32, 200));
+        AssertError("the first tensor, starts at data offset 32", CreateTensorFile(1, [1], 0, 32, 200));
     }
 
     [Fact]
-    public void Run_NestingOfFour_Passes() => Assert.Null(FaultOf(Nested(4)));
+    public void Parse_FourNestingLevels_Passes() => Assert.Null(GetError(CreateNestedArrays(4)));
 
-    private static byte[] Nested(int levels)
+    private static byte[] CreateNestedArrays(int levels)
     {
-        var writer = New().Start(0, 1).Text("k").U32(9);
+        var writer = CreateWriter().Start(0, 1).Text("k").U32(9);
         for (var i = 1; i < levels; i++) writer.U32(9).U64(1);
         return writer.U32(0).U64(2).Data(1, 2);
     }
 
-    private static byte[] Tensor(uint rank, ulong[] shape, uint type, ulong offset, int data)
+    private static byte[] CreateTensorFile(uint rank, ulong[] shape, uint type, ulong offset, int data)
     {
-        var writer = New().Start(1, 0).Text("t").U32(rank);
+        var writer = CreateWriter().Start(1, 0).Text("t").U32(rank);
         foreach (var length in shape) writer.U64(length);
         return writer.U32(type).U64(offset).Data(32, data);
     }
 
-    private static GgufWriter New() => new(3, false);
+    private static GgufWriter CreateWriter() => new(3, false);
 
-    private static void Broken(string what, byte[] file)
+    private static void AssertError(string expected, byte[] file)
     {
-        var fault = FaultOf(file);
-        Assert.NotNull(fault);
-        Assert.Contains(what.Split('|'), part => fault.Message.Contains(part, StringComparison.Ordinal));
+        var error = GetError(file);
+        Assert.NotNull(error);
+        Assert.Contains(expected.Split('|'), part => error.Message.Contains(part, StringComparison.Ordinal));
     }
 
-    private static FormatError? FaultOf(byte[] file) =>
-        Feeder.FaultOf(() => new GgufParser("f.gguf", file.Length), file);
+    private static FormatError? GetError(byte[] file) =>
+        ParserFeeder.GetError(() => new GgufParser("f.gguf", file.Length), file);
 }

@@ -14,10 +14,10 @@ public class LargestHeaderTests(ITestOutputHelper output)
     /// With the maximum number of tensors in a header, the parser keeps 32 bytes for each and no names.
     /// </summary>
     [Fact]
-    public void Run_LargestHeader_KeepsLittleOfEachTensor()
+    public void Parse_LargestHeader_RetainsLittlePerTensor()
     {
         const int Tensors = 1_500_000;
-        var file = File(Tensors);
+        var file = CreateFile(Tensors);
         Assert.InRange(file.Length, 90_000_000, SafetensorsParser.MaxHeaderBytes);
         var (kept, allocated) = Measure(file, Tensors);
         // Compare memory with and without the parser back to back, so that other tests' garbage affects neither.
@@ -33,7 +33,7 @@ public class LargestHeaderTests(ITestOutputHelper output)
     {
         var parser = new SafetensorsParser("f", file.Length + tensors);
         var allocated = GC.GetAllocatedBytesForCurrentThread();
-        Feeder.Run(parser, file, 256 << 10);
+        ParserFeeder.Run(parser, file, 256 << 10);
         allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
         Assert.Null(parser.Error);
         Assert.Equal(tensors, parser.Totals.Parameters);
@@ -44,7 +44,7 @@ public class LargestHeaderTests(ITestOutputHelper output)
 
     // A separate method, so that the text can be collected before memory is measured.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static byte[] File(int tensors)
+    private static byte[] CreateFile(int tensors)
     {
         var text = new StringBuilder("{", capacity: (int)SafetensorsParser.MaxHeaderBytes);
         for (var i = 0; i < tensors; i++)

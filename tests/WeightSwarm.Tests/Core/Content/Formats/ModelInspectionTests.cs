@@ -7,12 +7,13 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 public class ModelInspectionTests
 {
     [Fact]
-    public void Of_ShardedModel_SumsItsShards()
+    public void ShardedModel_SumsItsShards()
     {
         var facts = ModelInspection.FromFindings(
         [
-            Config("config.json", "LlamaForCausalLM"), Tensors("model-00001-of-00003.safetensors", 100),
-            Tensors("model-00003-of-00003.safetensors", 50),
+            CreateConfigFinding("config.json", "LlamaForCausalLM"),
+            CreateTensorFinding("model-00001-of-00003.safetensors", 100),
+            CreateTensorFinding("model-00003-of-00003.safetensors", 50),
         ]);
         Assert.Equal((150, "LlamaForCausalLM", 2, 3),
             (facts.Facts.Parameters, facts.Facts.Architecture, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
@@ -22,25 +23,32 @@ public class ModelInspectionTests
     }
 
     [Fact]
-    public void Of_OtherFormsOfTheSameWeights_CountsThemOnce()
+    public void SameWeightsInSeveralFormats_AreCountedOnce()
     {
-        Assert.Equal(100, Parameters(Tensors("model.safetensors", 100), Tensors("model.fp16.safetensors", 100),
-            Tensors("original/consolidated.safetensors", 100), Tensors("m-q4.gguf", 100)));
-        Assert.Equal(90, Parameters(
-            Tensors("consolidated.00.safetensors", 40), Tensors("consolidated.01.safetensors", 50)));
-        Assert.Equal(120, Parameters(
-            Tensors("unet/diffusion.safetensors", 70), Tensors("vae/diffusion.safetensors", 50)));
-        Assert.Equal(100, Parameters(Tensors("Q4/m-00001-of-00002.gguf", 60), Tensors("Q4/m-00002-of-00002.gguf", 40),
-            Tensors("Q8/m.gguf", 99)));
-        Assert.Equal(100, Parameters(Tensors("model.fp16.safetensors", 100), Tensors("model.fp32.safetensors", 100)));
-        Assert.Equal(120, Parameters(
-            new FileFinding { Path = "model_index.json", Kind = ModelFileKind.Config }, Tensors("all.safetensors", 120),
-            Tensors("unet/diffusion.safetensors", 70), Tensors("vae/diffusion.safetensors", 50)));
-        Assert.Equal(7, Parameters(Tensors("original/consolidated.safetensors", 7)));
+        Assert.Equal(100, CountParameters(
+            CreateTensorFinding("model.safetensors", 100), CreateTensorFinding("model.fp16.safetensors", 100),
+            CreateTensorFinding("original/consolidated.safetensors", 100), CreateTensorFinding("m-q4.gguf", 100)));
+        Assert.Equal(90, CountParameters(
+            CreateTensorFinding("consolidated.00.safetensors", 40),
+            CreateTensorFinding("consolidated.01.safetensors", 50)));
+        Assert.Equal(120, CountParameters(
+            CreateTensorFinding("unet/diffusion.safetensors", 70),
+            CreateTensorFinding("vae/diffusion.safetensors", 50)));
+        Assert.Equal(100, CountParameters(
+            CreateTensorFinding("Q4/m-00001-of-00002.gguf", 60), CreateTensorFinding("Q4/m-00002-of-00002.gguf", 40),
+            CreateTensorFinding("Q8/m.gguf", 99)));
+        Assert.Equal(100, CountParameters(
+            CreateTensorFinding("model.fp16.safetensors", 100), CreateTensorFinding("model.fp32.safetensors", 100)));
+        Assert.Equal(120, CountParameters(
+            new FileFinding { Path = "model_index.json", Kind = ModelFileKind.Config },
+            CreateTensorFinding("all.safetensors", 120),
+            CreateTensorFinding("unet/diffusion.safetensors", 70),
+            CreateTensorFinding("vae/diffusion.safetensors", 50)));
+        Assert.Equal(7, CountParameters(CreateTensorFinding("original/consolidated.safetensors", 7)));
     }
 
     [Fact]
-    public void Of_Index_SaysWhatLacksAndWhatIsOneSet()
+    public void ShardIndex_GroupsShards_AndReportsMissingOnes()
     {
         var index = new FileFinding
         {
@@ -48,14 +56,15 @@ public class ModelInspectionTests
             Kind = ModelFileKind.ShardIndex,
             Shards = [new("a.safetensors", 1), new("b.safetensors", 2), new("gone.safetensors", 1)],
         };
-        var facts = ModelInspection.FromFindings([index, Tensors("a.safetensors", 10), Tensors("b.safetensors", 20)]);
+        var facts = ModelInspection.FromFindings(
+            [index, CreateTensorFinding("a.safetensors", 10), CreateTensorFinding("b.safetensors", 20)]);
         Assert.Equal((30, 2, 3), (facts.Facts.Parameters, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
         Assert.Equal(["gone.safetensors"], facts.MissingShards.AsEnumerable());
         Assert.Equal(["'b.safetensors' has 1 tensor, but the index lists 2"], facts.Notes.AsEnumerable());
     }
 
     [Fact]
-    public void Of_IndexOfFilesThatWereLeftOut_IsNoGap()
+    public void ShardIndex_OfOmittedFormat_ReportsNoMissingShards()
     {
         var index = new FileFinding
         {
@@ -63,21 +72,26 @@ public class ModelInspectionTests
             Kind = ModelFileKind.ShardIndex,
             Shards = [new("pytorch_model-00001-of-00002.bin", 1), new("pytorch_model-00002-of-00002.bin", 1)],
         };
-        Assert.Empty(ModelInspection.FromFindings([index, Tensors("model.safetensors", 10)]).MissingShards);
+        Assert.Empty(ModelInspection.FromFindings([index, CreateTensorFinding("model.safetensors", 10)]).MissingShards);
         Assert.Empty(
-            ModelInspection.FromFindings([index, Tensors("original/consolidated.safetensors", 10)]).MissingShards);
+            ModelInspection.FromFindings([index, CreateTensorFinding("original/consolidated.safetensors", 10)])
+                .MissingShards);
         Assert.Equal(2, ModelInspection.FromFindings([index]).MissingShards.Length);
-        Assert.Equal(2, ModelInspection.FromFindings([index, Tensors("training_args.bin", 0)]).MissingShards.Length);
         Assert.Equal(
-            2, ModelInspection.FromFindings([index, Tensors("vae/model.safetensors", 10)]).MissingShards.Length);
+            2, ModelInspection.FromFindings([index, CreateTensorFinding("training_args.bin", 0)]).MissingShards.Length);
+        Assert.Equal(
+            2, ModelInspection.FromFindings([index, CreateTensorFinding("vae/model.safetensors", 10)])
+                .MissingShards.Length);
         Assert.Single(ModelInspection.FromFindings(
-            [index, Tensors("pytorch_model-00001-of-00002.bin", 0), Tensors("model.safetensors", 10)]).MissingShards);
+            [index, CreateTensorFinding("pytorch_model-00001-of-00002.bin", 0),
+                CreateTensorFinding("model.safetensors", 10)]).MissingShards);
     }
 
     [Fact]
-    public void Of_RenamedShardsOfGguf_AreCountedByWhatTheySay()
+    public void RenamedGgufShards_AreCountedBySplitCount()
     {
-        var (first, second) = (Tensors("a.gguf", 5) with { Splits = 2 }, Tensors("b.gguf", 5) with { Splits = 2 });
+        var (first, second) = (CreateTensorFinding("a.gguf", 5) with { Splits = 2 },
+            CreateTensorFinding("b.gguf", 5) with { Splits = 2 });
         Assert.Equal(2, ModelInspection.FromFindings([first]).Facts.ShardsExpected);
         Assert.Equal(2, ModelInspection.FromFindings([first, second]).Facts.ShardsExpected);
         Assert.Equal(
@@ -85,7 +99,7 @@ public class ModelInspectionTests
     }
 
     [Fact]
-    public void Of_FileThatAnotherNeeds_IsMissingOrTooShortOrFine()
+    public void RequiredFile_IsCheckedForPresenceAndLength()
     {
         var model = new FileFinding { Path = "m.onnx", Kind = ModelFileKind.Onnx,
             RequiredFiles = [new("m.onnx_data", 100)] };
@@ -99,36 +113,36 @@ public class ModelInspectionTests
         Assert.Equal(["m.onnx_data"], ModelInspection.FromFindings([model]).Facts.Missing.AsEnumerable());
         Assert.Equal(
             "m.onnx_data", Assert.Single(ModelInspection.FromFindings([model, data with { Bytes = 99 }]).Errors).File);
-        var whole = ModelInspection.FromFindings([model, data]);
-        Assert.Empty(whole.Errors);
-        Assert.Equal((2, 2), (whole.Facts.ShardsPresent, whole.Facts.ShardsExpected));
-        Assert.Equal([HazardLabels.SafeFormatsOnly], whole.Facts.Hazards.AsEnumerable());
+        var complete = ModelInspection.FromFindings([model, data]);
+        Assert.Empty(complete.Errors);
+        Assert.Equal((2, 2), (complete.Facts.ShardsPresent, complete.Facts.ShardsExpected));
+        Assert.Equal([HazardLabels.SafeFormatsOnly], complete.Facts.Hazards.AsEnumerable());
     }
 
     [Fact]
-    public void Of_ManyDtypes_SumsTheRest()
+    public void TooManyDtypes_SumsRemainderAsOther()
     {
         var dtypes = Enumerable.Range(0, 20).Select(i => new DtypeCount($"T{i:00}", 100 - i, 1)).ToImmutableArray();
         var facts = ModelInspection.FromFindings(
-            [Tensors("m.safetensors", 0) with { Tensors = new TensorTotals(20, dtypes) }]).Facts;
+            [CreateTensorFinding("m.safetensors", 0) with { Tensors = new TensorTotals(20, dtypes) }]).Facts;
         Assert.Equal(WeightFacts.MaxDtypes, facts.Dtypes.Length);
         Assert.Equal((WeightFacts.OtherDtypes, 13), (facts.Dtypes[^1].Dtype, facts.Dtypes[^1].Bytes));
         Assert.Equal(facts.Parameters, facts.Dtypes.Sum(d => d.Parameters));
     }
 
     [Fact]
-    public void Of_EnormousClaims_StopsAtALimit()
+    public void HugeParameterCounts_AreCapped()
     {
         var dtypes = Enumerable.Range(0, 20)
             .Select(i => new DtypeCount($"T{i}", 1L << 60, 1L << 60)).ToImmutableArray();
-        var file = Tensors("m.safetensors", 0) with { Tensors = new TensorTotals(1, dtypes) };
+        var file = CreateTensorFinding("m.safetensors", 0) with { Tensors = new TensorTotals(1, dtypes) };
         var facts = ModelInspection.FromFindings([file, file with { Path = "b/m.safetensors" }]).Facts;
         Assert.Equal(1L << 60, facts.Parameters);
         Assert.All(facts.Dtypes, d => Assert.InRange(d.Parameters, 0, 1L << 60));
     }
 
     [Fact]
-    public void Of_PicklesAlone_CountsThemAsShards()
+    public void OnlyPickles_AreCountedAsShards()
     {
         var pickle = new FileFinding
         {
@@ -142,7 +156,7 @@ public class ModelInspectionTests
     }
 
     [Fact]
-    public void Config_OfTransformersAndDiffusers_SayTheirArchitecture()
+    public void Config_OfTransformersAndDiffusers_GivesArchitecture()
     {
         Assert.Equal("A", Parse("""{"x":{"architectures":["No"]},"architectures":["A","B"]}""").Architecture);
         Assert.Equal("llama", Parse("""{"model_type":"llama","a":{"model_type":"inner"}}""").Architecture);
@@ -152,7 +166,7 @@ public class ModelInspectionTests
     }
 
     [Fact]
-    public void Config_WithAutoMap_SaysSo()
+    public void Config_TopLevelAutoMap_IsDetected()
     {
         Assert.True(Parse("""{"auto_map":{"AutoModel":"modeling_x.XModel"}}""").HasAutoMap);
         Assert.False(Parse("""{"auto_map":{},"other":{"AutoModel":"x"}}""").HasAutoMap);
@@ -160,14 +174,15 @@ public class ModelInspectionTests
     }
 
     private static ConfigParser Parse(string text) =>
-        Feeder.Run(new ConfigParser("c"), Encoding.UTF8.GetBytes(text), 5);
+        ParserFeeder.Run(new ConfigParser("c"), Encoding.UTF8.GetBytes(text), 5);
 
-    private static long Parameters(params FileFinding[] files) => ModelInspection.FromFindings(files).Facts.Parameters;
+    private static long CountParameters(params FileFinding[] files) =>
+        ModelInspection.FromFindings(files).Facts.Parameters;
 
-    private static FileFinding Config(string path, string architecture) =>
+    private static FileFinding CreateConfigFinding(string path, string architecture) =>
         new() { Path = path, Kind = ModelFileKind.Config, Architecture = architecture };
 
-    private static FileFinding Tensors(string path, long parameters) => new()
+    private static FileFinding CreateTensorFinding(string path, long parameters) => new()
     {
         Path = path,
         Kind = ModelFileClassifier.Classify(path, []),

@@ -9,15 +9,15 @@ internal static class Mutation
         ["0", "1", "-1", "255", "2147483648", "4294967296", "9223372036854775807", "18446744073709551615", "1e9"];
 
     /// <summary>Returns a random sample with one to three mutations.</summary>
-    public static byte[] Of(byte[][] samples, Random random)
+    public static byte[] Create(byte[][] samples, Random random)
     {
         var bytes = new List<byte>(samples[random.Next(samples.Length)]);
         for (var times = random.Next(1, 4); times > 0 && bytes.Count > 0; times--)
-            Change(bytes, random.Next(bytes.Count), samples[random.Next(samples.Length)], random);
+            Mutate(bytes, random.Next(bytes.Count), samples[random.Next(samples.Length)], random);
         return [.. bytes];
     }
 
-    private static void Change(List<byte> bytes, int at, byte[] other, Random random)
+    private static void Mutate(List<byte> bytes, int at, byte[] other, Random random)
     {
         var length = Math.Min(random.Next(1, 40), bytes.Count - at);
         switch (random.Next(9))
@@ -29,8 +29,8 @@ internal static class Mutation
             case 4: bytes.RemoveRange(at, bytes.Count - at); break;
             case 5: bytes.Insert(at, (byte)random.Next(256)); break;
             case 6: Splice(bytes, at, other, random); break;
-            case 7: Extreme(bytes, at, random); break;
-            default: Number(bytes, at, random); break;
+            case 7: WriteExtremeRun(bytes, at, random); break;
+            default: ReplaceNumber(bytes, at, random); break;
         }
     }
 
@@ -43,13 +43,13 @@ internal static class Mutation
     }
 
     /// <summary>Writes a run of one byte value, which makes length fields huge or zero.</summary>
-    private static void Extreme(List<byte> bytes, int at, Random random)
+    private static void WriteExtremeRun(List<byte> bytes, int at, Random random)
     {
         var value = (byte)(random.Next(3) switch { 0 => 0xFF, 1 => 0, _ => 0x7F });
         for (var i = at; i < Math.Min(at + (1 << random.Next(4)), bytes.Count); i++) bytes[i] = value;
     }
 
-    private static void Number(List<byte> bytes, int at, Random random)
+    private static void ReplaceNumber(List<byte> bytes, int at, Random random)
     {
         var start = bytes.FindIndex(at, b => b is >= (byte)'0' and <= (byte)'9');
         if (start < 0) return;

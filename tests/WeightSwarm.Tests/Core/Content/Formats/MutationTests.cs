@@ -17,18 +17,19 @@ public sealed class MutationTests(ITestOutputHelper output)
         (Environment.GetEnvironmentVariable("WEIGHTSWARM_LONG") == "1" ? 1_050_000 : 63_000) / Parsers;
 
     [Fact]
-    public void Safetensors_Mutated_NeverThrow() => Check(
+    public void Safetensors_Mutated_NeverThrows() => Check(
         [
             WeightBytes.SmallSafetensors(),
             WeightBytes.Safetensors(("model.embed", "BF16", [2, 3], 12), ("x", "U8", [0], 0), ("F", "F8_E4M3", [7], 7)),
             WeightBytes.Safetensors(
                 """{"\u0061":{"dtype":"F4","shape":[4],"data_offsets":[0,2]},"__metadata__":null}   """, 2),
-        ], bytes => new SafetensorsParser("f", bytes), parser => Totals(((SafetensorsParser)parser).Totals));
+        ], bytes => new SafetensorsParser("f", bytes),
+        parser => AssertTotalsInRange(((SafetensorsParser)parser).Totals));
 
     [Fact]
-    public void Gguf_Mutated_NeverThrow() => Check(
+    public void Gguf_Mutated_NeverThrows() => Check(
         [GgufWriter.Small(3, false), GgufWriter.Small(1, false), GgufWriter.Small(2, true)],
-        bytes => new GgufParser("f", bytes), parser => Totals(((GgufParser)parser).Totals));
+        bytes => new GgufParser("f", bytes), parser => AssertTotalsInRange(((GgufParser)parser).Totals));
 
     [Fact]
     public void Index_Mutated_NeverThrows() => Check(
@@ -56,18 +57,19 @@ public sealed class MutationTests(ITestOutputHelper output)
     [Fact]
     public void ZipDirectories_Mutated_NeverThrow() => Check(
         [ZipBytes.Archive(false), ZipBytes.Archive(true)],
-        _ => new NoParser(), file =>
+        _ => new NullParser(), file =>
         {
             if (ZipEndRecord.Find(file, file.Length) is not { } end) return;
             Assert.InRange(end.Offset + end.Bytes, end.Offset, file.Length);
-            var parser = Feeder.Run(new ZipDirectoryParser("f", end), file.AsSpan(0, (int)(end.Offset + end.Bytes)));
+            var parser = ParserFeeder.Run(
+                new ZipDirectoryParser("f", end), file.AsSpan(0, (int)(end.Offset + end.Bytes)));
             Assert.All(parser.Members, m => Assert.InRange(m.Offset + m.Bytes, 0, file.Length));
         });
 
     [Fact]
     public void Names_Mutated_NeverThrow() => Check(
         ["model-00001-of-000163.safetensors"u8.ToArray(), "a/b_00000-of-00002.bin"u8.ToArray()],
-        _ => new NoParser(), file =>
+        _ => new NullParser(), file =>
         {
             var path = Encoding.UTF8.GetString(file);
             var sets = ShardSets.FromPaths([path]);
@@ -76,28 +78,29 @@ public sealed class MutationTests(ITestOutputHelper output)
             Assert.True(Enum.IsDefined(ModelFileClassifier.Classify(path, file)));
         });
 
-    private void Check(byte[][] samples, Func<long, ChunkParser> create, Action<ChunkParser> whole) =>
-        Check(samples, create, _ => { }, whole);
+    private void Check(byte[][] samples, Func<long, ChunkParser> create, Action<ChunkParser> onAccepted) =>
+        Check(samples, create, _ => { }, onAccepted);
 
     private void Check(
-        byte[][] samples, Func<long, ChunkParser> create, Action<byte[]> also, Action<ChunkParser>? whole = null)
+        byte[][] samples, Func<long, ChunkParser> create, Action<byte[]> checkBytes,
+        Action<ChunkParser>? onAccepted = null)
     {
         var seed = Environment.GetEnvironmentVariable("WEIGHTSWARM_SEED") is { } text ? int.Parse(text) : 20_250_102;
         output.WriteLine($"seed {seed} (set WEIGHTSWARM_SEED to replay another), {_rounds} rounds");
         var random = new Random(seed);
-        int accepted = 0, refused = 0;
+        int accepted = 0, rejected = 0;
         for (var round = 0; round < _rounds; round++)
         {
-            var file = Mutation.Of(samples, random);
+            var file = Mutation.Create(samples, random);
             try
             {
                 var before = GC.GetAllocatedBytesForCurrentThread();
-                also(file);
+                checkBytes(file);
                 var parser = Feed(create, file, random);
                 Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, MaxAllocated);
-                if (parser.Error is null) whole?.Invoke(parser);
+                if (parser.Error is null) onAccepted?.Invoke(parser);
                 if (parser.Error is null) accepted++;
-                else refused++;
+                else rejected++;
             }
             catch (Exception e)
             {
@@ -105,10 +108,10 @@ public sealed class MutationTests(ITestOutputHelper output)
                     $"seed {seed}, round {round}, input {Convert.ToBase64String(file)}: {e.Message}", e);
             }
         }
-        output.WriteLine($"{accepted} accepted, {refused} rejected");
-        if (whole is null) return;
+        output.WriteLine($"{accepted} accepted, {rejected} rejected");
+        if (onAccepted is null) return;
         Assert.InRange(accepted, 1, _rounds / 2);
-        Assert.InRange(refused, _rounds / 2, _rounds);
+        Assert.InRange(rejected, _rounds / 2, _rounds);
     }
 
     /// <summary>Feeds the file to a new parser, which must finish within one step per byte.</summary>
@@ -132,13 +135,13 @@ public sealed class MutationTests(ITestOutputHelper output)
         return parser;
     }
 
-    private static void Totals(TensorTotals totals)
+    private static void AssertTotalsInRange(TensorTotals totals)
     {
         Assert.InRange(totals.Parameters, 0, 1L << 60);
         Assert.All(totals.Dtypes, d => Assert.InRange(d.Dtype.Length, 1, 16));
     }
 
-    private sealed class NoParser() : ChunkParser("f", 1)
+    private sealed class NullParser() : ChunkParser("f", 1)
     {
         protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
         {

@@ -6,39 +6,39 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 public class OnnxParserTests
 {
     [Fact]
-    public void Run_TensorsInOtherFiles_NamesThemAndTheirLength()
+    public void Parse_ExternalTensors_ReportsRequiredFilesAndLengths()
     {
         var file = OnnxBytes.Model(("w.data", 0, 100), ("w.data", 4096, 50), ("./sub/v.data", 0, 7));
         foreach (var chunk in (int[])[1, 7, 1000])
         {
-            var parser = Feeder.Run(new OnnxParser("m.onnx", file.Length), file, chunk);
+            var parser = ParserFeeder.Run(new OnnxParser("m.onnx", file.Length), file, chunk);
             Assert.Null(parser.Error);
             Assert.Equal([new("sub/v.data", 7), new("w.data", 4146)], parser.RequiredFiles.AsEnumerable());
         }
     }
 
     [Fact]
-    public void Run_PathOutOfTheModel_IsPassedOver()
+    public void Parse_PathOutsideModel_IsIgnored()
     {
         var file = OnnxBytes.Model(("../../etc/passwd", 0, 1));
-        Assert.Empty(Feeder.Run(new OnnxParser("m.onnx", file.Length), file).RequiredFiles);
+        Assert.Empty(ParserFeeder.Run(new OnnxParser("m.onnx", file.Length), file).RequiredFiles);
     }
 
     [Fact]
-    public void Run_TruncatedFile_IsAFault()
+    public void Parse_TruncatedFile_Fails()
     {
         var file = OnnxBytes.Model(("w.data", 0, 100));
         // Truncation between two top-level fields leaves a valid file.
-        var sound = 0;
+        var valid = 0;
         for (var length = 1; length < file.Length; length++)
-            if (Feeder.Run(new OnnxParser("m.onnx", length), file.AsSpan(0, length)).Error is null)
-                sound++;
-        Assert.Equal(1, sound);
+            if (ParserFeeder.Run(new OnnxParser("m.onnx", length), file.AsSpan(0, length)).Error is null)
+                valid++;
+        Assert.Equal(1, valid);
     }
 
     [Fact]
-    public void Run_AnyOtherBytes_IsAFault() => Assert.NotNull(
-        Feeder.FaultOf(() => new OnnxParser("m.onnx", 20), Encoding.ASCII.GetBytes("this is no protobuf!")));
+    public void Parse_NonProtobufData_Fails() => Assert.NotNull(
+        ParserFeeder.GetError(() => new OnnxParser("m.onnx", 20), Encoding.ASCII.GetBytes("this is no protobuf!")));
 }
 
 /// <summary>Builds ONNX files as specified in onnx.proto.</summary>
@@ -59,9 +59,9 @@ internal static class OnnxBytes
         Field(13, [.. Field(1, Encoding.UTF8.GetBytes(key)), .. Field(2, Encoding.UTF8.GetBytes(value))]);
 
     private static byte[] Field(int number, byte[] content) =>
-        [.. Number(number << 3 | 2), .. Number(content.Length), .. content];
+        [.. Varint(number << 3 | 2), .. Varint(content.Length), .. content];
 
-    private static IEnumerable<byte> Number(int number)
+    private static IEnumerable<byte> Varint(int number)
     {
         for (; number >= 0x80; number >>= 7) yield return (byte)(number | 0x80);
         yield return (byte)number;

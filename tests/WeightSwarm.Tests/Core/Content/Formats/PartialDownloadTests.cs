@@ -21,19 +21,19 @@ public class PartialDownloadTests
     [InlineData(".syncthing.m.safetensors.tmp")]
     [InlineData("._____temp/m.safetensors")]
     [InlineData("m.safetensors.download/m.safetensors")]
-    public void Faults_LeftoverBesideAFile_SaysThatTheFileIsNotWhole(string name)
+    public void FindErrors_LeftoverNextToFile_ReportsFileAsIncomplete(string name)
     {
         foreach (var folder in (string[])["", "unet/"])
         {
-            var fault = Assert.Single(
+            var error = Assert.Single(
                 PartialDownload.FindErrors([$"{folder}m.safetensors", $"{folder}{name}", "a.json"]));
-            Assert.Equal($"{folder}m.safetensors", fault.File);
-            Assert.Contains($"'{folder}{name}' next to it", fault.ToString(), StringComparison.Ordinal);
+            Assert.Equal($"{folder}m.safetensors", error.File);
+            Assert.Contains($"'{folder}{name}' next to it", error.ToString(), StringComparison.Ordinal);
         }
     }
 
     [Fact]
-    public void Faults_LeftoverOfAFolder_SaysThatTheFolderIsNotWhole() =>
+    public void FindErrors_LeftoverNextToFolder_ReportsFolderAsIncomplete() =>
         Assert.Equal("unet", Assert.Single(PartialDownload.FindErrors(["unet/m.safetensors", "unet.aria2"])).File);
 
     [Theory]
@@ -42,11 +42,11 @@ public class PartialDownloadTests
     [InlineData("sha256-00-partial")]
     [InlineData("sha256-00-partial-7")]
     [InlineData("m.safetensors.tmp")]
-    public void Faults_LeftoverAlone_IsAFaultItself(string name) =>
+    public void FindErrors_LeftoverWithoutTarget_ReportsLeftover(string name) =>
         Assert.Equal(name, Assert.Single(PartialDownload.FindErrors([name, "config.json"])).File);
 
     [Fact]
-    public void Faults_NotesOfTheHubsClient_AreNone() => Assert.Empty(PartialDownload.FindErrors(
+    public void FindErrors_IgnoresHuggingFaceCacheFiles() => Assert.Empty(PartialDownload.FindErrors(
         ["m.safetensors", $".cache/huggingface/download/m.safetensors.{new string('a', 64)}.incomplete"]));
 
     [Theory]
@@ -54,12 +54,12 @@ public class PartialDownloadTests
     [InlineData("unet/m.safetensors.{0}.incomplete", "unet/m.safetensors")]
     [InlineData("Xy3_hash=.{0}.incomplete", null)]
     [InlineData("m.safetensors.metadata", null)]
-    public void HubLeftover_NamesTheFileWhereItsNameDoes(string name, string? expected) => Assert.Equal(
+    public void GetTargetPath_IsDerivedFromLeftoverNameIfPossible(string name, string? expected) => Assert.Equal(
         expected, HubPartialDownload.GetTargetPath(
             ".cache/huggingface/download/" + string.Format(null, name, new string('a', 64))));
 
     [Fact]
-    public void Faults_OtherNames_AreNone() => Assert.Empty(PartialDownload.FindErrors(
+    public void FindErrors_IgnoresSimilarNames() => Assert.Empty(PartialDownload.FindErrors(
     [
         "m.gguf", "m.gguf.part1of2", "m.gguf.part2of2", "notes.tmp", "a.st", ".a.json.backup", ".gitattributes",
         "partial/m.bin", "temp/a.txt", "part", "model.part.bin",

@@ -6,29 +6,29 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 public class PickleParserTests
 {
     [Fact]
-    public void Run_Tensors_AreNoDanger()
+    public void Scan_Tensors_AreSafe()
     {
         var parser = Scan(WeightBytes.TorchPickle());
         Assert.Equal((null, null), (parser.Error, parser.Danger));
     }
 
     [Fact]
-    public void Run_OldFormatOfTorch_EndsWhereItsTensorsDo()
+    public void Scan_LegacyTorchFormat_DetectsAnyTruncation()
     {
-        var file = WeightBytes.OldTorch();
+        var file = WeightBytes.LegacyTorch();
         foreach (var chunk in (int[])[1, 7, 1000])
         {
-            var parser = Feeder.Run(new PickleParser("f", file.Length), file, chunk);
+            var parser = ParserFeeder.Run(new PickleParser("f", file.Length), file, chunk);
             Assert.Equal((null, null), (parser.Error, parser.Danger));
         }
         for (var length = 1; length < file.Length; length++)
-            Assert.NotNull(Feeder.Run(new PickleParser("f", length), file.AsSpan(0, length)).Error);
+            Assert.NotNull(ParserFeeder.Run(new PickleParser("f", length), file.AsSpan(0, length)).Error);
     }
 
     [Theory]
     [InlineData("TORCH")]
     [InlineData("L119547037146038801333356L\n")]
-    public void Run_OldFormatOfTorch_ImportsWithoutProto_AreSeen(string magic)
+    public void Scan_LegacyTorchFormat_FindsImportsWithoutProtoOpcode(string magic)
     {
         object[] number = magic == "TORCH" ? WeightBytes.TorchMagic : [magic];
         var file = WeightBytes.Pickle([.. number, ".", "K", 1, ".", "}.", "cos\nsystem\n(S'id'\ntR.", "]."]);
@@ -36,7 +36,7 @@ public class PickleParserTests
     }
 
     [Fact]
-    public void Run_RawNumbers_AreNotTakenForAPickle()
+    public void Scan_RandomData_IsNotMistakenForPickle()
     {
         const int Seed = 3;
         var random = new Random(Seed);
@@ -56,7 +56,7 @@ public class PickleParserTests
     [InlineData("torch", "uint4")]
     [InlineData("torch.cuda", "HalfStorage")]
     [InlineData("torch.sparse", "FloatTensor")]
-    public void Run_WhatTorchItselfAllows_IsNoDanger(string module, string name) =>
+    public void Scan_ImportsAllowedByTorch_AreSafe(string module, string name) =>
         Assert.Null(Scan(WeightBytes.Pickle(0x80, 2, $"c{module}\n{name}\n.")).Danger);
 
     public static TheoryData<string, byte[]> Malicious => new()
@@ -79,7 +79,7 @@ public class PickleParserTests
 
     [Theory]
     [MemberData(nameof(Malicious))]
-    public void Run_OtherImports_AreNamed(string import, byte[] pickle)
+    public void Scan_OtherImports_AreReported(string import, byte[] pickle)
     {
         foreach (var chunk in (int[])[1, 2, 1000])
         {
@@ -90,35 +90,35 @@ public class PickleParserTests
     }
 
     [Fact]
-    public void Run_WhatCannotBeFollowed_IsDangerous()
+    public void Scan_UnanalysablePickle_IsDangerous()
     {
-        Lost("name cannot be determined", 0x80, 4, "K", 1, "K", 2, 0x93, ".");
-        Lost("name cannot be determined", 0x80, 4, "h", 9, 0x8C, 1, "x", 0x93, ".");
-        Lost("name cannot be determined", 0x8C, 2, "os", "(", 0x8C, 6, "system", 0x93, ".");
-        Lost("name cannot be determined", "V\\u006fs\nVsystem\n", 0x93, ".");
-        Lost("extension registry", 0x80, 2, 0x82, 1, ".");
-        Lost("pops more items than its stack holds", 0x80, 2, "R.");
-        Lost("pops a mark that is not on its stack", 0x80, 2, "K", 1, "t.");
-        Lost("two ways of numbering", 0x80, 4, "K", 1, "q", 0, 0x94, ".");
-        Lost("non-numeric index", "K", 1, "pxyz\n.");
+        AssertDangerous("name cannot be determined", 0x80, 4, "K", 1, "K", 2, 0x93, ".");
+        AssertDangerous("name cannot be determined", 0x80, 4, "h", 9, 0x8C, 1, "x", 0x93, ".");
+        AssertDangerous("name cannot be determined", 0x8C, 2, "os", "(", 0x8C, 6, "system", 0x93, ".");
+        AssertDangerous("name cannot be determined", "V\\u006fs\nVsystem\n", 0x93, ".");
+        AssertDangerous("extension registry", 0x80, 2, 0x82, 1, ".");
+        AssertDangerous("pops more items than its stack holds", 0x80, 2, "R.");
+        AssertDangerous("pops a mark that is not on its stack", 0x80, 2, "K", 1, "t.");
+        AssertDangerous("two ways of numbering", 0x80, 4, "K", 1, "q", 0, 0x94, ".");
+        AssertDangerous("non-numeric index", "K", 1, "pxyz\n.");
     }
 
     [Fact]
-    public void Run_Truncated_IsAFault()
+    public void Scan_Truncated_Fails()
     {
         var pickle = WeightBytes.TorchPickle();
         for (var length = 1; length < pickle.Length; length++) Assert.NotNull(Scan(pickle[..length]).Error);
     }
 
     [Fact]
-    public void Run_NoOpcode_SaysWhere()
+    public void Scan_InvalidOpcode_ReportsOffset()
     {
-        var fault = Scan(WeightBytes.Pickle(0x80, 2, "K", 1, 0xFF)).Error;
-        Assert.Equal((4, "0xFF is not a pickle opcode"), (fault!.Offset, fault.Message));
+        var error = Scan(WeightBytes.Pickle(0x80, 2, "K", 1, 0xFF)).Error;
+        Assert.Equal((4, "0xFF is not a pickle opcode"), (error!.Offset, error.Message));
     }
 
     [Fact]
-    public void Run_LargeBytes_AreSkippedUnread()
+    public void Scan_LargeByteString_IsSkipped()
     {
         var parser = new PickleParser("f");
         parser.Feed(WeightBytes.Pickle(0x80, 4, 0x8E, 0, 0, 0, 0, 0, 1, 0, 0));
@@ -129,7 +129,7 @@ public class PickleParserTests
     }
 
     [Fact]
-    public void Run_ManyMarksAndFailingPops_TakesLinearTime()
+    public void Scan_ManyFailingMarkPops_TakesLinearTime()
     {
         // Searching for the last mark at every opcode would make this test run for hours.
         byte[] file = [.. Enumerable.Repeat((byte)'N', 1 << 20), .. Enumerable.Repeat((byte)'t', 1 << 20), (byte)'.'];
@@ -137,13 +137,13 @@ public class PickleParserTests
     }
 
     [Fact]
-    public void Run_ProtocolFour_FollowsMemoAndFrames() => Assert.Null(Scan(WeightBytes.Pickle(
+    public void Scan_ProtocolFour_FollowsMemoAndFrames() => Assert.Null(Scan(WeightBytes.Pickle(
         0x80, 4, 0x95, 9, 0, 0, 0, 0, 0, 0, 0, 0x8C, 11, "collections", 0x94, 0x8C, 11, "OrderedDict", 0x94, 0x93, 0x94,
         ")R(", "h", 0, "h", 1, 0x93, ")Re.")).Danger);
 
-    private static void Lost(string why, params object[] opcodes) =>
-        Assert.Contains(why, Scan(WeightBytes.Pickle(opcodes)).Danger, StringComparison.Ordinal);
+    private static void AssertDangerous(string reason, params object[] opcodes) =>
+        Assert.Contains(reason, Scan(WeightBytes.Pickle(opcodes)).Danger, StringComparison.Ordinal);
 
     private static PickleParser Scan(byte[] file, int chunk = int.MaxValue) =>
-        Feeder.Run(new PickleParser("f"), file, chunk);
+        ParserFeeder.Run(new PickleParser("f"), file, chunk);
 }

@@ -17,18 +17,18 @@ public class PlaceholderDetectorTests
     [InlineData("../../blobs/" + Hash, "symbolic link")]
     [InlineData("../../../blobs/" + Hash + "\n", "symbolic link")]
     [InlineData("XSym\n0012\n00000000000000000000000000000000\n../../blobs/x", "symbolic link")]
-    public void Pointer_OfEachTool_NamesIt(string text, string expected) =>
-        Assert.Contains(expected, Pointer(text), StringComparison.Ordinal);
+    public void DescribePointer_NamesTheTool(string text, string expected) =>
+        Assert.Contains(expected, DescribePointer(text), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("# Fetch it with Git LFS\nversion https://git-lfs.github.com/spec/v1\n")]
     [InlineData("../../blobs/readme.txt")]
     [InlineData("{}")]
     [InlineData("")]
-    public void Pointer_OfOtherTexts_IsNone(string text) => Assert.Null(Pointer(text));
+    public void DescribePointer_OtherText_ReturnsNull(string text) => Assert.Null(DescribePointer(text));
 
     [Fact]
-    public void Pointer_OfALargeFile_IsNone() =>
+    public void DescribePointer_LargeFile_ReturnsNull() =>
         Assert.Null(PlaceholderDetector.DescribePointer(
             "version https://git-lfs.github.com/spec/v1\n"u8, PlaceholderDetector.MaxPointerBytes + 1));
 
@@ -43,26 +43,27 @@ public class PlaceholderDetectorTests
         "Access to model org/m is restricted. You must be authenticated to access it.", "a server error message")]
     [InlineData("Invalid username or password.", "a server error message")]
     [InlineData("404: Not Found", "a server error message")]
-    public void Answer_OfServers_SaysWhatItIs(string text, string expected) => Assert.Equal(expected, Answer(text));
+    public void DescribeServerResponse_NamesKindOfResponse(string text, string expected) =>
+        Assert.Equal(expected, DescribeResponse(text));
 
     [Theory]
     [InlineData("the 1\nof 2\n")]
     [InlineData("error\nnot\nfound\n")]
     [InlineData("<|endoftext|>")]
     [InlineData("\u0080\u0002}q\u0000.")]
-    public void Answer_OfOtherTexts_IsNone(string text) => Assert.Null(Answer(text));
+    public void DescribeServerResponse_OtherText_ReturnsNull(string text) => Assert.Null(DescribeResponse(text));
 
     [Fact]
-    public void Answer_InJsonWhereJsonBelongs_IsNone() =>
+    public void DescribeServerResponse_JsonInTextFile_ReturnsNull() =>
         Assert.Null(PlaceholderDetector.DescribeServerResponse("{\"error\": 1}"u8, 12, isBinary: false));
 
-    private static string? Pointer(string text)
+    private static string? DescribePointer(string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
         return PlaceholderDetector.DescribePointer(bytes, bytes.Length);
     }
 
-    private static string? Answer(string text)
+    private static string? DescribeResponse(string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
         return PlaceholderDetector.DescribeServerResponse(bytes, bytes.Length, isBinary: true);

@@ -28,7 +28,7 @@ public class QuantisationTests
     [InlineData("""{"quant_method":"compressed-tensors","format":"float-quantized"}""", "m.weight", "F8_E4M3", 100)]
     [InlineData("null", "m.qweight", "I32", 100)]
     [InlineData("null", "m.weight_scale", "F8_E8M0", 0)]
-    public void Parameters_OfATensorOf100Elements_AreThoseOfTheHub(
+    public void CountParameters_TensorOf100Elements_MatchesHuggingFace(
         string config, string name, string dtype, long expected)
     {
         foreach (var text in (string[])
@@ -37,7 +37,7 @@ public class QuantisationTests
             $$"""{"text_config":{"quantization_config":{{config}} } }""",
         ])
         {
-            var parser = Feeder.Run(new ConfigParser("config.json"), Encoding.UTF8.GetBytes(text), 9);
+            var parser = ParserFeeder.Run(new ConfigParser("config.json"), Encoding.UTF8.GetBytes(text), 9);
             Assert.Null(parser.Error);
             Assert.Equal(expected, parser.Quantisation.CountParameters(name, dtype, 100));
         }

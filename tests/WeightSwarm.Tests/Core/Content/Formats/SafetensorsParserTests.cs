@@ -6,11 +6,11 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 public class SafetensorsParserTests
 {
     [Fact]
-    public void Run_WholeFile_CountsByDtype()
+    public void Parse_ValidFile_CountsByDtype()
     {
         foreach (var chunk in (int[])[1, 5, 1000])
         {
-            var parser = Feeder.Run(Parser(WeightBytes.SmallSafetensors(), out var file), file, chunk);
+            var parser = ParserFeeder.Run(CreateParser(WeightBytes.SmallSafetensors(), out var file), file, chunk);
             Assert.Null(parser.Error);
             Assert.Equal((2, 10), (parser.Totals.Tensors, parser.Totals.Parameters));
             Assert.Equal([new("F16", 9, 18), new("F64", 1, 8)], parser.Totals.Dtypes.AsEnumerable());
@@ -18,9 +18,9 @@ public class SafetensorsParserTests
     }
 
     [Fact]
-    public void Run_ReadsTheHeaderAlone()
+    public void Parse_ReadsOnlyTheHeader()
     {
-        var parser = Parser(WeightBytes.SmallSafetensors(), out var file);
+        var parser = CreateParser(WeightBytes.SmallSafetensors(), out var file);
         parser.Feed(file.AsSpan(0, file.Length - 26));
         Assert.True(parser.IsDone);
         Assert.Null(parser.Error);
@@ -34,48 +34,48 @@ public class SafetensorsParserTests
     [InlineData("C64", 4, 32)]
     [InlineData("F99_NEW", 4, 17)]
     [InlineData("U8", 0, 0)]
-    public void Run_SoundDtype_Passes(string dtype, long elements, int bytes) =>
-        Assert.Null(FaultOf(WeightBytes.Safetensors(("t", dtype, [elements], bytes))));
+    public void Parse_ValidDtype_Passes(string dtype, long elements, int bytes) =>
+        Assert.Null(GetError(WeightBytes.Safetensors(("t", dtype, [elements], bytes))));
 
     [Theory]
     [InlineData("BF16", 4, 9)]
     [InlineData("F6_E2M3", 3, 2)]
     [InlineData("F32", 4, 15)]
-    public void Run_ShapeAgainstBytes_NamesTheTensor(string dtype, long elements, int bytes)
+    public void Parse_ShapeAndSizeMismatch_NamesTensor(string dtype, long elements, int bytes)
     {
-        var fault = FaultOf(WeightBytes.Safetensors(("the.tensor", dtype, [elements], bytes)));
+        var error = GetError(WeightBytes.Safetensors(("the.tensor", dtype, [elements], bytes)));
         Assert.Contains(
-            $"'the.tensor' has {elements} elements of {dtype}, which does not match its {bytes} bytes", fault!.Message,
+            $"'the.tensor' has {elements} elements of {dtype}, which does not match its {bytes} bytes", error!.Message,
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Run_TruncatedData_SaysWhereTheFileEnds()
+    public void Parse_TruncatedData_ReportsEndOfFile()
     {
         var file = WeightBytes.SmallSafetensors()[..^5];
-        var fault = FaultOf(file);
-        Assert.Equal(("f.safetensors", (long)file.Length), (fault!.File, fault.Offset));
+        var error = GetError(file);
+        Assert.Equal(("f.safetensors", (long)file.Length), (error!.File, error.Offset));
         Assert.Contains(
-            $"truncated: it ends here, but its tensors extend to {file.Length + 5}", fault.Message,
+            $"truncated: it ends here, but its tensors extend to {file.Length + 5}", error.Message,
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Run_TrailingBytes_SaysWhereTheTensorsEnd()
+    public void Parse_TrailingBytes_ReportsEndOfTensors()
     {
         byte[] file = [.. WeightBytes.SmallSafetensors(), 1, 2];
-        var fault = FaultOf(file);
-        Assert.Equal((file.Length - 2, "2 bytes follow the last tensor"), (fault!.Offset, fault.Message));
+        var error = GetError(file);
+        Assert.Equal((file.Length - 2, "2 bytes follow the last tensor"), (error!.Offset, error.Message));
     }
 
     [Fact]
-    public void Run_EveryTruncation_IsAFault()
+    public void Parse_AnyTruncation_Fails()
     {
         var file = WeightBytes.SmallSafetensors();
         for (var length = 0; length < file.Length; length++)
         {
             var part = file[..length];
-            Assert.NotNull(Feeder.Run(new SafetensorsParser("f.safetensors", length), part).Error);
+            Assert.NotNull(ParserFeeder.Run(new SafetensorsParser("f.safetensors", length), part).Error);
         }
     }
 
@@ -112,20 +112,20 @@ public class SafetensorsParserTests
     [InlineData("""{} {}""", 0, "it is not valid JSON")]
     [InlineData("""{"a":{"dtype":"U8","shape":[2],"data_offsets":[0,2]}""", 2, "it is not valid JSON")]
     [InlineData(" {}", 0, "does not start with '{'")]
-    public void Run_BrokenHeader_SaysWhatIsWrong(string header, int data, string what) =>
-        Assert.Contains(what, FaultOf(WeightBytes.Safetensors(header, data))!.Message, StringComparison.Ordinal);
+    public void Parse_InvalidHeader_ReportsReason(string header, int data, string expected) =>
+        Assert.Contains(expected, GetError(WeightBytes.Safetensors(header, data))!.Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("""{"__metadata__":null}""")]
     [InlineData("""{}         """)]
     [InlineData("""{"a":{"new":{"x":[1,{"y":2}]},"dtype":"U8","shape":[0,5],"data_offsets":[0,0]}}""")]
-    public void Run_UnusualHeader_Passes(string header) => Assert.Null(FaultOf(WeightBytes.Safetensors(header, 0)));
+    public void Parse_UnusualHeader_Passes(string header) => Assert.Null(GetError(WeightBytes.Safetensors(header, 0)));
 
     [Theory]
     [InlineData(100_000_001UL)]
     [InlineData(ulong.MaxValue)]
     [InlineData(1UL)]
-    public void Run_ImpossibleLength_IsAFaultAtOnce(ulong length)
+    public void Parse_ImpossibleHeaderLength_FailsImmediately(ulong length)
     {
         var parser = new SafetensorsParser("f", long.MaxValue);
         parser.Feed([.. BitConverter.GetBytes(length), (byte)'{']);
@@ -134,39 +134,39 @@ public class SafetensorsParserTests
     }
 
     [Fact]
-    public void Run_TensorsInAnyOrder_Pass() => Assert.Null(FaultOf(WeightBytes.Safetensors("""
+    public void Parse_TensorsInAnyOrder_Passes() => Assert.Null(GetError(WeightBytes.Safetensors("""
         {"z":{"dtype":"U8","shape":[3],"data_offsets":[2,5]},"e":{"dtype":"U8","shape":[0],"data_offsets":[2,2]},
         "a":{"data_offsets":[0,2],"shape":[1,2],"dtype":"U8"}}
         """, 5)));
 
     [Fact]
-    public void Run_LongMetadata_PassesUpToTheLimit()
+    public void Parse_LongMetadata_PassesUpToLimit()
     {
-        Assert.Null(FaultOfText(3 << 20));
-        var fault = FaultOfText(JsonChunkParser.MaxTokenBytes + (1 << 20));
-        Assert.Contains("one value is longer than", fault!.Message, StringComparison.Ordinal);
+        Assert.Null(GetErrorForMetadataLength(3 << 20));
+        var error = GetErrorForMetadataLength(JsonChunkParser.MaxTokenBytes + (1 << 20));
+        Assert.Contains("one value is longer than", error!.Message, StringComparison.Ordinal);
     }
 
-    private static FormatError? FaultOfText(int length)
+    private static FormatError? GetErrorForMetadataLength(int length)
     {
         var file = WeightBytes.Safetensors($$$"""{"__metadata__":{"x":"{{{new string('x', length)}}}"}}""", 0);
-        return Feeder.Run(new SafetensorsParser("f", file.Length), file, 1 << 16).Error;
+        return ParserFeeder.Run(new SafetensorsParser("f", file.Length), file, 1 << 16).Error;
     }
 
     [Fact]
-    public void Fault_OfHostileNames_HasNoControlCharacters()
+    public void Error_WithHostileTensorName_HasNoControlCharacters()
     {
-        var fault = FaultOf(WeightBytes.Safetensors("{\"\\u001b[31m" + new string('n', 1000) + "\":5}", 0));
-        Assert.DoesNotContain('\u001b', fault!.ToString());
-        Assert.InRange(Encoding.UTF8.GetByteCount(fault.ToString()), 1, 300);
+        var error = GetError(WeightBytes.Safetensors("{\"\\u001b[31m" + new string('n', 1000) + "\":5}", 0));
+        Assert.DoesNotContain('\u001b', error!.ToString());
+        Assert.InRange(Encoding.UTF8.GetByteCount(error.ToString()), 1, 300);
     }
 
-    private static SafetensorsParser Parser(byte[] bytes, out byte[] file)
+    private static SafetensorsParser CreateParser(byte[] bytes, out byte[] file)
     {
         file = bytes;
         return new SafetensorsParser("f.safetensors", bytes.Length);
     }
 
-    private static FormatError? FaultOf(byte[] file) =>
-        Feeder.FaultOf(() => new SafetensorsParser("f.safetensors", file.Length), file);
+    private static FormatError? GetError(byte[] file) =>
+        ParserFeeder.GetError(() => new SafetensorsParser("f.safetensors", file.Length), file);
 }

@@ -8,11 +8,11 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 public class ShardIndexParserTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Run_Index_CountsTensorsByFile()
+    public void Parse_CountsTensorsByFile()
     {
         foreach (var chunk in (int[])[1, 50, 10_000])
         {
-            var parser = Feeder.Run(new ShardIndexParser("i"), WeightBytes.Index(5, 2), chunk);
+            var parser = ParserFeeder.Run(new ShardIndexParser("i"), WeightBytes.Index(5, 2), chunk);
             Assert.Null(parser.Error);
             Assert.Equal(
                 [new("model-00001-of-00002.safetensors", 3), new("model-00002-of-00002.safetensors", 2)],
@@ -24,7 +24,7 @@ public class ShardIndexParserTests(ITestOutputHelper output)
     /// An index the size of Kimi-K3's (60 MB, 500,000 tensors). The budget is 200 MB; the parser needs far less.
     /// </summary>
     [Fact]
-    public void Run_LargestIndexInUse_KeepsLittle()
+    public void Parse_LargestKnownIndex_AllocatesLittle()
     {
         var file = WeightBytes.Index(
             500_000, 163, "language_model.model.layers.12.block_sparse_moe.experts.gate_proj.scale.");
@@ -32,7 +32,7 @@ public class ShardIndexParserTests(ITestOutputHelper output)
         var parser = new ShardIndexParser("i");
         var before = GC.GetAllocatedBytesForCurrentThread();
         var watch = Stopwatch.StartNew();
-        Feeder.Run(parser, file, 256 << 10);
+        ParserFeeder.Run(parser, file, 256 << 10);
         output.WriteLine($"{file.Length} bytes in {watch.ElapsedMilliseconds} ms; " +
             $"{GC.GetAllocatedBytesForCurrentThread() - before} bytes allocated");
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 << 20);
@@ -50,14 +50,14 @@ public class ShardIndexParserTests(ITestOutputHelper output)
     [InlineData("{\"weight_map\":{},\"weight_map\":{}}", "appears twice")]
     [InlineData("{\"weight_map\":{\"a\":\"x\"}", "it is not valid JSON")]
     [InlineData("", "it is not valid JSON")]
-    public void Run_BrokenIndex_SaysWhatIsWrong(string text, string what)
+    public void Parse_InvalidIndex_ReportsReason(string text, string expected)
     {
-        var fault = Feeder.FaultOf(() => new ShardIndexParser("i"), Encoding.UTF8.GetBytes(text));
-        Assert.Contains(what, fault!.Message, StringComparison.Ordinal);
+        var error = ParserFeeder.GetError(() => new ShardIndexParser("i"), Encoding.UTF8.GetBytes(text));
+        Assert.Contains(expected, error!.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Run_TooManyFiles_IsAFault() => Assert.Contains("more than 10000 files",
-        Feeder.Run(new ShardIndexParser("i"), WeightBytes.Index(10_001, 10_001)).Error!.Message,
+    public void Parse_TooManyFiles_Fails() => Assert.Contains("more than 10000 files",
+        ParserFeeder.Run(new ShardIndexParser("i"), WeightBytes.Index(10_001, 10_001)).Error!.Message,
         StringComparison.Ordinal);
 }

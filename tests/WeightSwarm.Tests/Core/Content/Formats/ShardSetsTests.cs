@@ -11,7 +11,7 @@ public class ShardSetsTests
     [InlineData("llama-q4-00002-of-00002.gguf", 2, 2)]
     [InlineData("model-00001-of-00002.fp16.safetensors", 1, 2)]
     [InlineData("variables/variables.data-00000-of-00001", 0, 1)]
-    public void Parse_NameOfAShard_HasItsNumbers(string path, int number, int total)
+    public void Parse_ShardName_ReturnsNumberAndTotal(string path, int number, int total)
     {
         var name = ShardName.Parse(path);
         Assert.Equal((number, total, path), (name!.Number, name.Total, name.GetSiblingPath(number)));
@@ -27,10 +27,10 @@ public class ShardSetsTests
     [InlineData("model-00001-of-00002.d/x")]
     [InlineData("-of-00002.gguf")]
     [InlineData("")]
-    public void Parse_AnyOtherName_IsNone(string path) => Assert.Null(ShardName.Parse(path));
+    public void Parse_OtherName_ReturnsNull(string path) => Assert.Null(ShardName.Parse(path));
 
     [Fact]
-    public void Of_MissingShards_NamesThem()
+    public void FromPaths_ListsMissingShards()
     {
         var sets = ShardSets.FromPaths(
         [
@@ -44,7 +44,7 @@ public class ShardSetsTests
     }
 
     [Fact]
-    public void Of_ShardsFromZero_TakesEitherTotal()
+    public void FromPaths_ZeroBasedShards_AcceptsCountOrLastIndexAsTotal()
     {
         Assert.Empty(ShardSets.FromPaths(["m-00000-of-00002.safetensors", "m-00001-of-00002.safetensors"]).Missing);
         Assert.Empty(ShardSets.FromPaths(
@@ -55,7 +55,7 @@ public class ShardSetsTests
     }
 
     [Fact]
-    public void Of_PiecesOfAFile_CountAsShards()
+    public void FromPaths_SplitFileParts_CountAsShards()
     {
         var sets = ShardSets.FromPaths(["X.gguf.part1of3", "X.gguf.part2of3"]);
         Assert.Equal(2, sets.Present.Length);
@@ -63,11 +63,11 @@ public class ShardSetsTests
     }
 
     [Fact]
-    public void Of_OneNumberTwice_IsADuplicate() => Assert.Equal(["m-000001-of-00001.bin"],
+    public void FromPaths_RepeatedNumber_IsDuplicate() => Assert.Equal(["m-000001-of-00001.bin"],
         ShardSets.FromPaths(["m-00001-of-00001.bin", "m-000001-of-00001.bin"]).Duplicates.AsEnumerable());
 
     [Fact]
-    public void Of_EnormousTotal_NamesAFewAndCountsAll()
+    public void FromPaths_HugeTotal_ListsSomeAndCountsAll()
     {
         var sets = ShardSets.FromPaths(["m-000001-of-999999.bin"]);
         Assert.Equal((999_998, ShardSets.MaxNamed), (sets.MissingCount, sets.Missing.Length));

@@ -12,10 +12,10 @@ public class SplitFileTests
     [InlineData("X.gguf.part-03-of-10", "X.gguf", 3, 10)]
     [InlineData("X.zip.002", "X.zip", 2, 0)]
     [InlineData("X.gguf.ab", "X.gguf", 1, 0)]
-    public void Parse_PieceOfAFile_SaysWhichOfWhat(string path, string whole, int number, int total)
+    public void Parse_PartName_ReturnsOriginalPathAndNumber(string path, string originalPath, int number, int total)
     {
         var name = SplitPartName.Parse(path)!;
-        Assert.Equal((whole, number, total), (name.OriginalPath, name.Number, name.Total));
+        Assert.Equal((originalPath, number, total), (name.OriginalPath, name.Number, name.Total));
         Assert.Equal(path, name.GetSiblingPath(number));
     }
 
@@ -28,22 +28,22 @@ public class SplitFileTests
     [InlineData("notes.001")]
     [InlineData("model.gguf")]
     [InlineData("")]
-    public void Parse_AnyOtherName_IsNone(string path) => Assert.Null(SplitPartName.Parse(path));
+    public void Parse_OtherName_ReturnsNull(string path) => Assert.Null(SplitPartName.Parse(path));
 
     [Fact]
-    public void Of_PiecesWithATotal_NamesEachThatLacks()
+    public void FromParts_WithTotal_ListsMissingParts()
     {
-        var cut = Assert.Single(SplitFile.FromParts(["X.gguf.part3of4", "X.gguf.part1of4", "a.gguf"]));
-        Assert.Equal(["X.gguf.part1of4", "X.gguf.part3of4"], cut.Parts.AsEnumerable());
-        Assert.Equal(["X.gguf.part2of4", "X.gguf.part4of4"], cut.Missing.AsEnumerable());
-        Assert.Null(cut.NextPath);
+        var split = Assert.Single(SplitFile.FromParts(["X.gguf.part3of4", "X.gguf.part1of4", "a.gguf"]));
+        Assert.Equal(["X.gguf.part1of4", "X.gguf.part3of4"], split.Parts.AsEnumerable());
+        Assert.Equal(["X.gguf.part2of4", "X.gguf.part4of4"], split.Missing.AsEnumerable());
+        Assert.Null(split.NextPath);
     }
 
     [Fact]
-    public void Of_PiecesWithoutATotal_NamesGapsAndWhatWouldFollow()
+    public void FromParts_WithoutTotal_ListsGapsAndNextPath()
     {
-        var cut = Assert.Single(SplitFile.FromParts(["X.gguf-split-b", "X.gguf-split-d"]));
-        Assert.Equal(["X.gguf-split-a", "X.gguf-split-c"], cut.Missing.AsEnumerable());
-        Assert.Equal("X.gguf-split-e", cut.NextPath);
+        var split = Assert.Single(SplitFile.FromParts(["X.gguf-split-b", "X.gguf-split-d"]));
+        Assert.Equal(["X.gguf-split-a", "X.gguf-split-c"], split.Missing.AsEnumerable());
+        Assert.Equal("X.gguf-split-e", split.NextPath);
     }
 }

@@ -54,7 +54,7 @@ internal static class WeightBytes
     public static object[] TorchMagic => [0x8A, 10, 0x6C, 0xFC, 0x9C, 0x46, 0xF9, 0x20, 0x6A, 0xA8, 0x50, 0x19];
 
     /// <summary>The output of torch.save before 1.6: five pickles, then a tensor of four 32-bit numbers.</summary>
-    public static byte[] OldTorch() =>
+    public static byte[] LegacyTorch() =>
     [
         .. Pickle([0x80, 2, .. TorchMagic, "."]), .. Pickle(0x80, 2, "M", 0xE9, 3, "."), .. Pickle(0x80, 2, "}."),
         .. TorchPickle(), .. Pickle(0x80, 2, "]X", 1, 0, 0, 0, "0a."),

@@ -9,7 +9,7 @@ public sealed class ModelCardTests
         "---\nlanguage: en\nlicense: apache-2.0\ntags:\n- text\n---\n# A model\nlicense: none\n";
 
     [Fact]
-    public void Read_AnyEncodingAndLineEnd_TellsTheLicence()
+    public void Read_AnyEncodingAndLineEnding_FindsLicence()
     {
         var windows = Card.ReplaceLineEndings("\r\n");
         Encoding[] encodings =
@@ -37,9 +37,9 @@ public sealed class ModelCardTests
     [InlineData("license:", "", "")]
     [InlineData("license: null", "", "")]
     [InlineData("tags: x", "", "")]
-    public void Read_FrontMatter_GivesItsLicence(string matter, string licences, string name)
+    public void Read_FrontMatter_GivesItsLicence(string frontMatter, string licences, string name)
     {
-        var card = ModelCard.Read(Encoding.UTF8.GetBytes($"---\n{matter}\n---\nText"))!;
+        var card = ModelCard.Read(Encoding.UTF8.GetBytes($"---\n{frontMatter}\n---\nText"))!;
         Assert.Equal(licences, string.Join('|', card.Licences));
         Assert.Equal(name, card.LicenceName);
     }
@@ -48,6 +48,6 @@ public sealed class ModelCardTests
     [InlineData("")]
     [InlineData("# A model\n\nlicense: mit\n")]
     [InlineData("---\nlicense: mit\n")]
-    public void Read_WithoutFrontMatter_IsNothing(string text) =>
+    public void Read_WithoutFrontMatter_ReturnsNull(string text) =>
         Assert.Null(ModelCard.Read(Encoding.UTF8.GetBytes(text)));
 }

@@ -15,7 +15,7 @@ public sealed class ModelFileFilterTests
     [InlineData("id_ed25519.pub")]
     [InlineData("id_work")]
     [InlineData("credentials.json")]
-    public void Of_NameOfASecret_IsLeftOutAtEveryDepth(string name)
+    public void SecretFile_IsSkippedAtAnyDepth(string name)
     {
         Assert.Equal(FileSkipReason.Secret, ModelFileFilter.Default.GetSkipReason(name));
         Assert.Equal(FileSkipReason.Secret, ModelFileFilter.Default.GetSkipReason($"a/b/{name}"));
@@ -42,7 +42,7 @@ public sealed class ModelFileFilterTests
     [InlineData("Icon\r")]
     [InlineData("__pycache__")]
     [InlineData("model.safetensors:Zone.Identifier")]
-    public void Of_Litter_IsLeftOutAtEveryDepth(string name)
+    public void LitterFile_IsSkippedAtAnyDepth(string name)
     {
         Assert.Equal(FileSkipReason.Litter, ModelFileFilter.Default.GetSkipReason(name));
         Assert.Equal(FileSkipReason.Litter, ModelFileFilter.Default.GetSkipReason($"a/{name}"));
@@ -58,19 +58,19 @@ public sealed class ModelFileFilterTests
     [InlineData("keys.json")]
     [InlineData("#")]
     [InlineData("original/consolidated.00.pth")]
-    public void Of_FileOfAModel_IsTaken(string path) => Assert.Null(ModelFileFilter.Default.GetSkipReason(path));
+    public void ModelFile_IsIncluded(string path) => Assert.Null(ModelFileFilter.Default.GetSkipReason(path));
 
     [Fact]
-    public void Of_WhatTheOwnerNames_GoesBeforeTheList()
+    public void UserPatterns_OverrideDefaults()
     {
-        var choice = new ModelFileFilter([".env", "notes/.keep", ".vscode/"], ["*.bin", "old/"]);
-        Assert.Null(choice.GetSkipReason("a/.env"));
-        Assert.Null(choice.GetSkipReason("notes/.keep"));
-        Assert.Equal(FileSkipReason.Litter, choice.GetSkipReason("other/.keep"));
-        Assert.True(choice.IsIncluded(".vscode/settings.json"));
-        Assert.Equal(FileSkipReason.Excluded, choice.GetSkipReason("x/y.bin"));
-        Assert.Equal(FileSkipReason.Excluded, choice.GetSkipReason("old"));
-        Assert.Null(choice.GetSkipReason("model.safetensors"));
+        var filter = new ModelFileFilter([".env", "notes/.keep", ".vscode/"], ["*.bin", "old/"]);
+        Assert.Null(filter.GetSkipReason("a/.env"));
+        Assert.Null(filter.GetSkipReason("notes/.keep"));
+        Assert.Equal(FileSkipReason.Litter, filter.GetSkipReason("other/.keep"));
+        Assert.True(filter.IsIncluded(".vscode/settings.json"));
+        Assert.Equal(FileSkipReason.Excluded, filter.GetSkipReason("x/y.bin"));
+        Assert.Equal(FileSkipReason.Excluded, filter.GetSkipReason("old"));
+        Assert.Null(filter.GetSkipReason("model.safetensors"));
     }
 
     [Theory]
@@ -78,7 +78,7 @@ public sealed class ModelFileFilterTests
     [InlineData("*.safetensors", "._model.safetensors")]
     [InlineData("sub", "sub/.env")]
     [InlineData("sub/**", "sub/.git")]
-    public void IsIncluded_ByAWidePattern_TakesNoDotfile(string pattern, string path) =>
+    public void BroadIncludePattern_DoesNotIncludeDotfiles(string pattern, string path) =>
         Assert.NotNull(new ModelFileFilter([pattern], []).GetSkipReason(path));
 
     [Theory]
@@ -86,10 +86,10 @@ public sealed class ModelFileFilterTests
     [InlineData("id_*", "id_rsa")]
     [InlineData(".*", ".env")]
     [InlineData("a/.e*", "a/.env")]
-    public void IsIncluded_ByItsKind_IsTaken(string pattern, string path) =>
+    public void SpecificIncludePattern_IncludesSecretFile(string pattern, string path) =>
         Assert.Null(new ModelFileFilter([pattern], []).GetSkipReason(path));
 
     [Fact]
-    public void Of_WhatIsBothIncludedAndExcluded_IsLeftOut() =>
+    public void FileBothIncludedAndExcluded_IsSkipped() =>
         Assert.Equal(FileSkipReason.Excluded, new ModelFileFilter([".env"], [".env"]).GetSkipReason(".env"));
 }

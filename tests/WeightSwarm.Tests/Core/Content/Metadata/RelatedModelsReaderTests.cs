@@ -12,7 +12,7 @@ public class RelatedModelsReaderTests
     private const string Llama = "meta-llama/Llama-3.1-8B";
 
     [Fact]
-    public void Adapter_NeedsTheBaseOfItsSettings_AndNotThatOfItsCard() => Check(
+    public void Adapter_NeedsBaseFromConfig_NotFromCard() => Check(
         "unsloth/Llama-3.1-8B-bnb-4bit: base-model", $"made from {Llama}",
         $"base_model: {Llama}\nlibrary_name: peft", [Adapter],
         ("adapter_config.json", """
@@ -20,7 +20,7 @@ public class RelatedModelsReaderTests
             """));
 
     [Fact]
-    public void Adapter_OfALocalFolder_NeedsTheBaseOfItsCard() => Check(
+    public void Adapter_WithLocalBasePath_NeedsBaseFromCard() => Check(
         $"{Llama}: base-model", "", $"base_model:\n- {Llama}\ntags:\n- lora", [Adapter],
         ("adapter_config.json", """{"base_model_name_or_path": "/home/me/llama"}"""));
 
@@ -29,28 +29,28 @@ public class RelatedModelsReaderTests
     [InlineData("base_model: black-forest-labs/FLUX.1-dev\nbase_model_relation: adapter", true)]
     [InlineData("base_model: black-forest-labs/FLUX.1-dev\nbase_model_relation: quantized\ntags: [lora]", false)]
     [InlineData("base_model: black-forest-labs/FLUX.1-dev", false)]
-    public void Style_NeedsItsBase_WhenItsCardCallsItAnAdapter(string card, bool isNeeded) => Check(
+    public void StyleModel_NeedsBase_IfCardDeclaresAdapter(string card, bool isNeeded) => Check(
         isNeeded ? "black-forest-labs/FLUX.1-dev: base-model" : "",
         isNeeded ? "" : "made from black-forest-labs/FLUX.1-dev", card, ["style.safetensors"]);
 
     [Theory]
     [InlineData("llama-merged-Q4_K_M.gguf", false)]
     [InlineData("my-lora-f16.gguf", true)]
-    public void Gguf_OfAnAdapter_IsToldByItsName(string file, bool isNeeded) => Check(
+    public void GgufAdapter_IsRecognisedByFileName(string file, bool isNeeded) => Check(
         isNeeded ? $"{Llama}: base-model" : "", isNeeded ? "" : $"made from {Llama}",
         $"base_model: {Llama}\ntags: [lora, gguf]", [file]);
 
     [Fact]
-    public void MergedAdapter_RunsAlone() => Check(
+    public void MergedAdapter_NeedsNoBase() => Check(
         "", $"made from {Llama}", $"base_model: {Llama}\ntags: [lora]", [Weights, "tokenizer.json"],
         ("adapter_config.json", $$"""{"base_model_name_or_path": "{{Llama}}"}"""));
 
     [Fact]
-    public void Merge_WasMadeFromAllOfItsModels() => Check(
+    public void Merge_ListsAllSourceModels() => Check(
         "", "made from a/one, made from b/two", "base_model: [a/one, b/two, A/One, org/model]", [Weights]);
 
     [Fact]
-    public void Code_OfAnotherRepository_IsNeeded_AndOnesOwnIsNot() => Check(
+    public void Code_IsNeededOnlyFromOtherRepositories() => Check(
         "THUDM/glm-4-9b: code", "", "", [Weights],
         ("config.json", """
             {"auto_map": {"AutoConfig": "THUDM/glm-4-9b--configuration_chatglm.ChatGLMConfig",
@@ -62,7 +62,7 @@ public class RelatedModelsReaderTests
             """));
 
     [Fact]
-    public void Components_OfOtherRepositories_AreNeeded_EachModelOnce() => Check(
+    public void Components_FromOtherRepositories_AreListedOncePerModel() => Check(
         "stabilityai/stable-diffusion-xl-base-1.0: text-encoder, tokenizer; madebyollin/sdxl-vae-fp16-fix: vae", "",
         "", ["unet/diffusion_pytorch_model.safetensors"],
         ("modular_model_index.json", """
@@ -88,26 +88,26 @@ public class RelatedModelsReaderTests
     [InlineData("""{"mm_vision_tower": "VLN-CE/models/eva_vit_g.pth", "text_model_id": null}""", "")]
     [InlineData("""["mm_vision_tower"]""", "")]
     [InlineData("{", "")]
-    public void Config_NamesWhatItsWeightsDoNotHold(string config, string needed) =>
+    public void Config_ListsExternalComponents(string config, string needed) =>
         Check(needed, "", "", [Weights], ("config.json", config));
 
     [Theory]
     [InlineData("LlamaForCausalLM", "", "Qwen/Qwen3-8B: tokenizer")]
     [InlineData("LlamaForCausalLM", "tokenizer.json", "")]
     [InlineData("Wav2Vec2ForSequenceClassification", "", "")]
-    public void LanguageModel_WithoutATokenizer_NeedsThatOfItsBase(string kind, string tokenizer, string needed) =>
+    public void LanguageModel_WithoutTokenizer_NeedsBaseTokenizer(string kind, string tokenizer, string needed) =>
         Check(
             needed, needed.Length > 0 ? "" : "made from Qwen/Qwen3-8B", "base_model: Qwen/Qwen3-8B",
             [Weights, .. tokenizer.Length > 0 ? [tokenizer] : Array.Empty<string>()],
             ("config.json", $$"""{"architectures": ["{{kind}}"]}"""));
 
     [Fact]
-    public void ControlNet_NeedsTheModelThatItSteers() => Check(
+    public void ControlNet_NeedsBaseModel() => Check(
         "stabilityai/sdxl: base-model", "", "base_model: stabilityai/sdxl", ["diffusion_pytorch_model.safetensors"],
         ("config.json", """{"_class_name": "ControlNetModel"}"""));
 
     [Fact]
-    public void SpeechPipeline_NeedsTheModelsThatItIsPutTogetherFrom() => Check(
+    public void SpeechPipeline_NeedsComponentModels() => Check(
         "pyannote/wespeaker-voxceleb-resnet34-LM: embedding; pyannote/segmentation-3.0: segmentation", "", "",
         ["handler.py"], ("config.yaml", """
             pipeline:
@@ -123,7 +123,7 @@ public class RelatedModelsReaderTests
     [Theory]
     [InlineData("adapter", $"{Llama}: base-model", "")]
     [InlineData("model", "", Llama)]
-    public void Gguf_SaysInItsHeader_WhetherItRunsAlone(string type, string needed, string madeFrom)
+    public void Gguf_HeaderTypeDeterminesWhetherBaseIsNeeded(string type, string needed, string madeFrom)
     {
         var file = new GgufWriter(3, false).Start(0, 3)
             .Text("general.base_model.0.repo_url").U32(8).Text($"https://huggingface.co/{Llama}")
@@ -133,23 +133,23 @@ public class RelatedModelsReaderTests
         {
             var reader = new RelatedModelsReader(Self, ["b.gguf", "a.gguf", "a.txt"]);
             Assert.Equal("a.gguf", reader.GgufPath);
-            reader.Read(Feeder.Run(new GgufParser("a.gguf", file.Length), file, chunk));
+            reader.Read(ParserFeeder.Run(new GgufParser("a.gguf", file.Length), file, chunk));
             var found = reader.Build(null);
-            Assert.Equal((needed, madeFrom), (Text(found), string.Join(", ", found.MadeFrom)));
+            Assert.Equal((needed, madeFrom), (FormatNeeded(found), string.Join(", ", found.MadeFrom)));
         }
     }
 
     private static void Check(
-        string needed, string madeFrom, string card, string[] paths, params (string Path, string Text)[] settings)
+        string needed, string madeFrom, string card, string[] paths, params (string Path, string Text)[] configs)
     {
-        var reader = new RelatedModelsReader(Self, [.. paths, .. settings.Select(file => file.Path)]);
-        Assert.Equal(settings.Select(file => file.Path).Order(), reader.ConfigPaths.Order());
-        foreach (var (path, text) in settings) reader.Read(path, Encoding.UTF8.GetBytes(text));
+        var reader = new RelatedModelsReader(Self, [.. paths, .. configs.Select(file => file.Path)]);
+        Assert.Equal(configs.Select(file => file.Path).Order(), reader.ConfigPaths.Order());
+        foreach (var (path, text) in configs) reader.Read(path, Encoding.UTF8.GetBytes(text));
         var found = reader.Build(ModelCard.Read(Encoding.UTF8.GetBytes($"---\n{card}\n---\n")));
-        Assert.Equal(needed, Text(found));
+        Assert.Equal(needed, FormatNeeded(found));
         Assert.Equal(madeFrom, string.Join(", ", found.MadeFrom.Select(model => $"made from {model}")));
     }
 
-    private static string Text(RelatedModels found) =>
+    private static string FormatNeeded(RelatedModels found) =>
         string.Join("; ", found.Needed.Select(needed => $"{needed.Model}: {string.Join(", ", needed.Parts)}"));
 }

@@ -13,7 +13,8 @@ public class RepositoryNameTests
     [InlineData("https://huggingface.co/Qwen/Qwen3-8B/tree/main", "Qwen/Qwen3-8B")]
     [InlineData("/me/.cache/huggingface/hub/models--CohereLabs--tiny-aya/snapshots/0123", "CohereLabs/tiny-aya")]
     [InlineData("""C:\hub\models--org--name\snapshots\0123""", "org/name")]
-    public void Name_IsRead(string text, string name) => Assert.Equal(name, RepositoryName.Parse(text));
+    public void Parse_RepositoryReference_ReturnsName(string text, string name) =>
+        Assert.Equal(name, RepositoryName.Parse(text));
 
     [Theory]
     [InlineData("")]
@@ -35,5 +36,5 @@ public class RepositoryNameTests
     [InlineData("org/name; rm -rf ~")]
     [InlineData("org/$(id)")]
     [InlineData("org/--hub")]
-    public void Path_OrAnythingElse_IsNoName(string text) => Assert.Null(RepositoryName.Parse(text));
+    public void Parse_PathOrOtherText_ReturnsNull(string text) => Assert.Null(RepositoryName.Parse(text));
 }

@@ -13,7 +13,7 @@ public sealed class SecretScannerTests
     [InlineData("HF_TOKEN={0}\n")]
     [InlineData("login(token=\"{0}\")")]
     [InlineData("hf_ and then\thf_short and {0}")]
-    public void Find_TokenOfAHub_IsFound(string text) =>
+    public void Find_HuggingFaceToken_IsFound(string text) =>
         Assert.Contains("Hugging Face", Find(string.Format(null, text, _token)), StringComparison.Ordinal);
 
     [Fact]
@@ -37,10 +37,10 @@ public sealed class SecretScannerTests
     [InlineData("export HF_TOKEN=hf_xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx")]
     [InlineData("hf_hub_download(repo_id, filename)")]
     [InlineData("-----BEGIN CERTIFICATE-----")]
-    public void Find_WhatDocumentationWrites_IsNothing(string text) => Assert.Null(Find(text));
+    public void Find_DocumentationExamples_ReturnsNull(string text) => Assert.Null(Find(text));
 
     [Fact]
-    public void Find_TokenInsideALongerWord_IsNothing() => Assert.Null(Find("a" + _token));
+    public void Find_TokenInsideLongerWord_ReturnsNull() => Assert.Null(Find("a" + _token));
 
     private static string? Find(string text) => SecretScanner.Find(Encoding.UTF8.GetBytes(text));
 }

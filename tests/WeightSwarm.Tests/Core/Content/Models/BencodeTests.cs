@@ -19,7 +19,7 @@ public sealed class BencodeTests
     [InlineData("le")]
     [InlineData("de")]
     [InlineData("d0:le1:ai1e1:bl1:xd1:y0:eee")]
-    public void Parse_WellSpelledValue_IsRead(string text)
+    public void Parse_CanonicalValue_RoundTrips(string text)
     {
         var document = Read(text, out var reason);
         Assert.True(document is not null, reason);
@@ -52,14 +52,14 @@ public sealed class BencodeTests
     [InlineData("i1e\n", "1 bytes follow")]
     [InlineData("e", "expected")]
     [InlineData("x", "expected")]
-    public void Parse_MalformedValue_IsRefusedWithReason(string text, string because)
+    public void Parse_MalformedValue_IsRejectedWithReason(string text, string expectedReason)
     {
         Assert.Null(Read(text, out var reason));
-        Assert.Contains(because, reason, StringComparison.Ordinal);
+        Assert.Contains(expectedReason, reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Parse_TooDeep_IsRefusedWithoutRecursion()
+    public void Parse_TooDeep_IsRejectedWithoutRecursion()
     {
         var deep = new string('l', 10_000_000);
         Assert.Null(Read(deep, out var reason));
@@ -69,7 +69,7 @@ public sealed class BencodeTests
     }
 
     [Fact]
-    public void Parse_TooManyValues_IsRefused()
+    public void Parse_TooManyValues_IsRejected()
     {
         var bytes = Encoding.Latin1.GetBytes("l" + string.Concat(Enumerable.Repeat("0:", 10)) + "e");
         Assert.NotNull(BencodeDocument.Parse(bytes, new BencodeLimits(4, 11), out _));
@@ -78,7 +78,7 @@ public sealed class BencodeTests
     }
 
     [Fact]
-    public void Accessors_WrongKind_SayNo()
+    public void Accessors_WrongKind_ReturnFalseOrEmpty()
     {
         var root = Read("d1:ai5e1:b2:xye", out _)!.Root;
         Assert.True(root.TryGet("a"u8, out var number) && number.TryGetInteger(out var five) && five == 5);
@@ -94,7 +94,7 @@ public sealed class BencodeTests
 
     /// <summary>Accepted input is canonical: re-encoding it gives the same bytes.</summary>
     [Property(MaxTest = 20_000)]
-    public bool Parse_AnyBytes_AcceptsOnlyWhatItWouldWrite(byte[] draws)
+    public bool Parse_AnyBytes_AcceptsOnlyCanonicalEncoding(byte[] draws)
     {
         var text = string.Concat(draws.Select(draw => _parts[draw % _parts.Length]));
         var document = Read(text, out var reason);

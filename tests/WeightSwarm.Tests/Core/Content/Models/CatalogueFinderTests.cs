@@ -11,10 +11,10 @@ public sealed class CatalogueFinderTests
 
     private static readonly Entry[] _entries =
     [
-        NamedEntry.Of("meta-llama/Meta-Llama-3-8B-Instruct", Old, 1),
-        NamedEntry.Of("meta-llama/Meta-Llama-3-8B-Instruct", New, 2),
-        NamedEntry.Of("mirror/alpaca", "r1", 3) with { Source = "https://huggingface.co/tatsu/alpaca-7b" },
-        NamedEntry.Of("acme/merge", "r1", 4) with
+        NamedEntry.Create("meta-llama/Meta-Llama-3-8B-Instruct", Old, 1),
+        NamedEntry.Create("meta-llama/Meta-Llama-3-8B-Instruct", New, 2),
+        NamedEntry.Create("mirror/alpaca", "r1", 3) with { Source = "https://huggingface.co/tatsu/alpaca-7b" },
+        NamedEntry.Create("acme/merge", "r1", 4) with
         {
             Facts = new WeightFacts { Related = RelatedModels.Create([], ["gone/base"]) },
         },
@@ -33,7 +33,7 @@ public sealed class CatalogueFinderTests
     [InlineData("magnet:?xt=urn:btih:0404040404040404040404040404040404040404", FoundBy.Name, 4)]
     [InlineData(
         "magnet:?xt=urn:btmh:12200303030303030303030303030303030303030303030303030303030303030303", FoundBy.Name, 3)]
-    public void Find_WhatPeopleStillKnow_GivesWhatIsLeft(string text, FoundBy by, params int[] found)
+    public void Find_ByNameCommitOrUrl_ReturnsMatchingEntries(string text, FoundBy by, params int[] found)
     {
         var entries = CatalogueFinder.Find(text, _entries, out var reason);
         Assert.Equal(found, entries.Select(entry => (int)entry.ModelId.ToArray()[0]));
@@ -45,5 +45,5 @@ public sealed class CatalogueFinderTests
     [InlineData("tatsu/alpaca")]
     [InlineData("5fa94")]
     [InlineData("llama-4")]
-    public void Find_SomethingElse_IsNothing(string text) => Assert.Empty(CatalogueFinder.Find(text, _entries, out _));
+    public void Find_NoMatch_ReturnsEmpty(string text) => Assert.Empty(CatalogueFinder.Find(text, _entries, out _));
 }

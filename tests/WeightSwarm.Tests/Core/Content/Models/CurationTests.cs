@@ -21,68 +21,68 @@ public sealed class CurationTests
     private readonly SwarmViewBuilder _views = new(Alice.Id);
 
     [Fact]
-    public void Withdrawal_OfACurator_EndsItsOwnEntryAlone()
+    public void Withdrawal_ByCurator_EndsOnlyItsOwnEntry()
     {
-        Take(Charter(Founder, Policy.Default, Curator(Alice, ""), Curator(Bob, "")));
-        Take(EntryOf(Alice, 1));
-        Take(EntryOf(Bob, 1));
-        Take(EntryOf(Bob, 1, seq: 2, change: e => e with { Active = false }));
-        Assert.Single(View().Models);
-        Take(EntryOf(Alice, 1, seq: 2, change: e => e with { Active = false }));
-        Assert.Empty(View().Models);
+        Accept(Charter(Founder, Policy.Default, Curator(Alice, ""), Curator(Bob, "")));
+        Accept(CreateEntry(Alice, 1));
+        Accept(CreateEntry(Bob, 1));
+        Accept(CreateEntry(Bob, 1, seq: 2, change: e => e with { Active = false }));
+        Assert.Single(BuildView().Models);
+        Accept(CreateEntry(Alice, 1, seq: 2, change: e => e with { Active = false }));
+        Assert.Empty(BuildView().Models);
     }
 
     [Fact]
-    public void Founder_HasTheLastWord()
+    public void FounderEntry_OverridesCurators()
     {
-        Take(Charter(Founder, Policy.Default, Curator(Alice, "")));
-        Take(EntryOf(Alice, 1, change: e => e with { Copies = 9, Licence = "Apache-2.0" }));
-        Take(EntryOf(Founder, 1, change: e => e with { Copies = 4 }));
-        var model = View().Models.Single();
+        Accept(Charter(Founder, Policy.Default, Curator(Alice, "")));
+        Accept(CreateEntry(Alice, 1, change: e => e with { Copies = 9, Licence = "Apache-2.0" }));
+        Accept(CreateEntry(Founder, 1, change: e => e with { Copies = 4 }));
+        var model = BuildView().Models.Single();
         Assert.Equal((4, "MIT", true), (model.Entry.Copies, model.Entry.Licence, model.IsFounderEntry));
-        Take(EntryOf(Founder, 1, seq: 2, change: e => e with { Active = false }));
-        Assert.Empty(View().Models);
+        Accept(CreateEntry(Founder, 1, seq: 2, change: e => e with { Active = false }));
+        Assert.Empty(BuildView().Models);
     }
 
     [Fact]
-    public void Copies_NoCuratorLowersWhatAnotherWants()
+    public void Copies_CuratorCannotLowerAnotherCuratorsTarget()
     {
-        Take(Charter(Founder, Policy.Default, Curator(Alice, ""), Curator(Bob, "")));
-        Take(EntryOf(Alice, 1, change: e => e with { Copies = 7 }));
-        Take(EntryOf(Bob, 1, change: e => e with { Copies = 1 }));
-        Assert.Equal(7, View().Models.Single().Entry.Copies);
-        Take(EntryOf(Alice, 1, seq: 2, change: e => e with { Copies = 0 }));
-        Assert.Equal(0, View().Models.Single().Entry.Copies);
+        Accept(Charter(Founder, Policy.Default, Curator(Alice, ""), Curator(Bob, "")));
+        Accept(CreateEntry(Alice, 1, change: e => e with { Copies = 7 }));
+        Accept(CreateEntry(Bob, 1, change: e => e with { Copies = 1 }));
+        Assert.Equal(7, BuildView().Models.Single().Entry.Copies);
+        Accept(CreateEntry(Alice, 1, seq: 2, change: e => e with { Copies = 0 }));
+        Assert.Equal(0, BuildView().Models.Single().Entry.Copies);
     }
 
     [Fact]
-    public void Budget_IsFilledInTheOrderOfTheNumbers_InEveryView()
+    public void Budget_IsFilledInSequenceOrder_InAnyArrivalOrder()
     {
         var charter = Charter(Founder, Policy.Default, Curator(Alice, "", budget: 10 * GiB));
         var entries = ((List<int>)[4, 5, 3, 1])
-            .Select((size, at) => EntryOf(Alice, at, (ulong)at + 1, e => e with { Bytes = size * GiB })).ToList();
+            .Select((size, at) => CreateEntry(Alice, at, (ulong)at + 1, e => e with { Bytes = size * GiB })).ToList();
         var other = new SwarmViewBuilder(Bob.Id);
         foreach (var record in entries.Append(charter)) other.OnAccepted(record, Now);
-        foreach (var record in Enumerable.Reverse(entries).Prepend(charter)) Take(record);
+        foreach (var record in Enumerable.Reverse(entries).Prepend(charter)) Accept(record);
 
         // The 4 and 5 GiB models fit, the 3 GiB one does not, and the 1 GiB one does.
-        Assert.Equal(["org/model-0", "org/model-1", "org/model-3"], Names(View()));
-        Assert.Equal(Names(View()), Names(other.Build(_ => null, [])!));
+        Assert.Equal(["org/model-0", "org/model-1", "org/model-3"], GetNames(BuildView()));
+        Assert.Equal(GetNames(BuildView()), GetNames(other.Build(_ => null, [])!));
         Assert.Equal(new CuratorAccount(3, 10 * GiB, 1), _views.Curation.Accounts[Alice.Id]);
 
         // A larger budget admits the remaining model.
-        Take(Charter(Founder, 2, Policy.Default, Curator(Alice, "", budget: 13 * GiB)));
-        Assert.Equal(4, View().Models.Length);
-        Take(EntryOf(Alice, 0, 9, e => e with { Bytes = 4 * GiB, Active = false }));
+        Accept(Charter(Founder, 2, Policy.Default, Curator(Alice, "", budget: 13 * GiB)));
+        Assert.Equal(4, BuildView().Models.Length);
+        Accept(CreateEntry(Alice, 0, 9, e => e with { Bytes = 4 * GiB, Active = false }));
         Assert.Equal(new CuratorAccount(3, 9 * GiB, 0), _views.Curation.Accounts[Alice.Id]);
     }
 
     /// <summary>Models added with a stolen curator key cannot take priority over existing ones.</summary>
     [Fact]
-    public void Additions_ComeAfterEveryOlderDeficit_HoweverUrgentTheyAre()
+    public void NewModels_RankAfterOlderDeficits_RegardlessOfUrgency()
     {
         var (old, added) = (SwarmFixture.Model(2, slices: 1), SwarmFixture.Model(1, slices: 1));
-        var swarm = new SwarmFixture().Wanting(3).With(old).With(added).Node(0).Node(1).Node(2).Node(3)
+        var swarm = new SwarmFixture().WithCopies(3).With(old).With(added).Node(0).Node(1).Node(2).Node(3)
             .Holds(1, 0).Holds(2, 0).Holding(3, [0], [], model: 1);
         var view = swarm.SeenBy(0);
         view = view with
@@ -94,7 +94,7 @@ public sealed class CurationTests
         };
         // The old model has two of three replicas and the new one only one, so by urgency alone the new one would come
         // first. There is space for only one of them.
-        var own = SwarmFixture.Own(room: old.GetSliceBytes(0));
+        var own = SwarmFixture.CreateSituation(freeBytes: old.GetSliceBytes(0));
         var planner = new Planner();
         var now = SwarmFixture.Now;
         List<PlanStep> taken = [];
@@ -103,18 +103,18 @@ public sealed class CurationTests
         Assert.Equal([old.ModelId], taken.Select(s => s.Model));
     }
 
-    private static IEnumerable<string> Names(SwarmView view) =>
+    private static IEnumerable<string> GetNames(SwarmView view) =>
         view.Models.Select(m => m.Entry.Model).Order(StringComparer.Ordinal);
 
-    private static Record EntryOf(SimKey key, int number, ulong seq = 1, Func<Entry, Entry>? change = null)
+    private static Record CreateEntry(SimKey key, int number, ulong seq = 1, Func<Entry, Entry>? change = null)
     {
         var model = Hash256.Compute(Encoding.UTF8.GetBytes($"model {number}"));
         var entry = EntryValue($"org/model-{number}") with { ModelId = model };
         entry = change is null ? entry : change(entry);
-        return Of(key, RecordKind.Entry, model.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, seq);
+        return CreateSigned(key, RecordKind.Entry, model.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, seq);
     }
 
-    private void Take(Record record) => _views.OnAccepted(record, Now);
+    private void Accept(Record record) => _views.OnAccepted(record, Now);
 
-    private SwarmView View() => _views.Build(_ => null, [])!;
+    private SwarmView BuildView() => _views.Build(_ => null, [])!;
 }

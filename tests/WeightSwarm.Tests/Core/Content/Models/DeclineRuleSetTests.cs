@@ -24,22 +24,22 @@ public sealed class DeclineRuleSetTests
     [InlineData("acme", false)]
     [InlineData("*", false)]
     [InlineData("acme/parrot", false)]
-    public void Name_IsAPatternOverTheWholeName_InAnyCase(string pattern, bool declined) =>
+    public void Name_MatchesWholeName_IgnoringCase(string pattern, bool declined) =>
         Assert.Equal(declined, IsDeclined(new DeclineRule { Name = pattern }));
 
     [Theory]
     [InlineData((2L << 30) - 1, true)]
     [InlineData(2L << 30, false)]
-    public void LargerThan_IsNotAsLargeAs(long limit, bool declined) =>
+    public void LargerThan_IsExclusive(long limit, bool declined) =>
         Assert.Equal(declined, IsDeclined(new DeclineRule { LargerThan = limit }));
 
     [Fact]
-    public void Hazard_IsOneOfTheEntrys()
+    public void Hazard_MatchesEntryHazards()
     {
         Assert.True(IsDeclined(new DeclineRule { Hazard = HazardLabels.ContainsPickle }));
         Assert.False(IsDeclined(new DeclineRule { Hazard = HazardLabels.DangerousPickle }));
-        var unlooked = _model with { Facts = null };
-        Assert.False(IsDeclined(new DeclineRule { Hazard = HazardLabels.ContainsPickle }, unlooked));
+        var uninspected = _model with { Facts = null };
+        Assert.False(IsDeclined(new DeclineRule { Hazard = HazardLabels.ContainsPickle }, uninspected));
     }
 
     [Theory]
@@ -62,11 +62,11 @@ public sealed class DeclineRuleSetTests
     [InlineData("MIT CC-BY-NC-4.0)", "cc-by-nc-*", true)]
     [InlineData("OR", "or", false)]
     [InlineData("", "*", false)]
-    public void Licence_IsDeclinedWhenNoWayAroundItIsLeft(string licence, string pattern, bool declined) =>
+    public void Licence_IsDeclinedOnlyIfEveryAlternativeMatches(string licence, string pattern, bool declined) =>
         Assert.Equal(declined, IsDeclined(new DeclineRule { Licence = pattern }, _model with { Licence = licence }));
 
     [Fact]
-    public void Rule_WithSeveralCriteria_DeclinesWhatAllApplyTo()
+    public void Rule_WithSeveralCriteria_RequiresAllToMatch()
     {
         var rule = new DeclineRule { Licence = "CC-BY-NC-*", LargerThan = 1 << 30, Name = "acme/*" };
         Assert.True(IsDeclined(rule));
@@ -81,7 +81,7 @@ public sealed class DeclineRuleSetTests
     public void Rule_WithoutCriteria_DeclinesNothing() => Assert.False(IsDeclined(new DeclineRule { Reason = "x" }));
 
     [Fact]
-    public void Rules_Several_AnswerTheFirstThatDeclines()
+    public void FindMatchingRule_ReturnsFirstMatch()
     {
         DeclineRule[] rules = [new() { Name = "other/*" }, new() { Licence = "*" }, new() { LargerThan = 1 }];
         Assert.Same(rules[1], new DeclineRuleSet([.. rules]).FindMatchingRule(_model));

@@ -30,9 +30,9 @@ public sealed class EntryFactsTests : IDisposable
     public void Dispose() => _key.Dispose();
 
     [Fact]
-    public void Facts_ThroughARecord_AreTheSame()
+    public void Facts_RoundTripThroughRecord()
     {
-        var read = RecordBodies.MapEntry(RecordOf(RecordBodies.MapEntry(Entry(_facts)))).Facts!;
+        var read = RecordBodies.MapEntry(CreateRecord(RecordBodies.MapEntry(CreateEntry(_facts)))).Facts!;
         Assert.Equal(_facts.Dtypes.AsEnumerable(), read.Dtypes);
         Assert.Equal(_facts.Hazards.AsEnumerable(), read.Hazards);
         Assert.Equal(_facts.Missing.AsEnumerable(), read.Missing);
@@ -45,12 +45,12 @@ public sealed class EntryFactsTests : IDisposable
     }
 
     [Fact]
-    public void Missing_OfAnotherPrograms_IsReadAsFarAsItMakesSense()
+    public void Missing_FromAnotherImplementation_IsSanitised()
     {
-        var body = RecordBodies.MapEntry(Entry(_facts));
+        var body = RecordBodies.MapEntry(CreateEntry(_facts));
         body.Facts.Missing.Clear();
         body.Facts.Missing.AddRange(["../x", "\u001b[31m", "", "a", .. Enumerable.Repeat(new string('b', 200), 20)]);
-        var record = RecordOf(body);
+        var record = CreateRecord(body);
         Assert.True(RecordBodies.IsWellFormed(record));
         Assert.Equal(
             ["a", .. Enumerable.Repeat(new string('b', 200), 5)],
@@ -58,9 +58,9 @@ public sealed class EntryFactsTests : IDisposable
     }
 
     [Fact]
-    public void Needed_OfAnotherPrograms_IsReadAsFarAsItMakesSense()
+    public void Needed_FromAnotherImplementation_IsSanitised()
     {
-        var body = RecordBodies.MapEntry(Entry(_facts));
+        var body = RecordBodies.MapEntry(CreateEntry(_facts));
         body.Facts.Needed.Clear();
         foreach (var name in new[] { "/etc/passwd", "\u001b[31m", "", "a/b" })
             body.Facts.Needed.Add(new V1.NeededModel { Model = name, Parts = { "No Label", "vae", "vae" } });
@@ -69,7 +69,7 @@ public sealed class EntryFactsTests : IDisposable
         body.Facts.Needed.AddRange(
             Enumerable.Repeat(new V1.NeededModel { Model = longName, Parts = { "code" } }, 20));
         body.Facts.MadeFrom.AddRange(Enumerable.Repeat("a/d", 90));
-        var record = RecordOf(body);
+        var record = CreateRecord(body);
         Assert.True(RecordBodies.IsWellFormed(record));
         var related = RecordBodies.MapEntry(record).Facts!.Related;
         Assert.Equal("a/b", related.Needed[0].Model);
@@ -80,28 +80,28 @@ public sealed class EntryFactsTests : IDisposable
 
     [Fact]
     public void Facts_OfAnOlderEntry_AreNull() =>
-        Assert.Null(RecordBodies.MapEntry(RecordOf(RecordBodies.MapEntry(Entry(null)))).Facts);
+        Assert.Null(RecordBodies.MapEntry(CreateRecord(RecordBodies.MapEntry(CreateEntry(null)))).Facts);
 
     [Fact]
     public void IsWellFormed_FactsBeyondTheirLimits_IsFalse()
     {
-        Assert.True(IsSound(_ => { }));
-        Assert.False(IsSound(f => f.Parameters++));
-        Assert.False(IsSound(f => f.Architecture = new string('x', 65)));
-        Assert.False(IsSound(f => f.Architecture = "\u001b[31m"));
-        Assert.False(IsSound(f => f.ShardsExpected = 1));
-        Assert.False(IsSound(f => f.ShardsExpected = uint.MaxValue));
-        Assert.False(IsSound(f => f.BrokenFiles = uint.MaxValue));
-        Assert.False(IsSound(f => f.Dtypes[0].Dtype = ""));
-        Assert.False(IsSound(f => f.Dtypes[0].Dtype = "a b"));
-        Assert.False(IsSound(f => f.Dtypes[0].Bytes = ulong.MaxValue));
-        Assert.False(IsSound(f => f.Dtypes.AddRange(Enumerable.Repeat(f.Dtypes[0], 7))));
-        Assert.False(IsSound(f => f.Hazards.Add("Not A Label")));
-        Assert.False(IsSound(f => f.Hazards.AddRange(Enumerable.Repeat("x", 8))));
+        Assert.True(IsWellFormedAfter(_ => { }));
+        Assert.False(IsWellFormedAfter(f => f.Parameters++));
+        Assert.False(IsWellFormedAfter(f => f.Architecture = new string('x', 65)));
+        Assert.False(IsWellFormedAfter(f => f.Architecture = "\u001b[31m"));
+        Assert.False(IsWellFormedAfter(f => f.ShardsExpected = 1));
+        Assert.False(IsWellFormedAfter(f => f.ShardsExpected = uint.MaxValue));
+        Assert.False(IsWellFormedAfter(f => f.BrokenFiles = uint.MaxValue));
+        Assert.False(IsWellFormedAfter(f => f.Dtypes[0].Dtype = ""));
+        Assert.False(IsWellFormedAfter(f => f.Dtypes[0].Dtype = "a b"));
+        Assert.False(IsWellFormedAfter(f => f.Dtypes[0].Bytes = ulong.MaxValue));
+        Assert.False(IsWellFormedAfter(f => f.Dtypes.AddRange(Enumerable.Repeat(f.Dtypes[0], 7))));
+        Assert.False(IsWellFormedAfter(f => f.Hazards.Add("Not A Label")));
+        Assert.False(IsWellFormedAfter(f => f.Hazards.AddRange(Enumerable.Repeat("x", 8))));
     }
 
     [Fact]
-    public void Entry_OfMostSlicesWithFullFacts_FitsItsEnvelope()
+    public void Entry_WithMaxSlicesAndFacts_FitsInEnvelope()
     {
         var leaves = Enumerable.Repeat(65_536, 4096).ToArray();
         var facts = _facts with
@@ -112,23 +112,23 @@ public sealed class EntryFactsTests : IDisposable
             Hazards = [.. Enumerable.Repeat(new string('h', 32), 8)],
             Missing = [.. Enumerable.Repeat(new string('m', 128), 8)],
         };
-        var entry = Entry(facts) with { SliceLeaves = [.. leaves], Pieces = 4096 * 64, Bytes = 4096L << 30 };
-        var record = RecordOf(RecordBodies.MapEntry(entry));
+        var entry = CreateEntry(facts) with { SliceLeaves = [.. leaves], Pieces = 4096 * 64, Bytes = 4096L << 30 };
+        var record = CreateRecord(RecordBodies.MapEntry(entry));
         Assert.True(RecordBodies.IsWellFormed(record));
         Assert.InRange(record.Bytes.Length, 12_000, EnvelopeCodec.MaxBytes);
     }
 
-    private bool IsSound(Action<V1.Facts> change)
+    private bool IsWellFormedAfter(Action<V1.Facts> change)
     {
-        var body = RecordBodies.MapEntry(Entry(_facts));
+        var body = RecordBodies.MapEntry(CreateEntry(_facts));
         change(body.Facts);
-        return RecordBodies.IsWellFormed(RecordOf(body));
+        return RecordBodies.IsWellFormed(CreateRecord(body));
     }
 
-    private Record RecordOf(IMessage body) => EnvelopeCodec.Write(
+    private Record CreateRecord(IMessage body) => EnvelopeCodec.Write(
         _key, new NetworkId(Hash256.Compute([1])), RecordKind.Entry, Hash256.Compute([2]).ToArray(), body, 1, 1, 1000);
 
-    private static Entry Entry(WeightFacts? facts) => new()
+    private static Entry CreateEntry(WeightFacts? facts) => new()
     {
         ModelId = Hash256.Compute([2]),
         Model = "org/model",

@@ -14,22 +14,22 @@ public sealed class EntryOriginTests
     private const string Url = "https://hub.example/org/model/resolve/1/";
 
     [Fact]
-    public void Origin_ThroughARecord_IsTheSame() => Assert.Equal(Url, RecordBodies.MapEntry(RecordOf(Url)).Origin);
+    public void Origin_RoundTripsThroughRecord() => Assert.Equal(Url, RecordBodies.MapEntry(CreateRecord(Url)).Origin);
 
     [Fact]
     public void IsWellFormed_OriginBeyondItsLimits_IsFalse()
     {
-        Assert.True(RecordBodies.IsWellFormed(RecordOf("")));
-        Assert.True(RecordBodies.IsWellFormed(RecordOf(Url.PadRight(Origin.MaxUrlLength, 'a'))));
-        Assert.False(RecordBodies.IsWellFormed(RecordOf(Url.PadRight(Origin.MaxUrlLength + 1, 'a'))));
-        Assert.False(RecordBodies.IsWellFormed(RecordOf("https://h.example/\u001b[31m/")));
+        Assert.True(RecordBodies.IsWellFormed(CreateRecord("")));
+        Assert.True(RecordBodies.IsWellFormed(CreateRecord(Url.PadRight(Origin.MaxUrlLength, 'a'))));
+        Assert.False(RecordBodies.IsWellFormed(CreateRecord(Url.PadRight(Origin.MaxUrlLength + 1, 'a'))));
+        Assert.False(RecordBodies.IsWellFormed(CreateRecord("https://h.example/\u001b[31m/")));
     }
 
     [Fact]
-    public void IsWellFormed_OriginOfASchemeToCome_IsTrue() =>
-        Assert.True(RecordBodies.IsWellFormed(RecordOf("ipfs://bafy/")));
+    public void IsWellFormed_OriginWithUnknownScheme_IsTrue() =>
+        Assert.True(RecordBodies.IsWellFormed(CreateRecord("ipfs://bafy/")));
 
-    private static Record RecordOf(string origin)
+    private static Record CreateRecord(string origin)
     {
         using var key = NodeKey.Generate();
         var entry = TestRecords.EntryValue("org/model") with { Origin = origin };

@@ -16,7 +16,7 @@ public sealed class EntryValidatorTests
 
     public EntryValidatorTests()
     {
-        _metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", K, ("a", new byte[(3 * K) + 1]), ("b", [1])));
+        _metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", K, ("a", new byte[(3 * K) + 1]), ("b", [1])));
         _manifest = Manifest.Create(_metainfo, [Hash256.Compute([1]), Hash256.Compute([2])]);
         var layout = SliceLayout.Compute(_metainfo, 2 * K);
         _entry = new Entry
@@ -39,32 +39,33 @@ public sealed class EntryValidatorTests
     }
 
     [Fact]
-    public void Fault_OwnFiles_IsNull() => Assert.Null(EntryValidator.Validate(_entry, _metainfo, _manifest));
+    public void Validate_MatchingFiles_ReturnsNull() =>
+        Assert.Null(EntryValidator.Validate(_entry, _metainfo, _manifest));
 
     [Fact]
-    public void Fault_AnyNumberChanged_SaysWhich()
+    public void Validate_AnyFieldChanged_NamesField()
     {
-        Differs("info-hash", _entry with { ModelId = Hash256.Compute([9]) });
-        Differs("v1 info-hash", _entry with { InfoHashV1 = [.. new byte[20]] });
-        Differs("manifest has the hash", _entry with { ManifestHash = Hash256.Compute([9]) });
-        Differs("pieces", _entry with { Pieces = 6 });
-        Differs("pieces", _entry with { PieceLength = 2 * K });
-        Differs("files", _entry with { Files = 3 });
-        Differs("bytes", _entry with { Bytes = 1 });
-        Differs("slices of 3 pieces", _entry with { PiecesPerSlice = 3 });
-        Differs("slices", _entry with { SliceLeaves = _entry.SliceLeaves.SetItem(0, 1) });
-        Differs("slices", _entry with { SliceLeaves = ImmutableArray<int>.Empty });
+        AssertMismatch("info-hash", _entry with { ModelId = Hash256.Compute([9]) });
+        AssertMismatch("v1 info-hash", _entry with { InfoHashV1 = [.. new byte[20]] });
+        AssertMismatch("manifest has the hash", _entry with { ManifestHash = Hash256.Compute([9]) });
+        AssertMismatch("pieces", _entry with { Pieces = 6 });
+        AssertMismatch("pieces", _entry with { PieceLength = 2 * K });
+        AssertMismatch("files", _entry with { Files = 3 });
+        AssertMismatch("bytes", _entry with { Bytes = 1 });
+        AssertMismatch("slices of 3 pieces", _entry with { PiecesPerSlice = 3 });
+        AssertMismatch("slices", _entry with { SliceLeaves = _entry.SliceLeaves.SetItem(0, 1) });
+        AssertMismatch("slices", _entry with { SliceLeaves = ImmutableArray<int>.Empty });
     }
 
     [Fact]
-    public void Fault_ManifestOfOtherFiles_SaysWhatDiffers()
+    public void Validate_ManifestOfOtherFiles_ReportsDifference()
     {
-        var other = MetainfoTests.Good(NaiveTorrent.Build("n", K, ("a", new byte[(3 * K) + 1]), ("b", [2])));
+        var other = MetainfoTests.AssertValid(NaiveTorrent.Build("n", K, ("a", new byte[(3 * K) + 1]), ("b", [2])));
         var manifest = Manifest.Create(other, [Hash256.Compute([1]), Hash256.Compute([2])]);
-        var fault = EntryValidator.Validate(_entry with { ManifestHash = manifest.Hash }, _metainfo, manifest);
-        Assert.Contains("'b' has different pieces roots", fault, StringComparison.Ordinal);
+        var error = EntryValidator.Validate(_entry with { ManifestHash = manifest.Hash }, _metainfo, manifest);
+        Assert.Contains("'b' has different pieces roots", error, StringComparison.Ordinal);
     }
 
-    private void Differs(string what, Entry entry) =>
-        Assert.Contains(what, EntryValidator.Validate(entry, _metainfo, _manifest), StringComparison.Ordinal);
+    private void AssertMismatch(string expected, Entry entry) =>
+        Assert.Contains(expected, EntryValidator.Validate(entry, _metainfo, _manifest), StringComparison.Ordinal);
 }

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Core.Content.Models;
 public sealed class LicenceNameParserTests
 {
     // The licence identifiers that Hugging Face offers, as of November 2026.
-    private const string OfTheHub =
+    private const string HuggingFaceIds =
         """
         apache-2.0 mit openrail bigscience-openrail-m creativeml-openrail-m bigscience-bloom-rail-1.0 bigcode-openrail-m
         afl-3.0 artistic-2.0 bsl-1.0 bsd bsd-2-clause bsd-3-clause bsd-3-clause-clear c-uda cc cc0-1.0 cc-by-2.0
@@ -19,14 +19,14 @@ public sealed class LicenceNameParserTests
         """;
 
     [Fact]
-    public void Read_EveryIdentifierOfTheHub_IsTakenAsItself()
+    public void Parse_EveryHuggingFaceId_MapsToDistinctValidLicence()
     {
-        var taken = OfTheHub.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
+        var parsed = HuggingFaceIds.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
             .ToDictionary(id => id, id => LicenceNameParser.Parse(id).Licence);
-        Assert.DoesNotContain(null, taken.Values);
+        Assert.DoesNotContain(null, parsed.Values);
         // No two identifiers map to the same licence.
-        Assert.Equal(taken.Count, taken.Values.Distinct(StringComparer.OrdinalIgnoreCase).Count());
-        Assert.All(taken.Values, licence => Assert.Equal(licence, Licences.Check(licence!).Licence));
+        Assert.Equal(parsed.Count, parsed.Values.Distinct(StringComparer.OrdinalIgnoreCase).Count());
+        Assert.All(parsed.Values, licence => Assert.Equal(licence, Licences.Check(licence!).Licence));
     }
 
     [Theory]
@@ -60,19 +60,19 @@ public sealed class LicenceNameParserTests
     [InlineData("https://creativecommons.org/licenses/by-nc/4.0/", "CC-BY-NC-4.0")]
     [InlineData("https://www.apache.org/licenses/LICENSE-2.0", "Apache-2.0")]
     [InlineData("https://opensource.org/licenses/MIT", "MIT")]
-    public void Read_AsPeopleWrite_IsTaken(string text, string meant) =>
-        Assert.Equal(meant, LicenceNameParser.Parse(text).Licence);
+    public void Parse_CommonSpelling_IsAccepted(string text, string expected) =>
+        Assert.Equal(expected, LicenceNameParser.Parse(text).Licence);
 
     [Theory]
     [InlineData("cc-by-nc", "CC-BY-NC-4.0")]
     [InlineData("MTI", "MIT")]
     [InlineData("Apahce 2.0", "Apache-2.0")]
-    public void Read_NotQuiteALicence_SuggestsTheOneThatIsMeant(string text, string meant)
+    public void Parse_NearMiss_SuggestsIntendedLicence(string text, string expected)
     {
         var result = LicenceNameParser.Parse(text);
         Assert.Null(result.Licence);
-        Assert.Equal(meant, result.Suggestions[0]);
-        Assert.Contains(meant, result.Reason, StringComparison.Ordinal);
+        Assert.Equal(expected, result.Suggestions[0]);
+        Assert.Contains(expected, result.Reason, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -83,7 +83,7 @@ public sealed class LicenceNameParserTests
     [InlineData("non-commercial")]
     [InlineData("LICENSE")]
     [InlineData("All rights reserved")]
-    public void Read_AnotherVersionOrNothingKnown_SuggestsNoOtherLicence(string text)
+    public void Parse_UnknownVersionOrName_SuggestsNothing(string text)
     {
         var result = LicenceNameParser.Parse(text);
         Assert.Null(result.Licence);
@@ -97,10 +97,10 @@ public sealed class LicenceNameParserTests
     [InlineData("other", "apache-2.0", "Apache-2.0")]
     [InlineData("other", "", "LicenseRef-other")]
     [InlineData("apache-2.0", "ignored", "Apache-2.0")]
-    public void OfCard_OtherWithAName_IsThatName(string licence, string name, string meant) =>
-        Assert.Equal(meant, LicenceNameParser.ParseCard([licence], name).Licence);
+    public void ParseCard_OtherWithName_UsesName(string licence, string name, string expected) =>
+        Assert.Equal(expected, LicenceNameParser.ParseCard([licence], name).Licence);
 
     [Fact]
-    public void OfCard_SeveralLicences_AllBind() =>
+    public void ParseCard_SeveralLicences_AreJoinedWithAnd() =>
         Assert.Equal("MIT AND Apache-2.0", LicenceNameParser.ParseCard(["mit", "apache-2.0", "MIT"], "").Licence);
 }

@@ -11,6 +11,6 @@ public class LicenceTextTests
     [InlineData("LLAMA 3.2 COMMUNITY LICENSE AGREEMENT\nLlama 3.2 Version Release Date: ...", "LicenseRef-llama3.2")]
     [InlineData("Our own terms\n\nYou may look at it.", null)]
     [InlineData("", null)]
-    public void Read_BeginningOfALicence_IsWhatItIsCalled(string text, string? licence) =>
+    public void Identify_RecognisesLicenceByOpeningText(string text, string? licence) =>
         Assert.Equal(licence, LicenceText.Identify(text));
 }

@@ -15,11 +15,11 @@ public sealed class LicencesTests
     [InlineData("mit or apache-2.0", "MIT OR Apache-2.0")]
     [InlineData("(MIT  or Apache-2.0)and cc0-1.0", "(MIT OR Apache-2.0) AND CC0-1.0")]
     [InlineData("GPL-2.0-only with classpath-exception-2.0", "GPL-2.0-only WITH Classpath-exception-2.0")]
-    public void Check_Licence_AnswersItsUsualSpelling(string text, string usual)
+    public void Check_ValidLicence_ReturnsCanonicalSpelling(string text, string canonical)
     {
         var result = Licences.Check(text);
         Assert.True(result.Licence is not null, result.Reason);
-        Assert.Equal(usual, result.Licence);
+        Assert.Equal(canonical, result.Licence);
     }
 
     [Theory]
@@ -29,12 +29,12 @@ public sealed class LicencesTests
     [InlineData("gemma", "LicenseRef-gemma")]
     [InlineData("creativeml-openrail-m", "LicenseRef-creativeml-openrail-m")]
     [InlineData("MTI", "MIT")]
-    public void Check_UnknownIdentifier_SuggestsTheNearest(string text, string meant)
+    public void Check_UnknownIdentifier_SuggestsTheNearest(string text, string expected)
     {
         var result = Licences.Check(text);
         Assert.Null(result.Licence);
-        Assert.Contains(meant, result.Suggestions);
-        Assert.Contains(meant, result.Reason, StringComparison.Ordinal);
+        Assert.Contains(expected, result.Suggestions);
+        Assert.Contains(expected, result.Reason, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -52,14 +52,14 @@ public sealed class LicencesTests
     [InlineData("(MIT) WITH Classpath-exception-2.0", "WITH must follow a licence")]
     [InlineData("MIT WITH (MIT)", "found '(' where an exception")]
     [InlineData("MIT WITH MIT", "not an SPDX exception")]
-    public void Check_NoLicence_SaysWhatIsWrong(string text, string because)
+    public void Check_InvalidExpression_ReportsReason(string text, string expectedReason)
     {
         var result = Licences.Check(text);
         Assert.Null(result.Licence);
-        Assert.Contains(because, result.Reason, StringComparison.Ordinal);
+        Assert.Contains(expectedReason, result.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Check_OverlongExpression_IsRefused() =>
+    public void Check_OverlongExpression_IsRejected() =>
         Assert.Contains("more than 256", Licences.Check(new string('(', 257)).Reason, StringComparison.Ordinal);
 }

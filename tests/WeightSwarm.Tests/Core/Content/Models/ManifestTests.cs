@@ -11,9 +11,9 @@ public sealed class ManifestTests
     private const int K = 16384;
 
     [Fact]
-    public void Parse_OwnBytes_GivesTheSameManifest()
+    public void Parse_AfterToBytes_RoundTrips()
     {
-        var manifest = Sample(out var metainfo);
+        var manifest = CreateSample(out var metainfo);
         var read = Manifest.Parse(manifest.ToBytes());
         Assert.True(read.Manifest is not null, read.Reason);
         Assert.Equal(manifest.Files.AsEnumerable(), read.Manifest.Files);
@@ -24,46 +24,48 @@ public sealed class ManifestTests
     }
 
     [Fact]
-    public void Disagreement_OtherTorrents_NamesWhatDiffers()
+    public void FindMismatch_OtherTorrent_ReportsDifference()
     {
-        var manifest = Sample(out _);
+        var manifest = CreateSample(out _);
         Assert.Contains(
-            "3 files, but the .torrent has 4", Differs(manifest, ("a", [1]), ("b", [2]), ("c", [3]), ("d", [4])),
+            "3 files, but the .torrent has 4", FindMismatch(manifest, ("a", [1]), ("b", [2]), ("c", [3]), ("d", [4])),
             StringComparison.Ordinal);
-        Assert.Contains("'a' where the .torrent has 'A'", Differs(manifest, ("A", [1]), ("b/c", [2]), ("d", [])),
+        Assert.Contains("'a' where the .torrent has 'A'", FindMismatch(manifest, ("A", [1]), ("b/c", [2]), ("d", [])),
             StringComparison.Ordinal);
-        Assert.Contains("5 bytes in the manifest", Differs(manifest, ("a", [1]), ("b/c", [2]), ("d", [])),
+        Assert.Contains("5 bytes in the manifest", FindMismatch(manifest, ("a", [1]), ("b/c", [2]), ("d", [])),
             StringComparison.Ordinal);
-        Assert.Contains("pieces root", Differs(manifest, ("a", new byte[5]), ("b/c", new byte[(2 * K) + 1]), ("d", [])),
+        Assert.Contains(
+            "pieces root", FindMismatch(manifest, ("a", new byte[5]), ("b/c", new byte[(2 * K) + 1]), ("d", [])),
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Parse_AnyOtherSpelling_IsRefused()
+    public void Parse_NonCanonicalEncoding_IsRejected()
     {
-        var bytes = Sample(out _).ToBytes().ToArray();
-        Refused([], "no file");
-        Refused([.. bytes, 0x12, 0x00], "unknown field");
-        Refused(bytes[..^1], "is invalid");
-        Refused([.. bytes, .. bytes], "not in torrent order");
-        Refused([0x0A, 0x80, 0x80, 0x80, 0x80, 0x08], "is invalid");
+        var bytes = CreateSample(out _).ToBytes().ToArray();
+        AssertRejected([], "no file");
+        AssertRejected([.. bytes, 0x12, 0x00], "unknown field");
+        AssertRejected(bytes[..^1], "is invalid");
+        AssertRejected([.. bytes, .. bytes], "not in torrent order");
+        AssertRejected([0x0A, 0x80, 0x80, 0x80, 0x80, 0x08], "is invalid");
         // An unknown field inside a file entry would allow two different manifests for the same files.
-        Refused(Files(f => f.MergeFrom(ByteString.CopyFrom(0x28, 0x01).CreateCodedInput())), "canonical");
+        AssertRejected(
+            EncodeWithChange(f => f.MergeFrom(ByteString.CopyFrom(0x28, 0x01).CreateCodedInput())), "canonical");
     }
 
     [Fact]
-    public void Parse_BadFiles_AreRefusedWithReason()
+    public void Parse_InvalidFiles_AreRejectedWithReason()
     {
-        Refused(Files(f => f.Path = "../x"), "'..'");
-        Refused(Files(f => f.Path = ""), "is empty");
-        Refused(Files(f => f.Bytes = ulong.MaxValue), "too large");
-        Refused(Files(f => f.Sha256 = ByteString.CopyFrom(new byte[31])), "SHA-256");
-        Refused(Files(f => f.PiecesRoot = ByteString.Empty), "pieces root");
-        Refused(Files(f => f.Bytes = 0), "pieces root");
-        var twice = new V1.Manifest { Files = { File("a"), File("A") } };
+        AssertRejected(EncodeWithChange(f => f.Path = "../x"), "'..'");
+        AssertRejected(EncodeWithChange(f => f.Path = ""), "is empty");
+        AssertRejected(EncodeWithChange(f => f.Bytes = ulong.MaxValue), "too large");
+        AssertRejected(EncodeWithChange(f => f.Sha256 = ByteString.CopyFrom(new byte[31])), "SHA-256");
+        AssertRejected(EncodeWithChange(f => f.PiecesRoot = ByteString.Empty), "pieces root");
+        AssertRejected(EncodeWithChange(f => f.Bytes = 0), "pieces root");
+        var twice = new V1.Manifest { Files = { CreateFile("a"), CreateFile("A") } };
         twice.Files[0].Path = "A";
         twice.Files[1].Path = "a";
-        Refused(twice.ToByteArray(), "upper and lower case");
+        AssertRejected(twice.ToByteArray(), "upper and lower case");
     }
 
     [Fact]
@@ -71,7 +73,7 @@ public sealed class ManifestTests
     {
         const int Seed = 4242;
         var random = new Random(Seed);
-        var good = Sample(out _).ToBytes().ToArray();
+        var good = CreateSample(out _).ToBytes().ToArray();
         for (var round = 0; round < 50_000; round++)
         {
             var bytes = good.ToList();
@@ -90,24 +92,24 @@ public sealed class ManifestTests
         }
     }
 
-    private static Manifest Sample(out Metainfo metainfo)
+    private static Manifest CreateSample(out Metainfo metainfo)
     {
-        metainfo = MetainfoTests.Good(NaiveTorrent.Build(
-            "n", K, ("d", []), ("a", [1, 2, 3, 4, 5]), ("b/c", NaiveTorrent.Content(1, (2 * K) + 1))));
+        metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build(
+            "n", K, ("d", []), ("a", [1, 2, 3, 4, 5]), ("b/c", NaiveTorrent.CreateContent(1, (2 * K) + 1))));
         return Manifest.Create(metainfo, [.. metainfo.Files.Select(f => Hash256.Compute([(byte)f.Path[0]]))]);
     }
 
-    private static string Differs(Manifest manifest, params (string, byte[])[] files) =>
-        manifest.FindMismatch(MetainfoTests.Good(NaiveTorrent.Build("n", K, files))) ?? "";
+    private static string FindMismatch(Manifest manifest, params (string, byte[])[] files) =>
+        manifest.FindMismatch(MetainfoTests.AssertValid(NaiveTorrent.Build("n", K, files))) ?? "";
 
-    private static byte[] Files(Action<V1.ManifestFile> change)
+    private static byte[] EncodeWithChange(Action<V1.ManifestFile> change)
     {
-        var manifest = new V1.Manifest { Files = { File("a") } };
+        var manifest = new V1.Manifest { Files = { CreateFile("a") } };
         change(manifest.Files[0]);
         return manifest.ToByteArray();
     }
 
-    private static V1.ManifestFile File(string path) => new()
+    private static V1.ManifestFile CreateFile(string path) => new()
     {
         Path = path,
         Bytes = 5,
@@ -115,10 +117,10 @@ public sealed class ManifestTests
         PiecesRoot = ByteString.CopyFrom(Enumerable.Repeat((byte)1, 32).ToArray()),
     };
 
-    private static void Refused(byte[] bytes, string because)
+    private static void AssertRejected(byte[] bytes, string expectedReason)
     {
         var read = Manifest.Parse(bytes);
         Assert.Null(read.Manifest);
-        Assert.Contains(because, read.Reason, StringComparison.Ordinal);
+        Assert.Contains(expectedReason, read.Reason, StringComparison.Ordinal);
     }
 }

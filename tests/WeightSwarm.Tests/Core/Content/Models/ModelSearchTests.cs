@@ -8,9 +8,9 @@ public sealed class ModelSearchTests
 
     private static readonly Entry[] _entries =
     [
-        NamedEntry.Of("Qwen/Qwen3-8B", Commit, 1),
-        NamedEntry.Of("acme/Tiny", "r1", 2), NamedEntry.Of("acme/Tiny", "r2", 3),
-        NamedEntry.Of("acme/base", "r1", 4), NamedEntry.Of("other/base", "r1", 5),
+        NamedEntry.Create("Qwen/Qwen3-8B", Commit, 1),
+        NamedEntry.Create("acme/Tiny", "r1", 2), NamedEntry.Create("acme/Tiny", "r2", 3),
+        NamedEntry.Create("acme/base", "r1", 4), NamedEntry.Create("other/base", "r1", 5),
     ];
 
     [Theory]
@@ -33,7 +33,7 @@ public sealed class ModelSearchTests
     [InlineData("https://huggingface.co/api/models/Qwen/Qwen3-8B")]
     [InlineData("models--Qwen--Qwen3-8B")]
     [InlineData("Qwen--Qwen3-8B")]
-    public void Find_HoweverAModelIsNamed_FindsIt(string text) =>
+    public void Find_AnyFormOfName_FindsModel(string text) =>
         Assert.Equal("Qwen/Qwen3-8B", Assert.Single(ModelSearch.Find(text, _entries)).Model);
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class ModelSearchTests
     [InlineData("Qwen/Qwen3-8B@0123", 0)]
     [InlineData("wrong/Qwen3-8B", 0)]
     [InlineData("", 0)]
-    public void Find_ManyOrNone_GivesThemAll(string text, int count) =>
+    public void Find_ReturnsAllMatches(string text, int count) =>
         Assert.Equal(count, ModelSearch.Find(text, _entries).Length);
 
     [Theory]
@@ -56,15 +56,16 @@ public sealed class ModelSearchTests
     [InlineData("acme/tinny", "acme/Tiny")]
     [InlineData("hf.co/Qwen/Qwen3-8B:Q4_K_M", "Qwen/Qwen3-8B")]
     [InlineData("qwen3-8b@v9", "Qwen/Qwen3-8B@5fa94bdc1dc1")]
-    public void Near_AMisspeltName_IsWhatWasMeant(string text, string meant) =>
-        Assert.Equal(meant, ModelSearch.Suggest(text, _entries)[0]);
+    public void Suggest_MisspeltName_ReturnsIntendedName(string text, string expected) =>
+        Assert.Equal(expected, ModelSearch.Suggest(text, _entries)[0]);
 
     [Fact]
-    public void Apart_PartsOfOneCommit_AreToldByTheirInfoHash()
+    public void FormatDistinctNames_SameCommit_UsesInfoHash()
     {
         Entry[] entries =
         [
-            NamedEntry.Of("a/b", Commit, 0xAB), NamedEntry.Of("a/b", Commit, 0xCD), NamedEntry.Of("a/b", "r1", 3),
+            NamedEntry.Create("a/b", Commit, 0xAB), NamedEntry.Create("a/b", Commit, 0xCD),
+            NamedEntry.Create("a/b", "r1", 3),
         ];
         var texts = ModelSearch.FormatDistinctNames(entries).ToList();
         Assert.Equal("a/b@r1", texts[2]);
@@ -73,6 +74,6 @@ public sealed class ModelSearchTests
     }
 
     [Fact]
-    public void Near_SomethingElse_IsNothing() =>
+    public void Suggest_UnrelatedName_ReturnsEmpty() =>
         Assert.Empty(ModelSearch.Suggest("meta-llama/Llama-3.1-405B", _entries));
 }

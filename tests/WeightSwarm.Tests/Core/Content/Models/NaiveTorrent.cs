@@ -18,13 +18,14 @@ internal static class NaiveTorrent
     {
         var sorted = files.OrderBy(f => f.Path, Comparer<string>.Create(ModelPath.Compare)).ToArray();
         var hashed = sorted.Select(f => Hash(f.Path, f.Content, pieceLength)).ToArray();
-        var stream = Stream(sorted.Select(f => f.Content).ToArray(), pieceLength);
-        var result = MetainfoBuilder.Build(name, pieceLength, hashed, PiecesV1(stream, pieceLength), out var bytes);
+        var stream = Concatenate(sorted.Select(f => f.Content).ToArray(), pieceLength);
+        var result = MetainfoBuilder.Build(
+            name, pieceLength, hashed, ComputePiecesV1(stream, pieceLength), out var bytes);
         return (result, bytes);
     }
 
     /// <summary>Concatenates the files, padding each to a piece boundary unless it is the only one.</summary>
-    public static byte[] Stream(byte[][] contents, int pieceLength)
+    public static byte[] Concatenate(byte[][] contents, int pieceLength)
     {
         var stream = new MemoryStream();
         foreach (var content in contents)
@@ -35,7 +36,7 @@ internal static class NaiveTorrent
         return stream.ToArray();
     }
 
-    public static byte[] PiecesV1(byte[] stream, int pieceLength) =>
+    public static byte[] ComputePiecesV1(byte[] stream, int pieceLength) =>
         [.. stream.Chunk(pieceLength).SelectMany(piece => Sha1.Compute(piece))];
 
     public static HashedFile Hash(string path, byte[] content, int pieceLength)
@@ -43,23 +44,23 @@ internal static class NaiveTorrent
         if (content.Length == 0) return new HashedFile(path, 0, default, default);
         var leaves = content.Chunk(Leaf).Select(SHA256.HashData).ToList();
         if (content.Length <= pieceLength)
-            return new HashedFile(path, content.Length, new Hash256(Root(leaves)), default);
-        var pieces = leaves.Chunk(pieceLength / Leaf).Select(p => Root([.. p], pieceLength / Leaf)).ToList();
+            return new HashedFile(path, content.Length, new Hash256(ComputeRoot(leaves)), default);
+        var pieces = leaves.Chunk(pieceLength / Leaf).Select(p => ComputeRoot([.. p], pieceLength / Leaf)).ToList();
         var layer = pieces.SelectMany(p => p).ToArray();
-        var whole = Root([.. content.Chunk(Leaf).Select(SHA256.HashData)],
-            PowerOfTwo(pieces.Count) * pieceLength / Leaf);
-        return new HashedFile(path, content.Length, new Hash256(whole), layer);
+        var root = ComputeRoot([.. content.Chunk(Leaf).Select(SHA256.HashData)],
+            RoundUpToPowerOfTwo(pieces.Count) * pieceLength / Leaf);
+        return new HashedFile(path, content.Length, new Hash256(root), layer);
     }
 
-    public static byte[] Root(List<byte[]> row, int width = 0)
+    public static byte[] ComputeRoot(List<byte[]> row, int width = 0)
     {
-        width = Math.Max(width, PowerOfTwo(row.Count));
+        width = Math.Max(width, RoundUpToPowerOfTwo(row.Count));
         var full = row.Concat(Enumerable.Repeat(new byte[32], width - row.Count)).ToArray();
         while (full.Length > 1) full = [.. full.Chunk(2).Select(pair => SHA256.HashData([.. pair[0], .. pair[1]]))];
         return full[0];
     }
 
-    public static byte[] Content(int seed, int length)
+    public static byte[] CreateContent(int seed, int length)
     {
         var bytes = new byte[length];
         new Random(seed).NextBytes(bytes);
@@ -68,7 +69,7 @@ internal static class NaiveTorrent
 
     public static byte[] Ascii(string text) => Encoding.Latin1.GetBytes(text);
 
-    private static int PowerOfTwo(int count)
+    private static int RoundUpToPowerOfTwo(int count)
     {
         var power = 1;
         while (power < count) power *= 2;

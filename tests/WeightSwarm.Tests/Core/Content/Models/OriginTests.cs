@@ -10,7 +10,7 @@ public sealed class OriginTests
     [InlineData("https://h.example/x/", "100%/#1?.txt", "https://h.example/x/100%25/%231%3F.txt")]
     [InlineData("https://h.example/x/", "ü/…", "https://h.example/x/%C3%BC/%E2%80%A6")]
     [InlineData("https://h.example/x/", "a..b/c+d&e", "https://h.example/x/a..b/c%2Bd%26e")]
-    public void UrlOf_APath_IsEscapedSegmentBySegment(string origin, string path, string url) =>
+    public void GetFileUrl_EscapesEachSegment(string origin, string path, string url) =>
         Assert.Equal(url, Origin.Parse(origin, out _)!.GetFileUrl(path).AbsoluteUri);
 
     [Theory]
@@ -20,7 +20,7 @@ public sealed class OriginTests
     [InlineData("https://hub.example/xabc/", "abc", null)]
     [InlineData("https://hub.example/abc/d/", "abc", null)]
     [InlineData("https://abc/", "abc", null)]
-    public void Above_IsTheFolderThatATorrentOfThatNameLiesIn(string origin, string name, string? url) =>
+    public void GetWebSeedUrl_IsParentOfFolderNamedAfterTorrent(string origin, string name, string? url) =>
         Assert.Equal(url, Origin.Parse(origin, out _)!.GetWebSeedUrl(name)?.AbsoluteUri);
 
     [Theory]
@@ -33,14 +33,14 @@ public sealed class OriginTests
     [InlineData("https://hub.example/#a", "a query or a fragment")]
     [InlineData("https://hub.example/ü/", "must be escaped in a URL")]
     [InlineData("https://hub.example/\u001b[31m", "must be escaped in a URL")]
-    public void Parse_WhatIsNoOrigin_SaysWhatIsWrong(string text, string fault)
+    public void Parse_InvalidOrigin_ReportsReason(string text, string expected)
     {
-        Assert.Null(Origin.Parse(text, out var found));
-        Assert.Contains(fault, found, StringComparison.Ordinal);
+        Assert.Null(Origin.Parse(text, out var error));
+        Assert.Contains(expected, error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Parse_TooLong_IsRefused()
+    public void Parse_TooLong_IsRejected()
     {
         var longest = "https://h.example/".PadRight(Origin.MaxUrlLength - 1, 'a') + "/";
         Assert.NotNull(Origin.Parse(longest, out _));
@@ -48,6 +48,6 @@ public sealed class OriginTests
     }
 
     [Fact]
-    public void Server_OfTwoModelsThere_IsTheSame() => Assert.Equal(
+    public void Server_IgnoresPathCaseAndDefaultPort() => Assert.Equal(
         Origin.Parse("https://hub.example/a/", out _)!.Server, Origin.Parse("https://HUB.example:443/", out _)!.Server);
 }

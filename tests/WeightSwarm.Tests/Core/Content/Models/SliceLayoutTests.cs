@@ -23,10 +23,10 @@ public sealed class SliceLayoutTests
         Assert.Equal(length, PieceLength.Choose(bytes));
 
     [Fact]
-    public void For_SeveralFiles_CountsFileBytesWithoutPadding()
+    public void Compute_SeveralFiles_CountsFileBytesWithoutPadding()
     {
         // Pieces: a 1, b 3, c 2; slices of two pieces: a b0, b1 b2, c0 c1.
-        var metainfo = MetainfoTests.Good(NaiveTorrent.Build(
+        var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build(
             "n", K, ("a", new byte[5]), ("b", new byte[(2 * K) + 1]), ("c", new byte[K + 1]), ("d", [])));
         var layout = SliceLayout.Compute(metainfo, 2 * K);
         Assert.Equal(2, layout.PiecesPerSlice);
@@ -38,16 +38,16 @@ public sealed class SliceLayoutTests
     }
 
     [Fact]
-    public void For_SliceSmallerThanAPiece_TakesOnePiece()
+    public void Compute_SliceSmallerThanPiece_UsesOnePiece()
     {
-        var metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", 2 * K, ("a", new byte[5 * K])));
+        var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", 2 * K, ("a", new byte[5 * K])));
         Assert.Equal([2, 2, 1], SliceLayout.Compute(metainfo, 1).SliceLeaves.AsEnumerable());
     }
 
     [Fact]
-    public void For_SliceLargerThanTheModel_TakesAllPieces()
+    public void Compute_SliceLargerThanModel_UsesAllPieces()
     {
-        var metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", 2 * K, ("a", new byte[5 * K])));
+        var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", 2 * K, ("a", new byte[5 * K])));
         var layout = SliceLayout.Compute(metainfo, 1L << 40);
         Assert.Equal(3, layout.PiecesPerSlice);
         Assert.Equal([5], layout.SliceLeaves.AsEnumerable());
@@ -57,20 +57,20 @@ public sealed class SliceLayoutTests
     [InlineData(4096, 1)]
     [InlineData(4097, 2)]
     [InlineData(8193, 3)]
-    public void For_ManyPieces_GrowsSlicesToStayWithinTheLimit(int pieces, int perSlice)
+    public void Compute_ManyPieces_GrowsSlicesToStayWithinLimit(int pieces, int perSlice)
     {
         var hash = MerkleTree.HashLeaf(new byte[K]).ToArray();
         var layer = Enumerable.Repeat(hash, pieces).SelectMany(bytes => bytes).ToArray();
         var file = new HashedFile("a", (long)pieces * K, MerkleTree.ComputeLargeFileRoot(layer, K), layer);
         var built = MetainfoBuilder.Build("n", K, [file], new byte[20 * pieces], out var torrent);
-        var layout = SliceLayout.Compute(MetainfoTests.Good((built, torrent)), K);
+        var layout = SliceLayout.Compute(MetainfoTests.AssertValid((built, torrent)), K);
         Assert.Equal(perSlice, layout.PiecesPerSlice);
         Assert.InRange(layout.Slices, 1, SliceLayout.MaxSlices);
         Assert.Equal(pieces, layout.SliceLeaves.Sum());
     }
 
     [Fact]
-    public void For_RandomModels_LosesNoByte()
+    public void Compute_RandomModels_CoversEveryByte()
     {
         const int Seed = 77;
         var random = new Random(Seed);
@@ -79,7 +79,7 @@ public sealed class SliceLayoutTests
             var files = Enumerable.Range(0, random.Next(1, 12))
                 .Select(i => ($"f{i}", new byte[random.Next(4) == 0 ? 0 : random.Next(1, 6 * K)]))
                 .Append(("z", new byte[1])).ToArray();
-            var metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", K, files));
+            var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", K, files));
             var layout = SliceLayout.Compute(metainfo, random.Next(1, 5) * K);
             for (var slice = 0; slice < layout.Slices; slice++)
             {

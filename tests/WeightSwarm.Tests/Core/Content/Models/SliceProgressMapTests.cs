@@ -11,7 +11,7 @@ public sealed class SliceProgressMapTests
 
     private readonly AuditedModel _model = new();
 
-    private static SliceProgressMap Map(params int[] parts)
+    private static SliceProgressMap CreateMap(params int[] parts)
     {
         var pieces = new bool[SliceProgressMap.MaxParts];
         foreach (var part in parts) pieces[part] = true;
@@ -19,7 +19,7 @@ public sealed class SliceProgressMapTests
     }
 
     [Fact]
-    public void Of_ASliceOfFewPieces_HasAPartForEach()
+    public void FromPieces_FewPieces_UsesOnePartPerPiece()
     {
         Assert.Equal([0b0000_0101], SliceProgressMap.FromPieces([true, false, true]).ToArray());
         Assert.True(SliceProgressMap.FromPieces([false, false]).IsEmpty);
@@ -29,45 +29,45 @@ public sealed class SliceProgressMapTests
     }
 
     [Fact]
-    public void Of_ASliceOfManyPieces_HasOnlyPartsThatAreWhole()
+    public void FromPieces_ManyPieces_IncludesOnlyCompleteParts()
     {
         var pieces = new bool[2 * SliceProgressMap.MaxParts + 3];
         pieces.AsSpan(0, 5).Fill(true);
         pieces[^1] = true;
         // Three pieces per part: 0 to 2 are complete, 3 to 5 are not. The last part has two pieces; one is present.
-        Assert.Equal(Map(0), SliceProgressMap.FromPieces(pieces));
+        Assert.Equal(CreateMap(0), SliceProgressMap.FromPieces(pieces));
         pieces[^2] = true;
-        Assert.Equal(Map(0, 683), SliceProgressMap.FromPieces(pieces));
+        Assert.Equal(CreateMap(0, 683), SliceProgressMap.FromPieces(pieces));
     }
 
     [Fact]
-    public void Read_TakesNoMoreThanThereMayBe()
+    public void FromBitmap_TruncatesToMaxSize()
     {
-        var long_ = new byte[SliceProgressMap.MaxBytes + 9];
-        Array.Fill(long_, (byte)0xFF);
-        Assert.Equal(SliceProgressMap.MaxParts, SliceProgressMap.FromBitmap(long_).Count);
-        Assert.Equal(SliceProgressMap.MaxBytes, SliceProgressMap.FromBitmap(long_).ToArray().Length);
+        var oversized = new byte[SliceProgressMap.MaxBytes + 9];
+        Array.Fill(oversized, (byte)0xFF);
+        Assert.Equal(SliceProgressMap.MaxParts, SliceProgressMap.FromBitmap(oversized).Count);
+        Assert.Equal(SliceProgressMap.MaxBytes, SliceProgressMap.FromBitmap(oversized).ToArray().Length);
         Assert.Equal([1], SliceProgressMap.FromBitmap([1, 0, 0]).ToArray());
         Assert.True(SliceProgressMap.FromBitmap(new byte[SliceProgressMap.MaxBytes]).IsEmpty);
         Assert.False(SliceProgressMap.FromBitmap([1]).Contains(SliceProgressMap.MaxParts + 4));
     }
 
     [Fact]
-    public void Sets_OfAnySize_AreJoinedAndSharded()
+    public void UnionAndExcept_MatchSetOperations()
     {
         var random = new SplitMix64(Seed);
         for (var round = 0; round < 200; round++)
         {
-            var (some, others) = (Draw(random), Draw(random));
-            var (a, b) = (Map([.. some]), Map([.. others]));
-            Assert.Equal(Map([.. some.Except(others)]), a.Except(b));
-            Assert.Equal(Map([.. some.Union(others)]), a.Union(b));
+            var (some, others) = (DrawParts(random), DrawParts(random));
+            var (a, b) = (CreateMap([.. some]), CreateMap([.. others]));
+            Assert.Equal(CreateMap([.. some.Except(others)]), a.Except(b));
+            Assert.Equal(CreateMap([.. some.Union(others)]), a.Union(b));
             Assert.Equal(some.Count, a.Count);
         }
     }
 
     [Fact]
-    public void Within_AnyParts_DrawsEveryLeafOfThem_AndNoOther()
+    public void SelectWithin_DrawsExactlyTheLeavesOfGivenParts()
     {
         var random = new SplitMix64(Seed);
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
@@ -76,23 +76,24 @@ public sealed class SliceProgressMapTests
             for (var round = 0; round < 8; round++)
             {
                 var pieces = Enumerable.Range(0, count).Select(_ => random.NextBelow(2) == 0).ToArray();
-                var wanted = _model.LeavesOf(slice)
-                    .Where(place => pieces[_model.ByManifest.GetPieceIndex(place) - first]).ToHashSet();
+                var wanted = _model.GetLeaves(slice)
+                    .Where(position => pieces[_model.ByManifest.GetPieceIndex(position) - first]).ToHashSet();
                 var drawn = Enumerable.Range(0, 40 * Math.Max(1, wanted.Count)).Select(_ => LeafDraw.SelectWithin(
                     _model.ByManifest, new Nonce(random.Next()), _model.Entry.ModelId, slice,
                     SliceProgressMap.FromPieces(pieces)));
-                Assert.Equal(wanted.Order(Places.ByFile), drawn.OfType<LeafPosition>().Distinct().Order(Places.ByFile));
+                Assert.Equal(wanted.Order(LeafPositionComparer.ByFile),
+                    drawn.OfType<LeafPosition>().Distinct().Order(LeafPositionComparer.ByFile));
             }
         }
     }
 
-    private static SortedSet<int> Draw(SplitMix64 random) =>
+    private static SortedSet<int> DrawParts(SplitMix64 random) =>
         [.. Enumerable.Range(0, (int)random.NextBelow(60))
             .Select(_ => (int)random.NextBelow(SliceProgressMap.MaxParts))];
 
-    private sealed class Places : IComparer<LeafPosition>
+    private sealed class LeafPositionComparer : IComparer<LeafPosition>
     {
-        public static Places ByFile { get; } = new();
+        public static LeafPositionComparer ByFile { get; } = new();
 
         public int Compare(LeafPosition x, LeafPosition y) => (x.File, x.Leaf).CompareTo((y.File, y.Leaf));
     }

@@ -19,7 +19,7 @@ public sealed class SliceSetTests
     [InlineData(8, 8)]
     [InlineData(9, 9)]
     [InlineData(24, 16)]
-    public void FromBitmap_OfMoreThanTheModelHas_DropsTheRest(int slices, int kept)
+    public void FromBitmap_DropsBitsBeyondSliceCount(int slices, int kept)
     {
         var set = SliceSet.FromBitmap([0xFF, 0xFF, 0x00], slices);
         Assert.Equal(Enumerable.Range(0, kept), set.Slices);
@@ -28,7 +28,7 @@ public sealed class SliceSetTests
     }
 
     [Property]
-    public bool FromBitmap_OfToBitmap_IsTheSameSet(byte[] draws)
+    public bool FromBitmap_AfterToBitmap_RoundTrips(byte[] draws)
     {
         var slices = draws.Select(d => (int)d).Distinct().Order().ToList();
         var set = SliceSet.Create(slices);
@@ -37,7 +37,7 @@ public sealed class SliceSetTests
     }
 
     [Fact]
-    public void WithAndWithout_LeaveTheOriginalAlone()
+    public void WithAndWithout_DoNotModifyOriginal()
     {
         var set = SliceSet.Create([1, 9]);
         Assert.Equal([1, 5, 9], set.With(5).Slices);

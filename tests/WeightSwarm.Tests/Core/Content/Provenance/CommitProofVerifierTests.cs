@@ -11,7 +11,7 @@ public sealed class CommitProofVerifierTests
     private const long Gigabyte = 1_000_000_000;
 
     [Fact]
-    public void Objects_HaveGitsIds()
+    public void ComputeId_MatchesGit()
     {
         // The output of `git hash-object -t tree /dev/null` and `echo hello | git hash-object --stdin`.
         Assert.Equal("4b825dc642cb6eb9a060e54bf8d69288fbee4904", GitObject.ComputeId("tree", []));
@@ -21,16 +21,17 @@ public sealed class CommitProofVerifierTests
     }
 
     [Fact]
-    public void Files_AreBound_InFoldersAndWithAnyMode()
+    public void Verify_NestedFilesWithAnyMode_Passes()
     {
         var parents = $"parent {new string('1', 40)}\nparent {new string('2', 40)}\n";
         var repository = new TestRepository { Parents = parents }
-            .Small("config.json", "{}").Small("run.sh", "#!/bin/sh", mode: "100755")
-            .Small("a.b/c.txt", "deep").Small("a/b.txt", "as deep").Small("left/out.txt", "other", isInModel: false)
-            .Large("model.safetensors", 8 * Gigabyte).Submodule("tools");
+            .AddFile("config.json", "{}").AddFile("run.sh", "#!/bin/sh", mode: "100755")
+            .AddFile("a.b/c.txt", "deep").AddFile("a/b.txt", "as deep")
+            .AddFile("left/out.txt", "other", isInModel: false)
+            .AddLfsFile("model.safetensors", 8 * Gigabyte).AddSubmodule("tools");
 
         var (chain, problem) =
-            CommitProofVerifier.Verify(repository.Proof(), repository.Revision, repository.Manifest());
+            CommitProofVerifier.Verify(repository.BuildProof(), repository.Revision, repository.BuildManifest());
 
         Assert.Equal("", problem);
         Assert.Equal(repository.Revision, chain!.Id);
@@ -39,7 +40,7 @@ public sealed class CommitProofVerifierTests
         Assert.Equal(
             GitObject.ComputeId("blob", "deep"u8), chain.Files.Single(file => file.File.Path == "a.b/c.txt").Id);
         // The root folder and two others: folders that the model omits are not part of its proof.
-        Assert.Equal(3, repository.Proof().Trees.Length);
+        Assert.Equal(3, repository.BuildProof().Trees.Length);
         Assert.Equal(
             new GitCommit(
                 chain.Commit.Tree, 2, new GitPerson("Ann <ann@example.org>", 1700000000),
@@ -48,38 +49,38 @@ public sealed class CommitProofVerifierTests
     }
 
     [Fact]
-    public void Signature_IsSeen_AndAPartOfTheFilesHasTheSameCommit()
+    public void Verify_SignedCommitWithFileSelection_Passes()
     {
         var repository = new TestRepository
         {
             Signature = "gpgsig -----BEGIN PGP SIGNATURE-----\n \n abc\n -----END PGP SIGNATURE-----\n",
-        }.Small("config.json", "{}");
+        }.AddFile("config.json", "{}");
         var (chain, _) = CommitProofVerifier.Verify(
-            repository.Proof(), repository.Revision + "+0a1b2c3d", repository.Manifest());
+            repository.BuildProof(), repository.Revision + "+0a1b2c3d", repository.BuildManifest());
         Assert.True(chain!.Commit.IsSigned);
         Assert.Equal("Upload the model", chain.Commit.Title);
     }
 
     [Fact]
-    public void Links_AreFollowed_WhereTheirTextIsKnown()
+    public void Links_AreFollowed_IfProofIncludesTheirTargets()
     {
         var repository = new TestRepository()
-            .Small("data/real.txt", "text").Small("shown.txt", "data/real.txt", mode: "120000")
-            .Small("to", "data", mode: "120000", isInModel: false);
-        repository.InModel("shown.txt", Hash256.Compute("text"u8), 4)
-            .InModel("to/real.txt", Hash256.Compute("text"u8), 4);
+            .AddFile("data/real.txt", "text").AddFile("shown.txt", "data/real.txt", mode: "120000")
+            .AddFile("to", "data", mode: "120000", isInModel: false);
+        repository.SetModelFile("shown.txt", Hash256.Compute("text"u8), 4)
+            .SetModelFile("to/real.txt", Hash256.Compute("text"u8), 4);
         var (chain, problem) = CommitProofVerifier.Verify(
-            repository.Proof(followsLinks: true), repository.Revision, repository.Manifest());
+            repository.BuildProof(followsLinks: true), repository.Revision, repository.BuildManifest());
         Assert.Equal("", problem);
         Assert.All(chain!.Files, file => Assert.Equal(GitObject.ComputeId("blob", "text"u8), file.Id));
     }
 
     [Fact]
-    public void Links_OfAHub_AreFilesThemselves()
+    public void Links_FromHuggingFace_AreTreatedAsFiles()
     {
-        var repository = new TestRepository().Small("shown.txt", "data/real.txt", mode: "120000");
+        var repository = new TestRepository().AddFile("shown.txt", "data/real.txt", mode: "120000");
         var (chain, problem) =
-            CommitProofVerifier.Verify(repository.Proof(), repository.Revision, repository.Manifest());
+            CommitProofVerifier.Verify(repository.BuildProof(), repository.Revision, repository.BuildManifest());
         Assert.Equal("", problem);
         Assert.Equal(GitObject.ComputeId("blob", "data/real.txt"u8), chain!.Files.Single().Id);
     }
@@ -89,52 +90,53 @@ public sealed class CommitProofVerifierTests
     [InlineData("/etc/passwd", "points outside the commit")]
     [InlineData("link", "too many levels of symbolic links")]
     [InlineData("nothing", "is not in the commit")]
-    public void Links_ThatLeadNowhere_BindNothing(string target, string problem)
+    public void Links_ThatDoNotResolve_AreRejected(string target, string problem)
     {
-        var repository = new TestRepository().Small("link", target, mode: "120000");
-        AssertRefused(repository, repository.Proof(followsLinks: true), repository.Revision, problem);
+        var repository = new TestRepository().AddFile("link", target, mode: "120000");
+        AssertRejected(repository, repository.BuildProof(followsLinks: true), repository.Revision, problem);
     }
 
     [Fact]
-    public void Proofs_ThatAreWrong_AreRefusedWithTheReason()
+    public void InvalidProofs_AreRejectedWithReason()
     {
-        var repository = new TestRepository().Small("a/config.json", "{}").Large("model.bin", 8 * Gigabyte)
-            .Submodule("tools");
-        var (proof, revision) = (repository.Proof(), repository.Revision);
+        var repository = new TestRepository().AddFile("a/config.json", "{}").AddLfsFile("model.bin", 8 * Gigabyte)
+            .AddSubmodule("tools");
+        var (proof, revision) = (repository.BuildProof(), repository.Revision);
 
-        AssertRefused(repository, proof, new string('0', 40), revision);
-        AssertRefused(repository, proof, "v1", "v1");
-        AssertRefused(
+        AssertRejected(repository, proof, new string('0', 40), revision);
+        AssertRejected(repository, proof, "v1", "v1");
+        AssertRejected(
             repository, proof with { Trees = proof.Trees[..1] }, revision, "'a/config.json' is in the folder");
-        AssertRefused(repository, proof with { Trees = [] }, revision, "root folder");
+        AssertRejected(repository, proof with { Trees = [] }, revision, "root folder");
         // Changing one byte of a tree changes its ID.
         var forged = proof.Trees[0].ToArray();
         forged[^1] ^= 1;
-        AssertRefused(repository, proof with { Trees = proof.Trees.SetItem(0, forged) }, revision, "root folder");
-        AssertRefused(
-            repository.InModel("model.bin", Hash256.Compute("another"u8), 8 * Gigabyte), proof, revision,
+        AssertRejected(repository, proof with { Trees = proof.Trees.SetItem(0, forged) }, revision, "root folder");
+        AssertRejected(
+            repository.SetModelFile("model.bin", Hash256.Compute("another"u8), 8 * Gigabyte), proof, revision,
             "'model.bin' differs from the file in the commit");
-        repository.InModel("model.bin", Hash256.Compute("model.bin"u8), 8 * Gigabyte);
-        AssertRefused(
-            repository.InModel("tools/x", Hash256.Compute("x"u8), 1), proof, revision,
+        repository.SetModelFile("model.bin", Hash256.Compute("model.bin"u8), 8 * Gigabyte);
+        AssertRejected(
+            repository.SetModelFile("tools/x", Hash256.Compute("x"u8), 1), proof, revision,
             "'tools/x' has a parent that is not a folder");
     }
 
     [Fact]
-    public void Proof_ComesBack_AsItWasWritten_AndNothingElseThrows()
+    public void Proof_RoundTrips_AndCorruptionNeverThrows()
     {
-        var repository = new TestRepository().Small("a/config.json", "{}").Large("model.bin", 8 * Gigabyte);
-        var bytes = repository.Proof().ToBytes();
-        var manifest = repository.Manifest();
+        var repository = new TestRepository().AddFile("a/config.json", "{}").AddLfsFile("model.bin", 8 * Gigabyte);
+        var bytes = repository.BuildProof().ToBytes();
+        var manifest = repository.BuildManifest();
         Assert.NotNull(CommitProofVerifier.Verify(CommitProof.Parse(bytes)!, repository.Revision, manifest).Chain);
         const int Seed = 20;
         var random = new Random(Seed);
         for (var round = 0; round < 5000; round++)
         {
-            var spoilt = bytes.ToArray();
-            for (var i = random.Next(1, 4); i > 0; i--) spoilt[random.Next(spoilt.Length)] = (byte)random.Next(256);
-            if (spoilt.AsSpan().SequenceEqual(bytes)) continue;
-            if (CommitProof.Parse(spoilt) is not { } proof) continue;
+            var corrupted = bytes.ToArray();
+            for (var i = random.Next(1, 4); i > 0; i--)
+                corrupted[random.Next(corrupted.Length)] = (byte)random.Next(256);
+            if (corrupted.AsSpan().SequenceEqual(bytes)) continue;
+            if (CommitProof.Parse(corrupted) is not { } proof) continue;
             // Even when checked against its own commit ID, a corrupted proof must not verify with a wrong root tree.
             var revision = GitObject.ComputeId("commit", proof.Commit.Span);
             var chain = CommitProofVerifier.Verify(proof, revision, manifest).Chain;
@@ -144,9 +146,9 @@ public sealed class CommitProofVerifierTests
         }
     }
 
-    private static void AssertRefused(TestRepository repository, CommitProof proof, string revision, string problem)
+    private static void AssertRejected(TestRepository repository, CommitProof proof, string revision, string problem)
     {
-        var (chain, found) = CommitProofVerifier.Verify(proof, revision, repository.Manifest());
+        var (chain, found) = CommitProofVerifier.Verify(proof, revision, repository.BuildManifest());
         Assert.Null(chain);
         Assert.Contains(problem, found, StringComparison.Ordinal);
     }

@@ -9,24 +9,24 @@ namespace WeightSwarm.Tests.Core.Content.Provenance;
 public sealed class EntryProofTests
 {
     [Fact]
-    public void Hash_IsCarried_AndAnyOtherLengthIsNone()
+    public void ProofHash_RoundTrips_AndWrongLengthIsIgnored()
     {
         var proof = Hash256.Compute("proof"u8);
-        var body = EntryBodies.Map(Entry(proof));
-        Assert.Equal(proof, Back(body).ProofHash);
+        var body = EntryBodies.Map(CreateEntry(proof));
+        Assert.Equal(proof, RoundTrip(body).ProofHash);
 
-        Assert.Empty(EntryBodies.Map(Entry(null)).ProofHash);
-        Assert.Null(Back(EntryBodies.Map(Entry(null))).ProofHash);
+        Assert.Empty(EntryBodies.Map(CreateEntry(null)).ProofHash);
+        Assert.Null(RoundTrip(EntryBodies.Map(CreateEntry(null))).ProofHash);
 
         body.ProofHash = ByteString.CopyFrom(1, 2, 3);
-        Assert.Null(Back(body).ProofHash);
+        Assert.Null(RoundTrip(body).ProofHash);
         Assert.True(
             EntryBodies.IsValid(body, body.InfoHashV2.Span), "the entry was rejected because of its proof hash");
     }
 
-    private static Entry Back(V1.Entry body) => EntryBodies.Map(V1.Entry.Parser.ParseFrom(body.ToByteArray()));
+    private static Entry RoundTrip(V1.Entry body) => EntryBodies.Map(V1.Entry.Parser.ParseFrom(body.ToByteArray()));
 
-    private static Entry Entry(Hash256? proof) => new()
+    private static Entry CreateEntry(Hash256? proof) => new()
     {
         ModelId = Hash256.Compute("model"u8),
         Model = "org/model",

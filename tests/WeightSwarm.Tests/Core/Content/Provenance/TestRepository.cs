@@ -21,38 +21,38 @@ internal sealed class TestRepository
     public string Signature { get; init; } = "";
 
     /// <summary>Adds a file that is stored in the repository itself.</summary>
-    public TestRepository Small(string path, string text, string mode = "100644", bool isInModel = true)
+    public TestRepository AddFile(string path, string text, string mode = "100644", bool isInModel = true)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
-        _items[path] = (mode, Keep(_blobs, "blob", bytes));
+        _items[path] = (mode, StoreObject(_blobs, "blob", bytes));
         if (isInModel) Add(path, Hash256.Compute(bytes), bytes.Length);
         return this;
     }
 
     /// <summary>Adds a file that is stored as a Git LFS pointer.</summary>
-    public TestRepository Large(string path, long bytes, string mode = "100644")
+    public TestRepository AddLfsFile(string path, long bytes, string mode = "100644")
     {
         var sha256 = Hash256.Compute(Encoding.UTF8.GetBytes(path));
-        _items[path] = (mode, Keep(_blobs, "blob", GitObject.CreateLfsPointer(sha256, bytes)));
+        _items[path] = (mode, StoreObject(_blobs, "blob", GitObject.CreateLfsPointer(sha256, bytes)));
         Add(path, sha256, bytes);
         return this;
     }
 
-    public TestRepository Submodule(string path)
+    public TestRepository AddSubmodule(string path)
     {
         _items[path] = ("160000", new string('a', 40));
         return this;
     }
 
     /// <summary>Sets the model's file at a path without changing the repository.</summary>
-    public TestRepository InModel(string path, Hash256 sha256, long bytes)
+    public TestRepository SetModelFile(string path, Hash256 sha256, long bytes)
     {
         _files.RemoveAll(file => file.Path == path);
         Add(path, sha256, bytes);
         return this;
     }
 
-    public Manifest Manifest()
+    public Manifest BuildManifest()
     {
         var message = new V1.Manifest();
         message.Files.AddRange(_files.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)).Select(
@@ -66,27 +66,27 @@ internal sealed class TestRepository
         return WeightSwarm.Core.Content.Models.Manifest.Parse(message.ToByteArray()).Manifest!;
     }
 
-    public byte[] Commit() => Encoding.UTF8.GetBytes(
-        $"tree {Tree("")}\n{Parents}author Ann <ann@example.org> 1700000000 +0100\n"
+    public byte[] BuildCommit() => Encoding.UTF8.GetBytes(
+        $"tree {BuildTree("")}\n{Parents}author Ann <ann@example.org> 1700000000 +0100\n"
             + $"committer Hub <hub@example.org> 1700000060 +0000\n{Signature}\nUpload the model\n\nIn words.\n");
 
-    public CommitProof Proof(bool followsLinks = false)
+    public CommitProof BuildProof(bool followsLinks = false)
     {
-        var commit = Commit();
+        var commit = BuildCommit();
         return CommitProof.Gather(
-            commit, Manifest().Files.Select(file => file.Path), id => Of(_trees, id),
-            id => followsLinks ? Of(_blobs, id) : null);
+            commit, BuildManifest().Files.Select(file => file.Path), id => FindObject(_trees, id),
+            id => followsLinks ? FindObject(_blobs, id) : null);
     }
 
-    public string Revision => GitObject.ComputeId("commit", Commit());
+    public string Revision => GitObject.ComputeId("commit", BuildCommit());
 
-    private static ReadOnlyMemory<byte>? Of(Dictionary<string, byte[]> objects, string id)
+    private static ReadOnlyMemory<byte>? FindObject(Dictionary<string, byte[]> objects, string id)
     {
         if (objects.TryGetValue(id, out var bytes)) return bytes;
         return null;
     }
 
-    private static string Keep(Dictionary<string, byte[]> objects, string type, byte[] bytes)
+    private static string StoreObject(Dictionary<string, byte[]> objects, string type, byte[] bytes)
     {
         var id = GitObject.ComputeId(type, bytes);
         objects[id] = bytes;
@@ -97,22 +97,22 @@ internal sealed class TestRepository
         _files.Add(new ManifestFile(path, bytes, sha256, sha256));
 
     // Entries are in git's order: a folder sorts as its name followed by a slash.
-    private string Tree(string folder)
+    private string BuildTree(string folder)
     {
-        var here = new SortedDictionary<string, (string Mode, string Id)>(StringComparer.Ordinal);
+        var entries = new SortedDictionary<string, (string Mode, string Id)>(StringComparer.Ordinal);
         foreach (var (path, item) in _items.Where(item => item.Key.StartsWith(folder, StringComparison.Ordinal)))
         {
             var name = path[folder.Length..].Split('/')[0];
-            if (folder.Length + name.Length == path.Length) here[name] = item;
-            else if (!here.ContainsKey(name + "/")) here[name + "/"] = ("40000", Tree($"{folder}{name}/"));
+            if (folder.Length + name.Length == path.Length) entries[name] = item;
+            else if (!entries.ContainsKey(name + "/")) entries[name + "/"] = ("40000", BuildTree($"{folder}{name}/"));
         }
         using var tree = new MemoryStream();
-        foreach (var (name, (mode, id)) in here)
+        foreach (var (name, (mode, id)) in entries)
         {
             tree.Write(Encoding.UTF8.GetBytes(string.Create(
                 CultureInfo.InvariantCulture, $"{mode} {name.TrimEnd('/')}\0")));
             tree.Write(Convert.FromHexString(id));
         }
-        return Keep(_trees, "tree", tree.ToArray());
+        return StoreObject(_trees, "tree", tree.ToArray());
     }
 }

@@ -12,16 +12,16 @@ public sealed class MerkleTreeTests
     [InlineData(5)]
     [InlineData(8)]
     [InlineData(9)]
-    public void Root_AnyRow_IsThatOfTheFullTree(int count)
+    public void ComputeRoot_MatchesFullPaddedTree(int count)
     {
-        var row = Row(count);
+        var row = CreateRow(count);
         var full = row.Concat(Enumerable.Repeat(new byte[32], 32 - count)).ToArray();
         while (full.Length > 1) full = [.. full.Chunk(2).Select(p => Hash256.Compute([.. p[0], .. p[1]]).ToArray())];
-        Assert.Equal(new Hash256(full[0]), MerkleTree.ComputeRoot(Flat(row), 5, default));
+        Assert.Equal(new Hash256(full[0]), MerkleTree.ComputeRoot(Flatten(row), 5, default));
     }
 
     [Fact]
-    public void Pad_AnyHeight_IsTheRootOfZeroLeaves()
+    public void ComputePadHash_IsRootOfZeroLeaves()
     {
         for (var height = 0; height < 6; height++)
             Assert.Equal(
@@ -39,23 +39,25 @@ public sealed class MerkleTreeTests
     public void LargeFileRoot_PieceLayer_EqualsRootOverLeaves()
     {
         // Three pieces of four leaves, the last with only two: the layer is padded with hashes of empty pieces.
-        var leaves = Row(10);
-        var layer = leaves.Chunk(4).SelectMany(p => MerkleTree.ComputePieceHash(Flat(p), 4 << 14).ToArray()).ToArray();
-        Assert.Equal(MerkleTree.ComputeRoot(Flat(leaves), 4, default), MerkleTree.ComputeLargeFileRoot(layer, 4 << 14));
+        var leaves = CreateRow(10);
+        var layer = leaves.Chunk(4).SelectMany(p => MerkleTree.ComputePieceHash(Flatten(p), 4 << 14).ToArray())
+            .ToArray();
+        Assert.Equal(
+            MerkleTree.ComputeRoot(Flatten(leaves), 4, default), MerkleTree.ComputeLargeFileRoot(layer, 4 << 14));
     }
 
     [Fact]
-    public void Proof_EveryPlaceOfManyTrees_ChecksAndNothingElseDoes()
+    public void Proof_AtEveryIndex_VerifiesUnlessAltered()
     {
         for (var count = 1; count <= 17; count++)
         {
-            var row = Row(count);
+            var row = CreateRow(count);
             var height = MerkleTree.GetHeight(count) + 1;
-            var root = MerkleTree.ComputeRoot(Flat(row), height, default);
+            var root = MerkleTree.ComputeRoot(Flatten(row), height, default);
             for (var index = 0; index < count; index++)
             {
                 var hash = new Hash256(row[index]);
-                var proof = MerkleTree.BuildProof(Flat(row), index, height, default);
+                var proof = MerkleTree.BuildProof(Flatten(row), index, height, default);
                 Assert.Equal(height, proof.Length);
                 Assert.True(MerkleTree.VerifyProof(hash, index, proof, root));
                 Assert.False(MerkleTree.VerifyProof(Hash256.Compute([99]), index, proof, root));
@@ -69,9 +71,9 @@ public sealed class MerkleTreeTests
     }
 
     [Fact]
-    public void Proof_InThePieceLayer_UsesThePadOfEmptyPieces()
+    public void Proof_InPieceLayer_PadsWithEmptyPieceHash()
     {
-        var layer = Flat(Row(5));
+        var layer = Flatten(CreateRow(5));
         var pad = MerkleTree.ComputePadHash(3);
         var root = MerkleTree.ComputeLargeFileRoot(layer, 8 << 14);
         for (var piece = 0; piece < 5; piece++)
@@ -81,8 +83,8 @@ public sealed class MerkleTreeTests
         }
     }
 
-    private static byte[][] Row(int count) =>
+    private static byte[][] CreateRow(int count) =>
         [.. Enumerable.Range(1, count).Select(i => Hash256.Compute([(byte)i]).ToArray())];
 
-    private static byte[] Flat(byte[][] row) => [.. row.SelectMany(hash => hash)];
+    private static byte[] Flatten(byte[][] row) => [.. row.SelectMany(hash => hash)];
 }

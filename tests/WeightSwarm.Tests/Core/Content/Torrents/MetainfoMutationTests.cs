@@ -11,13 +11,13 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
     private const int K = 16384;
 
     [Fact]
-    public void Parse_MutatedTorrents_NeverThrowsAndNeverContradictsItself()
+    public void Parse_MutatedTorrents_NeverThrowsAndIsConsistent()
     {
         var seed = Environment.GetEnvironmentVariable("WEIGHTSWARM_SEED") is { } text ? int.Parse(text) : 20_250_101;
         output.WriteLine($"seed {seed} (set WEIGHTSWARM_SEED to replay another)");
         var random = new Random(seed);
-        var torrents = Torrents();
-        int accepted = 0, refused = 0;
+        var torrents = CreateTorrents();
+        int accepted = 0, rejected = 0;
         for (var i = 0; i < 120_000; i++)
         {
             var bytes = Mutate(torrents[random.Next(torrents.Length)], torrents, random);
@@ -25,16 +25,16 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
             if (result.Metainfo is null)
             {
                 Assert.NotEmpty(result.Reason);
-                refused++;
+                rejected++;
                 continue;
             }
             accepted++;
-            AssertWhole(result.Metainfo);
+            AssertConsistent(result.Metainfo);
         }
-        output.WriteLine($"{accepted} accepted, {refused} rejected");
+        output.WriteLine($"{accepted} accepted, {rejected} rejected");
         // Changes to names, v1 hashes and ignored keys give other valid torrents; all others must be detected.
         Assert.InRange(accepted, 1, 60_000);
-        Assert.InRange(refused, 60_000, 120_000);
+        Assert.InRange(rejected, 60_000, 120_000);
     }
 
     private static MetainfoResult Read(byte[] bytes, int seed, int round)
@@ -50,7 +50,7 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
         }
     }
 
-    private static void AssertWhole(Metainfo metainfo)
+    private static void AssertConsistent(Metainfo metainfo)
     {
         Assert.Equal(metainfo.Bytes, Enumerable.Range(0, metainfo.Pieces).Sum(metainfo.GetPieceBytes));
         Assert.All(metainfo.Files, file => Assert.Null(ModelPath.Validate(file.Path)));
@@ -62,13 +62,13 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
         Assert.Equal(metainfo.InfoHashV2, Metainfo.Parse(metainfo.ToEngineBytes()).Metainfo!.InfoHashV2);
     }
 
-    private static byte[][] Torrents() =>
+    private static byte[][] CreateTorrents() =>
     [
-        NaiveTorrent.Build("n", 2 * K, ("a", NaiveTorrent.Content(1, 5))).Bytes,
-        NaiveTorrent.Build("n", 2 * K, ("a", NaiveTorrent.Content(1, 5)),
-            ("d/b", NaiveTorrent.Content(2, 5 * K))).Bytes,
-        NaiveTorrent.Build("model", K, ("a", NaiveTorrent.Content(1, 3 * K)), ("d/e/f", []),
-            ("d/e/g", NaiveTorrent.Content(2, K)), ("z", NaiveTorrent.Content(4, K + 1))).Bytes,
+        NaiveTorrent.Build("n", 2 * K, ("a", NaiveTorrent.CreateContent(1, 5))).Bytes,
+        NaiveTorrent.Build("n", 2 * K, ("a", NaiveTorrent.CreateContent(1, 5)),
+            ("d/b", NaiveTorrent.CreateContent(2, 5 * K))).Bytes,
+        NaiveTorrent.Build("model", K, ("a", NaiveTorrent.CreateContent(1, 3 * K)), ("d/e/f", []),
+            ("d/e/g", NaiveTorrent.CreateContent(2, K)), ("z", NaiveTorrent.CreateContent(4, K + 1))).Bytes,
     ];
 
     private static byte[] Mutate(byte[] torrent, byte[][] torrents, Random random)

@@ -19,7 +19,7 @@ public sealed class MetainfoTests
     [Fact]
     public void Build_KnownFiles_HasLibtorrentsInfoHashes()
     {
-        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, _golden));
+        var metainfo = AssertValid(NaiveTorrent.Build("n", 2 * K, _golden));
         Assert.Equal("2ac11d3f821b89739d7d8077f01a3fe36a00ea49",
             Convert.ToHexStringLower(metainfo.InfoHashV1.AsSpan()));
         Assert.Equal("f6c5295378d1218b3f32b78c1504bad44ef3c9b857aa041b973bb39b1809141d",
@@ -27,9 +27,9 @@ public sealed class MetainfoTests
     }
 
     [Fact]
-    public void Parse_KnownFiles_PlacesThemInTreeOrder()
+    public void Parse_KnownFiles_ListsThemInTreeOrder()
     {
-        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, _golden));
+        var metainfo = AssertValid(NaiveTorrent.Build("n", 2 * K, _golden));
         Assert.Equal(
             ["Zed", "a", "b", "dir/z", "dir-y/q", "dir.x", "empty", "last"], metainfo.Files.Select(f => f.Path));
         Assert.Equal([0, 1, 2, 4, 5, 8, 8, 8], metainfo.Files.Select(f => f.FirstPiece));
@@ -43,11 +43,12 @@ public sealed class MetainfoTests
     }
 
     [Fact]
-    public void PieceHashes_EveryPiece_AreThoseOfItsBytes()
+    public void PieceHashes_MatchPieceContents()
     {
-        (string, byte[])[] files = [("a", NaiveTorrent.Content(1, 5)), ("b", NaiveTorrent.Content(2, (5 * K) + 1))];
-        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, files));
-        var stream = NaiveTorrent.Stream([files[0].Item2, files[1].Item2], 2 * K);
+        (string, byte[])[] files =
+            [("a", NaiveTorrent.CreateContent(1, 5)), ("b", NaiveTorrent.CreateContent(2, (5 * K) + 1))];
+        var metainfo = AssertValid(NaiveTorrent.Build("n", 2 * K, files));
+        var stream = NaiveTorrent.Concatenate([files[0].Item2, files[1].Item2], 2 * K);
         for (var piece = 0; piece < metainfo.Pieces; piece++)
         {
             var bytes = stream.AsSpan(piece * 2 * K, (int)metainfo.GetPieceV1Bytes(piece));
@@ -63,7 +64,7 @@ public sealed class MetainfoTests
     [Fact]
     public void Parse_SingleFile_HasNoPadding()
     {
-        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, ("d/b", Repeat('x', 7))));
+        var metainfo = AssertValid(NaiveTorrent.Build("n", 2 * K, ("d/b", Repeat('x', 7))));
         Assert.Equal(0, metainfo.Files[0].PadBytes);
         Assert.Equal(7, metainfo.GetPieceV1Bytes(0));
     }
@@ -71,47 +72,48 @@ public sealed class MetainfoTests
     [Fact]
     public void Parse_EqualFiles_ShareTheirPieceLayer()
     {
-        var same = NaiveTorrent.Content(3, 5 * K);
-        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, ("a", same), ("b", same)));
+        var same = NaiveTorrent.CreateContent(3, 5 * K);
+        var metainfo = AssertValid(NaiveTorrent.Build("n", 2 * K, ("a", same), ("b", same)));
         Assert.Equal(metainfo.GetPieceLayer(metainfo.Files[0]).ToArray(),
             metainfo.GetPieceLayer(metainfo.Files[1]).ToArray());
     }
 
     [Fact]
-    public void Parse_WithoutPaddingBehindTheLastFile_IsAccepted()
+    public void Parse_WithoutPaddingAfterLastFile_IsAccepted()
     {
         // libtorrent up to 2.0.7 omitted this padding. The last piece's SHA-1 covers only the file's bytes.
         var (_, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)), ("b", Repeat('b', 7)));
         var old = Replace(bytes, "d4:attr1:p6:lengthi32761e4:pathl4:.pad5:32761eee", "e");
-        var metainfo = Good((Metainfo.Parse(old), old));
+        var metainfo = AssertValid((Metainfo.Parse(old), old));
         Assert.Equal(7, metainfo.GetPieceV1Bytes(1));
     }
 
     [Fact]
-    public void Parse_V2Alone_IsReadAsSuch()
+    public void Parse_V2Only_IsNotHybrid()
     {
-        var metainfo = Good((Metainfo.Parse(V2Alone("a")), []));
+        var metainfo = AssertValid((Metainfo.Parse(CreateV2Only("a")), []));
         Assert.False(metainfo.IsHybrid);
         Assert.True(metainfo.GetPieceHashV1(0).IsEmpty);
         Assert.Equal(1, metainfo.Pieces);
     }
 
     [Fact]
-    public void Parse_V2AloneWithFileNamedAsTorrent_IsRefused() => Refused(V2Alone("n"), "must be in a folder");
+    public void Parse_V2OnlyWithFileNamedAsTorrent_IsRejected() =>
+        AssertRejected(CreateV2Only("n"), "must be in a folder");
 
     [Fact]
     public void ToEngineBytes_WithTrackersAndWebSeeds_LeavesThemOut()
     {
         var (_, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)));
-        var called = Replace(bytes, "d4:infod", "d8:announce10:http://a/x4:infod");
-        called = Replace(called, "12:piece layersde", "12:piece layersde8:url-list9:http://b/");
-        Assert.Equal(bytes, Good((Metainfo.Parse(called), called)).ToEngineBytes());
+        var withTrackers = Replace(bytes, "d4:infod", "d8:announce10:http://a/x4:infod");
+        withTrackers = Replace(withTrackers, "12:piece layersde", "12:piece layersde8:url-list9:http://b/");
+        Assert.Equal(bytes, AssertValid((Metainfo.Parse(withTrackers), withTrackers)).ToEngineBytes());
     }
 
     [Fact]
-    public void Hints_StandBesideTheInfo_AndChangeNoInfoHash()
+    public void Hints_AreOutsideInfoDictionary_AndKeepInfoHash()
     {
-        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)), ("b", Repeat('b', 7))));
+        var metainfo = AssertValid(NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)), ("b", Repeat('b', 7))));
         var hints = new TorrentHints
         {
             DhtNodes = [IPEndPoint.Parse("198.18.0.1:6891"), IPEndPoint.Parse("[2001:db8::1]:7")],
@@ -162,34 +164,34 @@ public sealed class MetainfoTests
     [InlineData("5:filesld6", "5:filesle6:length1:xd6", "canonical bencoding")]
     [InlineData("12:piece layersd", "12:piece layersd1:x1:y", "not strings keyed by pieces root")]
     [InlineData("12:piece layersd", "12:piece layersd32:00000000000000000000000000000000" + "0:", "belongs to no file")]
-    public void Parse_OneThingChanged_IsRefusedWithReason(string from, string to, string because)
+    public void Parse_OneFieldChanged_IsRejectedWithReason(string from, string to, string expectedReason)
     {
         var (_, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)), ("b/c", Repeat('b', 7)));
-        Refused(Replace(bytes, from, to), because);
+        AssertRejected(Replace(bytes, from, to), expectedReason);
     }
 
     [Fact]
-    public void Parse_HybridWithoutPieces_IsRefused()
+    public void Parse_HybridWithoutPieces_IsRejected()
     {
         // The input of libtorrent's pull request 8759.
         var (_, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)));
         var text = Encoding.Latin1.GetString(bytes);
         var start = text.IndexOf("6:pieces20:", StringComparison.Ordinal);
-        Refused(NaiveTorrent.Ascii(text.Remove(start, 31)), "files without pieces");
-        Refused(Replace(bytes, "6:pieces20:", "6:pieces0:", cut: 20), "0 bytes, not 1 times 20");
+        AssertRejected(NaiveTorrent.Ascii(text.Remove(start, 31)), "files without pieces");
+        AssertRejected(Replace(bytes, "6:pieces20:", "6:pieces0:", cut: 20), "0 bytes, not 1 times 20");
         var oneLess = text.Remove(start + 11, 1).Replace("pieces20:", "pieces19:", StringComparison.Ordinal);
-        Refused(NaiveTorrent.Ascii(oneLess), "19 bytes, not 1 times 20");
+        AssertRejected(NaiveTorrent.Ascii(oneLess), "19 bytes, not 1 times 20");
     }
 
     [Fact]
-    public void Parse_WrongPieceLayer_IsRefused()
+    public void Parse_WrongPieceLayer_IsRejected()
     {
-        var (result, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", NaiveTorrent.Content(1, 5 * K)));
-        var layer = Encoding.Latin1.GetString(Good((result, bytes)).GetPieceLayer(result.Metainfo!.Files[0]));
-        Refused(Replace(bytes, layer, layer[..95] + (char)(layer[95] ^ 1)), "does not match its pieces root");
-        Refused(Replace(bytes, "96:" + layer, "64:" + layer[..64]), "has 64 bytes, not 3 hashes");
+        var (result, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", NaiveTorrent.CreateContent(1, 5 * K)));
+        var layer = Encoding.Latin1.GetString(AssertValid((result, bytes)).GetPieceLayer(result.Metainfo!.Files[0]));
+        AssertRejected(Replace(bytes, layer, layer[..95] + (char)(layer[95] ^ 1)), "does not match its pieces root");
+        AssertRejected(Replace(bytes, "96:" + layer, "64:" + layer[..64]), "has 64 bytes, not 3 hashes");
         var root = Encoding.Latin1.GetString(result.Metainfo!.Files[0].PiecesRoot.ToArray());
-        Refused(Replace(bytes, $"d32:{root}96:{layer}e", "de"), "has no piece layer");
+        AssertRejected(Replace(bytes, $"d32:{root}96:{layer}e", "de"), "has no piece layer");
     }
 
     [Theory]
@@ -202,8 +204,8 @@ public sealed class MetainfoTests
     [InlineData("a\u202Eb", "U+202E")]
     [InlineData(".pad/1", ".pad")]
     [InlineData(".PAD/1", ".pad")]
-    public void Parse_HostilePath_IsRefused(string path, string because) =>
-        Refused(NaiveTorrent.Build("n", 2 * K, (path, Repeat('a', 5))).Bytes, because);
+    public void Parse_HostilePath_IsRejected(string path, string expectedReason) =>
+        AssertRejected(NaiveTorrent.Build("n", 2 * K, (path, Repeat('a', 5))).Bytes, expectedReason);
 
     [Theory]
     [InlineData("A", "a", "upper and lower case")]
@@ -211,37 +213,40 @@ public sealed class MetainfoTests
     [InlineData("É", "é", "upper and lower case")]
     [InlineData("d", "D/y", "upper and lower case")]
     [InlineData("d", "d/y", "canonical bencoding")]
-    public void Parse_CollidingPaths_IsRefused(string one, string other, string because) =>
-        Refused(NaiveTorrent.Build("n", 2 * K, (one, Repeat('a', 5)), (other, Repeat('b', 5))).Bytes, because);
+    public void Parse_CollidingPaths_IsRejected(string one, string other, string expectedReason) =>
+        AssertRejected(
+            NaiveTorrent.Build("n", 2 * K, (one, Repeat('a', 5)), (other, Repeat('b', 5))).Bytes, expectedReason);
 
     [Fact]
-    public void Parse_InvalidUtf8_IsRefused()
+    public void Parse_InvalidUtf8_IsRejected()
     {
         var (_, bytes) = NaiveTorrent.Build("n", 2 * K, ("ab", Repeat('a', 5)));
-        Refused(Replace(bytes, "2:ab", "2:a\u00FF"), "not valid UTF-8");
+        AssertRejected(Replace(bytes, "2:ab", "2:a\u00FF"), "not valid UTF-8");
     }
 
     [Fact]
     public void Parse_LongPaths_AreBounded()
     {
-        Good(NaiveTorrent.Build("n", 2 * K, (new string('x', 240), Repeat('a', 5))));
-        Refused(NaiveTorrent.Build("n", 2 * K, (new string('x', 241), Repeat('a', 5))).Bytes, "segment of 241 bytes");
-        Good(NaiveTorrent.Build("n", 2 * K, (Folders(63) + "f", Repeat('a', 5))));
-        Refused(NaiveTorrent.Build("n", 2 * K, (Folders(64) + "f", Repeat('a', 5))).Bytes, "segments");
+        AssertValid(NaiveTorrent.Build("n", 2 * K, (new string('x', 240), Repeat('a', 5))));
+        AssertRejected(
+            NaiveTorrent.Build("n", 2 * K, (new string('x', 241), Repeat('a', 5))).Bytes, "segment of 241 bytes");
+        AssertValid(NaiveTorrent.Build("n", 2 * K, (CreateNestedPath(63) + "f", Repeat('a', 5))));
+        AssertRejected(NaiveTorrent.Build("n", 2 * K, (CreateNestedPath(64) + "f", Repeat('a', 5))).Bytes, "segments");
     }
 
     [Fact]
-    public void Parse_NoBytesAtAll_IsRefused() =>
-        Refused(NaiveTorrent.Build("n", 2 * K, ("a", []), ("b", [])).Bytes, "0 pieces");
+    public void Parse_OnlyEmptyFiles_IsRejected() =>
+        AssertRejected(NaiveTorrent.Build("n", 2 * K, ("a", []), ("b", [])).Bytes, "0 pieces");
 
     [Fact]
-    public void Parse_HugeClaims_AreRefusedBeforeAnythingIsAllocated()
+    public void Parse_HugeLengths_AreRejectedBeforeAllocating()
     {
         var root = new string('r', 32);
         var tree = $"9:file treed1:ad0:d6:lengthi{long.MaxValue}e11:pieces root32:{root}eee";
         var info = $"4:infod{tree}12:meta versioni2e4:name1:n12:piece lengthi16384ee12:piece layersde";
-        Refused(NaiveTorrent.Ascii($"d{info}e"), "too many pieces");
-        Refused(NaiveTorrent.Ascii($"d{info.Replace($"{long.MaxValue}", "17179869184", StringComparison.Ordinal)}e"),
+        AssertRejected(NaiveTorrent.Ascii($"d{info}e"), "too many pieces");
+        AssertRejected(
+            NaiveTorrent.Ascii($"d{info.Replace($"{long.MaxValue}", "17179869184", StringComparison.Ordinal)}e"),
             "has no piece layer");
     }
 
@@ -251,28 +256,29 @@ public sealed class MetainfoTests
     [InlineData("le")]
     [InlineData("d4:infodee")]
     [InlineData("d4:infoi1ee")]
-    public void Parse_NoTorrent_IsRefused(string text) => Refused(NaiveTorrent.Ascii(text), "the .torrent is invalid");
+    public void Parse_NonTorrent_IsRejected(string text) =>
+        AssertRejected(NaiveTorrent.Ascii(text), "the .torrent is invalid");
 
     internal static byte[] Repeat(char value, int count) => [.. Enumerable.Repeat((byte)value, count)];
 
-    internal static Metainfo Good((MetainfoResult Result, byte[] Bytes) built)
+    internal static Metainfo AssertValid((MetainfoResult Result, byte[] Bytes) built)
     {
         Assert.True(built.Result.Metainfo is not null, built.Result.Reason);
         return built.Result.Metainfo;
     }
 
-    private static byte[] V2Alone(string file)
+    private static byte[] CreateV2Only(string file)
     {
         var root = Encoding.Latin1.GetString(MerkleTree.HashLeaf("hello"u8).ToArray());
         return NaiveTorrent.Ascii($"d4:infod9:file treed1:{file}d0:d6:lengthi5e11:pieces root32:{root}eee"
             + "12:meta versioni2e4:name1:n12:piece lengthi32768ee12:piece layersdee");
     }
 
-    private static void Refused(byte[] bytes, string because)
+    private static void AssertRejected(byte[] bytes, string expectedReason)
     {
         var result = Metainfo.Parse(bytes);
         Assert.Null(result.Metainfo);
-        Assert.Contains(because, result.Reason, StringComparison.Ordinal);
+        Assert.Contains(expectedReason, result.Reason, StringComparison.Ordinal);
     }
 
     private static byte[] Replace(byte[] bytes, string from, string to, int cut = 0)
@@ -283,5 +289,5 @@ public sealed class MetainfoTests
         return NaiveTorrent.Ascii(text[..at] + to + text[(at + from.Length + cut)..]);
     }
 
-    private static string Folders(int count) => string.Concat(Enumerable.Range(0, count).Select(i => $"{i}/"));
+    private static string CreateNestedPath(int count) => string.Concat(Enumerable.Range(0, count).Select(i => $"{i}/"));
 }

@@ -18,7 +18,7 @@ public class PublishedTorrentTests
     [InlineData("d4:infod5:filesld6:lengthi1e4:pathl1:ae10:path.utf-8l2:..eee4:name1:mee")]
     [InlineData("d4:infod9:file treed2:..d1:ad0:d6:lengthi1eeeee4:name1:mee")]
     [InlineData("d4:infod9:file treed1:ad0:d6:lengthi1eeee5:filesld6:lengthi1e4:pathl2:..eee4:name1:mee")]
-    public void File_OutsideItsFolder_IsRefused(string torrent)
+    public void File_OutsideItsFolder_IsRejected(string torrent)
     {
         Assert.Null(PublishedTorrent.Parse(Encoding.UTF8.GetBytes(torrent), out var reason));
         Assert.Contains("outside its folder", reason, StringComparison.Ordinal);
@@ -30,7 +30,7 @@ public class PublishedTorrentTests
     [InlineData("d4:infodee")]
     [InlineData("d4:infod5:filesle4:name1:mee")]
     [InlineData("d4:infod5:filesld4:pathl1:aeee4:name1:mee")]
-    public void Text_ThatIsNoTorrent_IsRefused(string torrent)
+    public void NonTorrent_IsRejected(string torrent)
     {
         Assert.Null(PublishedTorrent.Parse(Encoding.UTF8.GetBytes(torrent), out var reason));
         Assert.NotEmpty(reason);
@@ -52,7 +52,7 @@ public class PublishedTorrentTests
     }
 
     [Fact]
-    public void Link_KeepsHashesAndTrackers_AndTellsPeers()
+    public void MagnetLink_KeepsHashesAndTrackers_AndParsesPeers()
     {
         var link = MagnetLink.Parse(
             $"magnet:?xt=urn:btih:{Sha1}&xt=urn:sha1:x&dn=m&tr.1=http%3A%2F%2Fa%2F&x.pe=127.0.0.1:5&x.pe=host:6&ws=u")!;
@@ -65,5 +65,5 @@ public class PublishedTorrentTests
     [InlineData("magnet:?dn=m")]
     [InlineData("magnet:?xt=urn:btih:0123")]
     [InlineData("magnet:?xt=urn:btmh:1220" + Sha1)]
-    public void Link_WithoutATorrent_IsNone(string text) => Assert.Null(MagnetLink.Parse(text));
+    public void MagnetLink_WithoutValidInfoHash_IsNull(string text) => Assert.Null(MagnetLink.Parse(text));
 }

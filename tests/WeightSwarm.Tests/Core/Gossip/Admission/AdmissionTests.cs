@@ -17,14 +17,14 @@ public sealed class AdmissionTests
 
     private static NodeId Peer(int peer) => new SimKey(7, peer).Id;
 
-    private static byte[] Tampered(Record record)
+    private static byte[] Tamper(Record record)
     {
         var envelope = V1.Envelope.Parser.ParseFrom(record.Bytes.Span);
         envelope.Signature = ByteString.CopyFrom(new byte[32]);
         return envelope.ToByteArray();
     }
 
-    private static V1.Frame PushOf(params byte[][] envelopes)
+    private static V1.Frame CreateRawPush(params byte[][] envelopes)
     {
         var push = new V1.Push();
         push.Envelopes.AddRange(envelopes.Select(ByteString.CopyFrom));
@@ -34,81 +34,81 @@ public sealed class AdmissionTests
     private Record NodeRecord(int key, ulong seq = 1, long issuedMs = 0) => TestRecords.NodeRecord(
         new SimKey(9, key), seq, issuedMs == 0 ? _bench.Now.UnixMs : issuedMs, 30_000, seq);
 
-    private static CoreOutput.Ban? BanOf(IEnumerable<CoreOutput> outputs, int peer) =>
+    private static CoreOutput.Ban? FindBan(IEnumerable<CoreOutput> outputs, int peer) =>
         outputs.OfType<CoreOutput.Ban>().SingleOrDefault(b => b.Details.Peer == Peer(peer));
 
     [Fact]
-    public void AForgedRecord_ClosesTheStream_AndASecondOneBansThePeer()
+    public void ForgedRecord_ClosesStream_AndSecondViolationBansPeer()
     {
-        var session = _bench.Linked(2);
-        var outputs = _bench.Frame(session, PushOf(Tampered(NodeRecord(1))));
-        Assert.Contains("BadSignature", CloseOf(outputs, session), StringComparison.Ordinal);
-        Assert.Null(BanOf(outputs, 2));
+        var session = _bench.OpenLink(2);
+        var outputs = _bench.Frame(session, CreateRawPush(Tamper(NodeRecord(1))));
+        Assert.Contains("BadSignature", GetCloseReason(outputs, session), StringComparison.Ordinal);
+        Assert.Null(FindBan(outputs, 2));
         Assert.Equal(-10, _bench.Core.GetPeerScore(Peer(2)));
-        session = _bench.Linked(2);
-        outputs = _bench.Frame(session, PushOf([1, 2, 3]));
-        Assert.StartsWith("banned for 60 s", CloseOf(outputs, session), StringComparison.Ordinal);
-        Assert.Contains("Malformed", BanOf(outputs, 2)!.Details.Reason, StringComparison.Ordinal);
-        var (again, refused) = _bench.Open(2);
-        Assert.StartsWith("banned for", CloseOf(refused, again), StringComparison.Ordinal);
+        session = _bench.OpenLink(2);
+        outputs = _bench.Frame(session, CreateRawPush([1, 2, 3]));
+        Assert.StartsWith("banned for 60 s", GetCloseReason(outputs, session), StringComparison.Ordinal);
+        Assert.Contains("Malformed", FindBan(outputs, 2)!.Details.Reason, StringComparison.Ordinal);
+        var (again, rejected) = _bench.Open(2);
+        Assert.StartsWith("banned for", GetCloseReason(rejected, again), StringComparison.Ordinal);
         Assert.Single(_bench.Core.Bans);
         _bench.Ticks(60_000);
         Assert.Empty(_bench.Core.Bans);
-        Assert.Null(CloseOf(_bench.Open(2).Outputs, again));
+        Assert.Null(GetCloseReason(_bench.Open(2).Outputs, again));
     }
 
     [Fact]
-    public void AForgedRecord_EndsItsFrame()
+    public void ForgedRecord_DiscardsRestOfFrame()
     {
-        var session = _bench.Linked(2);
+        var session = _bench.OpenLink(2);
         var good = NodeRecord(2);
-        _bench.Frame(session, PushOf(Tampered(NodeRecord(1)), good.Bytes.ToArray()));
+        _bench.Frame(session, CreateRawPush(Tamper(NodeRecord(1)), good.Bytes.ToArray()));
         Assert.DoesNotContain(good.Id, _bench.Core.Records.Select(r => r.Id));
     }
 
     [Fact]
-    public void APeerWithABadScore_IsNoNeighbour()
+    public void PeerWithLowScore_IsNotAcceptedAsNeighbour()
     {
-        var session = _bench.Linked(2);
-        _bench.Frame(session, PushOf(Tampered(NodeRecord(1))));
-        session = _bench.Greeted(2);
-        var ask = new V1.Frame { Neighbour = new V1.Neighbour { Active = true } };
-        var answer = To(_bench.Frame(session, ask), session);
-        Assert.False(Assert.Single(answer).Neighbour.Active);
+        var session = _bench.OpenLink(2);
+        _bench.Frame(session, CreateRawPush(Tamper(NodeRecord(1))));
+        session = _bench.OpenEstablished(2);
+        var request = new V1.Frame { Neighbour = new V1.Neighbour { Active = true } };
+        var reply = GetFramesTo(_bench.Frame(session, request), session);
+        Assert.False(Assert.Single(reply).Neighbour.Active);
     }
 
     [Fact]
-    public void ABannedAddress_IsNotDialled()
+    public void BannedAddress_IsNotDialled()
     {
-        _bench.Handle(new CoreInput.Bootstrap([AddressOf(2)]));
-        var session = _bench.Greeted(2, outbound: true);
+        _bench.Handle(new CoreInput.Bootstrap([GetPeerAddress(2)]));
+        var session = _bench.OpenEstablished(2, outbound: true);
         for (var i = 0; i < 2; i++)
             _bench.Handle(new CoreInput.ViolationDetected(
-                session, Peer(2), AddressOf(2).Address, Violation.Malformed, "bytes that are no frame"));
+                session, Peer(2), GetPeerAddress(2).Address, Violation.Malformed, "bytes that are no frame"));
         Assert.Empty(_bench.Ticks(50_000).OfType<CoreOutput.Dial>());
         Assert.NotEmpty(_bench.Ticks(20_000).OfType<CoreOutput.Dial>());
     }
 
     [Fact]
-    public void AFrameOverItsLimit_ClosesTheStream()
+    public void OversizedFrame_ClosesStream()
     {
-        var session = _bench.Linked(2);
-        var outputs = _bench.Frame(session, PushOf(new byte[70_000]));
-        Assert.Contains("over the limit of 65536", CloseOf(outputs, session), StringComparison.Ordinal);
-        session = _bench.Linked(3);
+        var session = _bench.OpenLink(2);
+        var outputs = _bench.Frame(session, CreateRawPush(new byte[70_000]));
+        Assert.Contains("over the limit of 65536", GetCloseReason(outputs, session), StringComparison.Ordinal);
+        session = _bench.OpenLink(3);
         var wants = new V1.Frame { Want = new V1.Want { Ids = ByteString.CopyFrom(new byte[1025 * 32]) } };
-        Assert.Contains("wanted ids", CloseOf(_bench.Frame(session, wants), session), StringComparison.Ordinal);
+        Assert.Contains("wanted ids", GetCloseReason(_bench.Frame(session, wants), session), StringComparison.Ordinal);
         Assert.Equal(2, _bench.Core.Violations[Violation.Oversized]);
     }
 
     [Fact]
-    public void RecordsFromTheFuture_AreRefusedAndCostTheLinkButBanNobody()
+    public void FutureRecords_AreRejected_AndUnlinkPeerWithoutBan()
     {
-        var session = _bench.Linked(2);
+        var session = _bench.OpenLink(2);
         for (var i = 0; i < 500; i++)
         {
             var outputs = _bench.Frame(session, Push(NodeRecord(i, 1, _bench.Now.UnixMs + 3_600_000)));
-            Assert.Null(CloseOf(outputs, session));
+            Assert.Null(GetCloseReason(outputs, session));
         }
         Assert.Single(_bench.Core.Peers);
         Assert.False(_bench.Core.Peers.Single().Active);
@@ -116,21 +116,21 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void AnEquivocation_IsHeldAgainstItsAuthorAndNotAgainstWhoBroughtIt()
+    public void Equivocation_PenalisesAuthor_NotRelay()
     {
-        var relay = _bench.Linked(2);
+        var relay = _bench.OpenLink(2);
         var author = new SimKey(7, 3);
         var one = TestRecords.NodeRecord(author, 5, _bench.Now.UnixMs, 30_000, 1);
         var two = TestRecords.NodeRecord(author, 5, _bench.Now.UnixMs, 30_000, 2);
-        Assert.Null(CloseOf(_bench.Frame(relay, Push(one, two)), relay));
+        Assert.Null(GetCloseReason(_bench.Frame(relay, Push(one, two)), relay));
         Assert.Equal(0, _bench.Core.GetPeerScore(Peer(2)));
         Assert.Equal(-10, _bench.Core.GetPeerScore(Peer(3)));
     }
 
     [Fact]
-    public void RepeatedAndOutdatedRecords_AreHonestNoise()
+    public void RepeatedAndOutdatedRecords_AreNotViolations()
     {
-        var session = _bench.Linked(2);
+        var session = _bench.OpenLink(2);
         _bench.Frame(session, Push(NodeRecord(1, 2)));
         for (var i = 0; i < 1_000; i++) _bench.Frame(session, Push(NodeRecord(1, 2), NodeRecord(1, 1)));
         Assert.Equal(0, _bench.Core.GetPeerScore(Peer(2)));
@@ -138,15 +138,15 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void AFloodOfRepeatedRecords_EndsInABan()
+    public void FloodOfRepeatedRecords_BansPeer()
     {
-        var session = _bench.Linked(2);
+        var session = _bench.OpenLink(2);
         var frame = Push([.. Enumerable.Range(0, 100).Select(i => NodeRecord(i))]);
         var frames = 0;
         IReadOnlyList<CoreOutput> outputs = [];
-        for (; BanOf(outputs, 2) is null && frames < 1_000; frames++) outputs = _bench.Frame(session, frame);
+        for (; FindBan(outputs, 2) is null && frames < 1_000; frames++) outputs = _bench.Frame(session, frame);
         Assert.Contains(
-            "exceeded the rate limit for Push frames", BanOf(outputs, 2)?.Details.Reason, StringComparison.Ordinal);
+            "exceeded the rate limit for Push frames", FindBan(outputs, 2)?.Details.Reason, StringComparison.Ordinal);
         Assert.InRange(frames, 41, 200);
     }
 
@@ -169,22 +169,22 @@ public sealed class AdmissionTests
 
     [Theory]
     [MemberData(nameof(Floods))]
-    public void AFloodOfOneKind_IsDroppedBeforeAnyWorkAndEndsInABan(string kind)
+    public void FloodOfOneFrameKind_IsRateLimited_AndBansPeer(string kind)
     {
-        var session = _bench.Linked(2);
+        var session = _bench.OpenLink(2);
         IReadOnlyList<CoreOutput> outputs = [];
         var frames = 0;
-        for (; BanOf(outputs, 2) is null && frames < 20_000; frames++)
+        for (; FindBan(outputs, 2) is null && frames < 20_000; frames++)
             outputs = _bench.Frame(session, FloodFrames[kind]);
-        Assert.NotNull(BanOf(outputs, 2));
+        Assert.NotNull(FindBan(outputs, 2));
         Assert.Equal(40, _bench.Core.Violations[Violation.OverBudget]);
         Assert.Empty(_bench.Core.Peers);
     }
 
     [Fact]
-    public void AnnouncementsThatNothingComesOf_EndInABan()
+    public void UndeliveredAnnouncements_BanPeer()
     {
-        var session = _bench.Linked(2);
+        var session = _bench.OpenLink(2);
         ulong id = 1;
         for (var round = 0; round < 200 && !_bench.Core.Bans.Any(); round++)
         {
@@ -198,9 +198,9 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void AnAuthorThatChangesItsMindAllTheTime_IsNotHeard_AndWhoPassesItOnIsNotBlamed()
+    public void RapidlyUpdatingAuthor_IsRateLimited_WithoutPenalisingRelay()
     {
-        var relay = _bench.Linked(2);
+        var relay = _bench.OpenLink(2);
         for (ulong seq = 1; seq <= 100; seq++) _bench.Frame(relay, Push(NodeRecord(1, seq)));
         Assert.Equal(16UL, _bench.Core.Records.Single(r => r.Kind == RecordKind.Node).Seq);
         Assert.Empty(_bench.Core.Violations);
@@ -210,23 +210,23 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void RecordsThatWereAskedFor_AreNotCounted()
+    public void RequestedRecords_DoNotCountAgainstBudget()
     {
-        var session = _bench.Linked(2);
+        var session = _bench.OpenLink(2);
         // A burst that exhausts the budget for unsolicited records.
-        var storm = Enumerable.Range(0, 4096).Select(i => NodeRecord(i)).ToList();
-        foreach (var some in storm.Chunk(500)) _bench.Frame(session, Push(some));
+        var burst = Enumerable.Range(0, 4096).Select(i => NodeRecord(i)).ToList();
+        foreach (var batch in burst.Chunk(500)) _bench.Frame(session, Push(batch));
         Assert.Equal(4096, _bench.Core.Nodes.Count);
         // The same number again, but all requested by the reconciliation that follows a new link.
-        Assert.Contains(To(_bench.Ticks(1_100), session), f => f.KindCase == V1.Frame.KindOneofCase.Reconcile);
+        Assert.Contains(GetFramesTo(_bench.Ticks(1_100), session), f => f.KindCase == V1.Frame.KindOneofCase.Reconcile);
         var missed = Enumerable.Range(5_000, 4_096).Select(i => NodeRecord(i)).ToList();
-        foreach (var some in missed.Chunk(500)) _bench.Frame(session, Push(some));
+        foreach (var batch in missed.Chunk(500)) _bench.Frame(session, Push(batch));
         Assert.Equal(8_192, _bench.Core.Nodes.Count);
         Assert.Empty(_bench.Core.Violations);
     }
 
     [Fact]
-    public void Strangers_AreCountedWhenTheyAreAccepted_AndNotByForgeries()
+    public void UnknownAuthors_AreChargedOnlyForAcceptedRecords()
     {
         var (budget, limits) =
             (new AuthorBudget(), AdmissionLimits.Create(WeightSwarm.Core.Common.Policies.Timings.Real));
@@ -239,9 +239,9 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void AFloodFromTheFuture_EndsInABan()
+    public void FloodOfFutureRecords_BansPeer()
     {
-        var session = _bench.Linked(2);
+        var session = _bench.OpenLink(2);
         var future = Push([.. Enumerable.Range(0, 100).Select(i => NodeRecord(i, 1, _bench.Now.UnixMs + 3_600_000))]);
         var frames = 0;
         for (; !_bench.Core.Bans.Any() && frames < 200; frames++) _bench.Frame(session, future);
@@ -249,25 +249,25 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void AStreamThatDoesNotGreet_IsClosed()
+    public void StreamWithoutHandshake_IsClosed()
     {
         var (session, _) = _bench.Open(2);
-        Assert.NotNull(CloseOf(_bench.Ticks(10_200), session));
+        Assert.NotNull(GetCloseReason(_bench.Ticks(10_200), session));
     }
 
     [Fact]
-    public void AFifthStreamOfOneNode_IsRefused()
+    public void FifthStreamFromOneNode_IsRejected()
     {
-        for (var i = 0; i < 4; i++) Assert.Null(CloseOf(_bench.Open(2).Outputs, new SessionId(i + 1)));
+        for (var i = 0; i < 4; i++) Assert.Null(GetCloseReason(_bench.Open(2).Outputs, new SessionId(i + 1)));
         var (fifth, outputs) = _bench.Open(2);
-        Assert.Equal("more than 4 streams from one node", CloseOf(outputs, fifth));
+        Assert.Equal("more than 4 streams from one node", GetCloseReason(outputs, fifth));
     }
 
     [Fact]
-    public void Urgent_DoesNotOpenEveryDoor()
+    public void UrgentNeighbourRequests_AreCapped()
     {
         foreach (var peer in Enumerable.Range(2, 40))
-            _bench.Frame(_bench.Greeted(peer),
+            _bench.Frame(_bench.OpenEstablished(peer),
                 new V1.Frame { Neighbour = new V1.Neighbour { Active = true, Urgent = true } });
         Assert.Equal(24, _bench.Core.Peers.Count(p => p.Active));
     }

@@ -13,7 +13,7 @@ public sealed class BanListTests
     private static NodeId Peer(int number) => NodeId.FromPublicKey([(byte)number, (byte)(number >> 8)]);
 
     [Fact]
-    public void Add_LastsAMinuteAndTwiceAsLongEachTime()
+    public void Add_BansForOneMinute_AndDoublesOnRepeat()
     {
         var now = Now;
         foreach (var minutes in new[] { 1, 2, 4, 8 })
@@ -43,15 +43,15 @@ public sealed class BanListTests
     [InlineData("100.64.0.9", "100.64.0.9", false)]
     [InlineData("fe80::1", "fe80::1", false)]
     [InlineData("fd00::1", "fd00::1", false)]
-    public void Refuses_TheHostOfABannedPeerWhereItIsPublic(string banned, string asked, bool refused)
+    public void IsBanned_CoversBannedPeersHost_OnlyIfPublic(string banned, string queried, bool expected)
     {
         var ban = _bans.Add(Peer(1), IPAddress.Parse(banned), "why", Now);
-        Assert.Equal(refused, _bans.IsBanned(IPAddress.Parse(asked), Now));
-        Assert.False(_bans.IsBanned(IPAddress.Parse(asked), ban.UntilMs));
+        Assert.Equal(expected, _bans.IsBanned(IPAddress.Parse(queried), Now));
+        Assert.False(_bans.IsBanned(IPAddress.Parse(queried), ban.UntilMs));
     }
 
     [Fact]
-    public void Refuses_ANetworkOnceThreeOfItsHostsAreBanned()
+    public void IsBanned_CoversSubnet_OnceThreeHostsAreBanned()
     {
         var other = IPAddress.Parse("203.0.113.99");
         // Many keys at one address count as one host.
@@ -64,7 +64,7 @@ public sealed class BanListTests
     }
 
     [Fact]
-    public void Add_OfFarTooMany_KeepsABoundedNumber()
+    public void Add_TooManyBans_KeepsBoundedNumber()
     {
         for (var peer = 0; peer < 6_000; peer++) _bans.Add(Peer(peer), IPAddress.Loopback, "why", Now + peer);
         Assert.Equal(4096, _bans.GetActive(Now + 6_000).Count());

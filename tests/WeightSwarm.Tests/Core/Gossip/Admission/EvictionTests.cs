@@ -10,52 +10,54 @@ public sealed class EvictionTests
 {
     private const ulong Secret = 42;
 
-    private static EvictionCandidate Of(
-        long id, byte network, long openedMs, long rttMs = 200, long broughtMs = long.MinValue) =>
+    private static EvictionCandidate CreateCandidate(
+        long id, byte network, long openedMs, long rttMs = 200, long lastDeliveryMs = long.MinValue) =>
         new(new SessionId(id), AddressGroup.GetWideRange(new IPAddress([20, network, 1, (byte)id])), openedMs, rttMs,
-            broughtMs);
+            lastDeliveryMs);
 
     [Fact]
-    public void Choose_OfAFewStreams_KeepsAll() =>
-        Assert.Null(Eviction.Choose([.. Enumerable.Range(1, 12).Select(n => Of(n, (byte)n, n))], Secret));
+    public void Choose_FewStreams_EvictsNone() =>
+        Assert.Null(Eviction.Choose([.. Enumerable.Range(1, 12).Select(n => CreateCandidate(n, (byte)n, n))], Secret));
 
     [Fact]
-    public void Choose_TakesTheNewest_OfTheNetworkWithTheMost()
+    public void Choose_EvictsNewestInLargestSubnet()
     {
         // Twenty honest peers in different subnets, and forty newer ones in one subnet with the same RTT.
-        var honest = Enumerable.Range(1, 20).Select(n => Of(n, (byte)n, openedMs: n));
-        var crowd = Enumerable.Range(21, 40).Select(n => Of(n, 99, openedMs: 1_000 + n));
+        var honest = Enumerable.Range(1, 20).Select(n => CreateCandidate(n, (byte)n, openedMs: n));
+        var crowd = Enumerable.Range(21, 40).Select(n => CreateCandidate(n, 99, openedMs: 1_000 + n));
         Assert.Equal(new SessionId(60), Eviction.Choose([.. honest, .. crowd], Secret));
     }
 
     [Fact]
-    public void Choose_KeepsTheNearest_TheUsefulAndTheOldest()
+    public void Choose_ProtectsNearestMostUsefulAndOldest()
     {
         var seed = ulong.Parse(Environment.GetEnvironmentVariable("WEIGHTSWARM_SEED") ?? "20270811");
         var random = new SplitMix64(seed);
         for (var round = 0; round < 200; round++)
         {
-            var guests = Enumerable.Range(1, 60).Select(n => Of(
+            var candidates = Enumerable.Range(1, 60).Select(n => CreateCandidate(
                 n, (byte)random.NextBelow(5), random.NextBelow(1_000), random.NextBelow(300),
                 random.NextBelow(2) == 0 ? long.MinValue : random.NextBelow(1_000))).ToList();
-            var chosen = Eviction.Choose(guests, random.Next());
-            var gone = guests.Single(g => g.Session == chosen);
+            var chosen = Eviction.Choose(candidates, random.Next());
+            var evicted = candidates.Single(g => g.Session == chosen);
             Assert.True(
-                guests.Count(g => g.RttMs <= gone.RttMs) > 8, $"seed {seed}: evicted one of the lowest-latency peers");
+                candidates.Count(g => g.RttMs <= evicted.RttMs) > 8,
+                $"seed {seed}: evicted one of the lowest-latency peers");
             Assert.True(
-                guests.Count(g => g.LastDeliveryMs >= gone.LastDeliveryMs) > 4,
+                candidates.Count(g => g.LastDeliveryMs >= evicted.LastDeliveryMs) > 4,
                 $"seed {seed}: evicted one of the most useful peers");
             // At most sixteen are protected for other reasons, and half of the rest by age.
             Assert.True(
-                guests.Count(g => g.OpenedMs <= gone.OpenedMs) > 22, $"seed {seed}: evicted one of the oldest peers");
+                candidates.Count(g => g.OpenedMs <= evicted.OpenedMs) > 22,
+                $"seed {seed}: evicted one of the oldest peers");
         }
     }
 
     [Fact]
-    public void Core_WithAsManyStreamsAsItHasRoomFor_EndsOneForAnother()
+    public void Core_AtStreamLimit_EvictsOneForNewStream()
     {
         var bench = new CoreBench();
-        var first = bench.Greeted(1);
+        var first = bench.OpenEstablished(1);
         var peer = 2;
         for (; bench.Core.SessionCount < 80; peer++)
         {

@@ -12,9 +12,9 @@ public sealed class HonestTrafficTests
     [InlineData("restart")]
     [InlineData("partition")]
     [InlineData("trim")]
-    public void Run_OfHonestNodes_ScoresNobody(string name)
+    public void Run_WithHonestNodes_RecordsNoViolations(string name)
     {
-        var found = Violations(name, out var closes);
+        var found = RunAndListViolations(name, out var closes);
         Assert.True(found.Length == 0, $"{name} seed 1: {found}");
         Assert.DoesNotContain(closes, reason => reason.Contains("banned", StringComparison.Ordinal));
     }
@@ -23,12 +23,12 @@ public sealed class HonestTrafficTests
     [Fact]
     public void Run_WithWrongClocks_BansNobody()
     {
-        var found = Violations("clock-skew", out var closes);
+        var found = RunAndListViolations("clock-skew", out var closes);
         Assert.True(found.Length == 0 || found.StartsWith("Future", StringComparison.Ordinal), found);
         Assert.DoesNotContain(closes, reason => reason.Contains("banned", StringComparison.Ordinal));
     }
 
-    private static string Violations(string name, out IReadOnlyList<string> closes)
+    private static string RunAndListViolations(string name, out IReadOnlyList<string> closes)
     {
         var scenario = ScenarioList.All.Single(s => s.Name == name);
         using var world = scenario.Build(1, scenario.DefaultNodes, null);

@@ -10,21 +10,21 @@ public sealed class PeerScoreTests
     private readonly PeerScore _score = new();
 
     [Fact]
-    public void At_OfANewPeer_IsZero() => Assert.Equal(0, _score.GetPoints(Now));
+    public void GetPoints_NewPeer_IsZero() => Assert.Equal(0, _score.GetPoints(Now));
 
     [Theory]
     [InlineData(1, -10, PeerStatus.Unlinked)]
     [InlineData(2, -40, PeerStatus.Banned)]
     [InlineData(3, -90, PeerStatus.Banned)]
-    public void Invalid_CountsByItsSquare(int times, int points, PeerStatus standing)
+    public void InvalidMessages_ArePenalisedQuadratically(int times, int points, PeerStatus status)
     {
         for (var i = 0; i < times; i++) _score.RecordViolation(Violation.BadSignature, Now);
         Assert.Equal(points, _score.GetPoints(Now));
-        Assert.Equal(standing, PeerScore.GetStatus(_score.GetPoints(Now)));
+        Assert.Equal(status, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 
     [Fact]
-    public void Lapses_CountOneByOne()
+    public void MinorViolations_ArePenalisedLinearly()
     {
         for (var i = 0; i < 39; i++) _score.RecordViolation(Violation.OverBudget, Now);
         Assert.Equal(PeerStatus.Ignored, PeerScore.GetStatus(_score.GetPoints(Now)));
@@ -33,7 +33,7 @@ public sealed class PeerScoreTests
     }
 
     [Fact]
-    public void Future_IsNeverEnoughForABan()
+    public void FutureRecords_NeverCauseBan()
     {
         for (var i = 0; i < 10_000; i++) _score.RecordViolation(Violation.Future, Now);
         Assert.Equal(PeerStatus.Unlinked, PeerScore.GetStatus(_score.GetPoints(Now)));
@@ -51,7 +51,7 @@ public sealed class PeerScoreTests
     }
 
     [Fact]
-    public void At_ElevenMinutesLater_IsHalf()
+    public void GetPoints_HalvesInElevenMinutes()
     {
         for (var i = 0; i < 30; i++) _score.RecordViolation(Violation.OverBudget, Now);
         Assert.InRange(_score.GetPoints(Now + 11 * Minute), -16, -14);
@@ -59,7 +59,7 @@ public sealed class PeerScoreTests
     }
 
     [Fact]
-    public void Settle_LeavesOneInvalidMessageOnTheAccount()
+    public void ResetAfterBan_KeepsPenaltyForOneInvalidMessage()
     {
         for (var i = 0; i < 5; i++) _score.RecordViolation(Violation.Malformed, Now);
         _score.ResetAfterBan(Now);

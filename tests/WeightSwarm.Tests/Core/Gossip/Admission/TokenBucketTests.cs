@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Core.Gossip.Admission;
 public sealed class TokenBucketTests
 {
     [Fact]
-    public void TryTake_OfAFullBucket_GivesTheBurstAndThenTheRate()
+    public void TryTake_FullBucket_AllowsBurstThenRate()
     {
         var bucket = new TokenBucket();
         var rate = new TokenRate(3, 500);
@@ -19,7 +19,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void TryTake_OfMoreThanTheBurst_IsRefusedForGood()
+    public void TryTake_MoreThanBurst_NeverSucceeds()
     {
         var bucket = new TokenBucket();
         Assert.False(bucket.TryTake(new TokenRate(3, 1_000), 4, long.MaxValue / 2));
@@ -48,8 +48,8 @@ public sealed class TokenBucketTests
             {
                 // The tokens taken at j itself precede the interval.
                 var (from, to) = (passed[j], passed[i]);
-                var most = 50 * 1_000_000L + (to.AtMs - from.AtMs) * 7_300;
-                Assert.True((to.Sum - from.Sum) * 1_000_000 <= most, $"seed {Seed}: {from} to {to}");
+                var limit = 50 * 1_000_000L + (to.AtMs - from.AtMs) * 7_300;
+                Assert.True((to.Sum - from.Sum) * 1_000_000 <= limit, $"seed {Seed}: {from} to {to}");
             }
     }
 }

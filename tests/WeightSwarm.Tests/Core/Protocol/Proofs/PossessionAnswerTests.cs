@@ -19,15 +19,15 @@ public sealed class PossessionAnswerTests
             [.. LeafDraw.Select(_model.ByTorrent, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves)
                 .Select(_model.Prove)], ticketMs);
 
-    private ChallengeVerdict Judge(V1.Answer answer, PossessionChallenge challenge) => PossessionAnswer.Check(
+    private ChallengeVerdict Check(V1.Answer answer, PossessionChallenge challenge) => PossessionAnswer.Check(
         answer, TestRecords.Bob.Id, TestRecords.Network, TestRecords.Bob, challenge, _model.ByManifest);
 
     [Fact]
-    public void Judge_HonestAnswer_IsProvenForEverySlice()
+    public void Check_HonestAnswer_IsProvenForEverySlice()
     {
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
         {
-            var verdict = Judge(Answer(Challenge(slice), ticketMs: 99), Challenge(slice));
+            var verdict = Check(Answer(Challenge(slice), ticketMs: 99), Challenge(slice));
             Assert.Equal(new ChallengeVerdict(ChallengeOutcome.Proven, 99, ""), verdict);
         }
     }
@@ -38,29 +38,29 @@ public sealed class PossessionAnswerTests
     [InlineData(V1.AnswerState.Busy, ChallengeOutcome.Unknown)]
     [InlineData(V1.AnswerState.Unspecified, ChallengeOutcome.Unknown)]
     [InlineData((V1.AnswerState)77, ChallengeOutcome.Unknown)]
-    public void Judge_AnythingButHeld_IsNoReceipt(V1.AnswerState state, ChallengeOutcome outcome) =>
-        Assert.Equal(outcome, Judge(Answer(Challenge(), state), Challenge()).Outcome);
+    public void Check_StateOtherThanHeld_IsNotProven(V1.AnswerState state, ChallengeOutcome outcome) =>
+        Assert.Equal(outcome, Check(Answer(Challenge(), state), Challenge()).Outcome);
 
     [Fact]
-    public void Judge_ReplayForAnotherChallengeSliceOrModel_IsNoReceipt()
+    public void Check_ReplayForAnotherNonceSliceOrModel_IsNotProven()
     {
         var answer = Answer(Challenge());
-        Assert.NotEqual(ChallengeOutcome.Proven, Judge(answer, Challenge(nonce: 1)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven, Judge(answer, Challenge(slice: 2)).Outcome);
+        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(nonce: 1)).Outcome);
+        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(slice: 2)).Outcome);
         Assert.NotEqual(
-            ChallengeOutcome.Proven, Judge(answer, Challenge() with { Model = Hash256.Compute("x"u8) }).Outcome);
+            ChallengeOutcome.Proven, Check(answer, Challenge() with { Model = Hash256.Compute("x"u8) }).Outcome);
     }
 
     [Fact]
-    public void Judge_AnotherSigner_IsNoReceipt()
+    public void Check_WrongSigner_IsNotProven()
     {
         var answer = PossessionAnswer.Create(
             TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, [], 0);
-        Assert.Equal("it is signed by another node", Judge(answer, Challenge()).Fault);
+        Assert.Equal("it is signed by another node", Check(answer, Challenge()).Fault);
     }
 
     [Fact]
-    public void Judge_AnyByteChanged_IsNoReceipt()
+    public void Check_AnyByteChanged_IsNotProven()
     {
         const ulong seed = 4_711;
         var random = new SplitMix64(seed);
@@ -71,13 +71,13 @@ public sealed class PossessionAnswerTests
             var bytes = (byte[])honest.Clone();
             bytes[random.NextBelow(bytes.Length)] ^= (byte)(1 + random.NextBelow(255));
             if (TryParse(bytes) is not { } answer) continue;
-            Assert.True(Judge(answer, challenge).Outcome != ChallengeOutcome.Proven, $"mutant {i} of seed {seed}");
+            Assert.True(Check(answer, challenge).Outcome != ChallengeOutcome.Proven, $"mutant {i} of seed {seed}");
         }
     }
 
     /// <summary>A holder that lost its data still has its key, so it can sign anything.</summary>
     [Fact]
-    public void Judge_WrongBytesWithAGoodSignature_IsFailedAndNamesTheLeaf()
+    public void Check_WrongBytesWithValidSignature_Fails()
     {
         var challenge = Challenge();
         for (var at = 0; at < 3; at++)
@@ -87,24 +87,24 @@ public sealed class PossessionAnswerTests
             proofs[at] = proofs[at] with { Block = new byte[proofs[at].Block.Length] };
             var answer = PossessionAnswer.Create(
                 TestRecords.Bob, TestRecords.Network, challenge, V1.AnswerState.Held, proofs, 0);
-            var verdict = Judge(answer, challenge);
+            var verdict = Check(answer, challenge);
             Assert.Equal(ChallengeOutcome.Failed, verdict.Outcome);
             Assert.Contains("does not match the file's pieces root", verdict.Fault, StringComparison.Ordinal);
         }
     }
 
     [Fact]
-    public void Judge_UnclesOfAWrongLength_IsFailed()
+    public void Check_UnclesWithWrongLength_Fails()
     {
         var answer = Answer(Challenge());
         answer.Proofs[0].Uncles = ByteString.CopyFrom(new byte[33]);
-        Assert.Equal(ChallengeOutcome.Failed, Judge(answer, Challenge()).Outcome);
+        Assert.Equal(ChallengeOutcome.Failed, Check(answer, Challenge()).Outcome);
         answer.Proofs[0].Uncles = ByteString.CopyFrom(new byte[100_000 * 32]);
-        Assert.Equal(ChallengeOutcome.Failed, Judge(answer, Challenge()).Outcome);
+        Assert.Equal(ChallengeOutcome.Failed, Check(answer, Challenge()).Outcome);
     }
 
     [Fact]
-    public void Read_ChallengeWithinItsLimits_ComesBackAsSent() =>
+    public void Read_ChallengeWithinLimits_RoundTrips() =>
         Assert.Equal(Challenge(), PossessionChallenge.Read(Challenge().ToMessage()));
 
     [Theory]
@@ -113,7 +113,7 @@ public sealed class PossessionAnswerTests
     [InlineData(16, 32, 4096, 3)]
     [InlineData(16, 32, 0, 0)]
     [InlineData(16, 32, 0, 9)]
-    public void Read_ChallengeBeyondItsLimits_IsRefused(int nonce, int model, uint slice, uint leaves) =>
+    public void Read_ChallengeBeyondLimits_IsRejected(int nonce, int model, uint slice, uint leaves) =>
         Assert.Null(PossessionChallenge.Read(new V1.Challenge
         {
             Nonce = ByteString.CopyFrom(new byte[nonce]),

@@ -11,12 +11,12 @@ public sealed class PossessionProofTests
     private readonly AuditedModel _model = new();
 
     [Fact]
-    public void Layout_FromManifestAlone_HasTheLeavesOfThePieces()
+    public void Layout_FromManifestOrTorrent_HasTheSameLeaves()
     {
         Assert.Equal(_model.Entry.Slices, _model.ByManifest.Slices);
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
         {
-            var expected = _model.LeavesOf(slice);
+            var expected = _model.GetLeaves(slice);
             foreach (var layout in new[] { _model.ByManifest, _model.ByTorrent })
             {
                 var runs = layout.GetRuns(slice);
@@ -31,96 +31,97 @@ public sealed class PossessionProofTests
     [InlineData(-1)]
     [InlineData(5)]
     [InlineData(int.MaxValue)]
-    public void Layout_SliceThatIsNone_HasNoLeaf(int slice) => Assert.Empty(_model.ByManifest.GetRuns(slice));
+    public void Layout_SliceOutOfRange_HasNoLeaves(int slice) => Assert.Empty(_model.ByManifest.GetRuns(slice));
 
     [Fact]
-    public void Proof_OfEveryLeafOfEverySlice_IsAccepted()
+    public void Proof_ForEveryLeafOfEverySlice_IsAccepted()
     {
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
-            foreach (var place in _model.LeavesOf(slice))
-                Assert.Null(PossessionProof.FindFault(_model.ByManifest, [place], [_model.Prove(place)]));
+            foreach (var position in _model.GetLeaves(slice))
+                Assert.Null(PossessionProof.FindFault(_model.ByManifest, [position], [_model.Prove(position)]));
     }
 
     [Fact]
-    public void Proof_OfAnotherLeaf_IsRefused()
+    public void Proof_ForAnotherLeaf_IsRejected()
     {
-        var places = Enumerable.Range(0, _model.Entry.Slices).SelectMany(_model.LeavesOf).ToList();
-        foreach (var asked in places)
-            foreach (var shown in places.Where(p => p != asked))
-                Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [asked], [_model.Prove(shown)]));
+        var positions = Enumerable.Range(0, _model.Entry.Slices).SelectMany(_model.GetLeaves).ToList();
+        foreach (var requested in positions)
+            foreach (var supplied in positions.Where(p => p != requested))
+                Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [requested], [_model.Prove(supplied)]));
     }
 
     [Fact]
-    public void Proof_InnerNodeAsALeaf_IsRefused()
+    public void Proof_InnerNodeAsLeaf_IsRejected()
     {
         // The two children of an inner node form a 64-byte block that hashes to the root with one uncle fewer.
-        var place = new LeafPosition(6, 0);
-        var honest = _model.Prove(place);
+        var position = new LeafPosition(6, 0);
+        var honest = _model.Prove(position);
         var pair = new byte[2 * Hash256.Size];
         Hash256.Compute(honest.Block.Span).CopyTo(pair);
         honest.Uncles[0].CopyTo(pair.AsSpan(Hash256.Size));
         var forged = new LeafProof(pair, honest.Uncles.RemoveAt(0));
-        Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [place], [forged]));
+        Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [position], [forged]));
     }
 
     [Fact]
-    public void Fault_WrongNumberOfLeaves_IsNamed()
+    public void FindFault_WrongNumberOfLeaves_IsReported()
     {
-        var place = _model.LeavesOf(0)[0];
-        Assert.Equal("the answer has 0 leaves, not 1", PossessionProof.FindFault(_model.ByManifest, [place], []));
+        var position = _model.GetLeaves(0)[0];
+        Assert.Equal("the answer has 0 leaves, not 1", PossessionProof.FindFault(_model.ByManifest, [position], []));
         Assert.NotNull(PossessionProof.FindFault(
-            _model.ByManifest, [place], [_model.Prove(place), _model.Prove(place)]));
+            _model.ByManifest, [position], [_model.Prove(position), _model.Prove(position)]));
         Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [], []));
     }
 
     [Fact]
-    public void Draw_SameNonce_SameLeavesInEveryLayout()
+    public void Draw_SameNonce_SelectsSameLeavesInEveryLayout()
     {
         var nonce = new Nonce(42);
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
         {
             var drawn = LeafDraw.Select(_model.ByManifest, nonce, _model.Entry.ModelId, slice, 3);
             Assert.Equal<LeafPosition>(drawn, LeafDraw.Select(_model.ByTorrent, nonce, _model.Entry.ModelId, slice, 3));
-            Assert.Equal(Math.Min(3, _model.LeavesOf(slice).Count), drawn.Distinct().Count());
-            Assert.All(drawn, place => Assert.Contains(place, _model.LeavesOf(slice)));
+            Assert.Equal(Math.Min(3, _model.GetLeaves(slice).Count), drawn.Distinct().Count());
+            Assert.All(drawn, position => Assert.Contains(position, _model.GetLeaves(slice)));
         }
     }
 
     [Fact]
     public void Draw_ManyNonces_ReachesEveryLeafAboutEquallyOften()
     {
-        var leaves = _model.LeavesOf(2);
+        var leaves = _model.GetLeaves(2);
         var hits = leaves.ToDictionary(l => l, _ => 0);
         const int draws = 6_000;
         for (var i = 0; i < draws; i++)
-            foreach (var place in LeafDraw.Select(_model.ByManifest, new Nonce((UInt128)i), _model.Entry.ModelId, 2, 1))
-                hits[place]++;
+            foreach (var position in LeafDraw.Select(
+                _model.ByManifest, new Nonce((UInt128)i), _model.Entry.ModelId, 2, 1))
+                hits[position]++;
         var expected = draws / leaves.Count;
         Assert.All(hits.Values, count => Assert.InRange(count, expected * 3 / 4, expected * 5 / 4));
     }
 
     [Fact]
-    public void Draw_MoreThanThereAre_DrawsAllOnce()
+    public void Draw_MoreLeavesThanExist_SelectsEachOnce()
     {
         var last = _model.Entry.Slices - 1;
         var drawn = LeafDraw.Select(_model.ByManifest, new Nonce(1), _model.Entry.ModelId, last, LeafDraw.MaxLeaves);
-        Assert.Equal(_model.LeavesOf(last), drawn.Order(Comparer<LeafPosition>.Create(
+        Assert.Equal(_model.GetLeaves(last), drawn.Order(Comparer<LeafPosition>.Create(
             (a, b) => (a.File, a.Leaf).CompareTo((b.File, b.Leaf)))));
         Assert.True(drawn.Length <= LeafDraw.MaxLeaves);
     }
 
     [Fact]
-    public void Proof_AnyBitFlipped_IsRefused()
+    public void Proof_AnyMutation_IsRejected()
     {
         const ulong seed = 20_261_121;
         var random = new SplitMix64(seed);
-        var places = Enumerable.Range(0, _model.Entry.Slices).SelectMany(_model.LeavesOf).ToList();
+        var positions = Enumerable.Range(0, _model.Entry.Slices).SelectMany(_model.GetLeaves).ToList();
         for (var i = 0; i < 4_000; i++)
         {
-            var place = places[(int)random.NextBelow(places.Count)];
-            var mutant = Mutate(_model.Prove(place), random);
-            Assert.True(PossessionProof.FindFault(_model.ByManifest, [place], [mutant]) is not null,
-                $"mutant {i} of seed {seed} of {place} is accepted");
+            var position = positions[(int)random.NextBelow(positions.Count)];
+            var mutant = Mutate(_model.Prove(position), random);
+            Assert.True(PossessionProof.FindFault(_model.ByManifest, [position], [mutant]) is not null,
+                $"mutant {i} of seed {seed} of {position} is accepted");
         }
     }
 

@@ -18,15 +18,15 @@ public sealed class ProgressAnswerTests
         ProgressAnswer.Create(TestRecords.Bob, TestRecords.Network, challenge, state,
             _model.Prove(challenge.SelectLeaf(_model.ByTorrent)!.Value));
 
-    private ChallengeVerdict Judge(V1.Answer answer, ProgressChallenge challenge) => ProgressAnswer.Check(
+    private ChallengeVerdict Check(V1.Answer answer, ProgressChallenge challenge) => ProgressAnswer.Check(
         answer, TestRecords.Bob.Id, TestRecords.Network, TestRecords.Bob, challenge, _model.ByManifest);
 
     [Fact]
-    public void Judge_TheDrawnLeaf_IsProvenForEveryPartOfEverySlice()
+    public void Check_DrawnLeaf_IsProvenForEveryPartOfEverySlice()
     {
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
             for (var part = 0; part < _model.Entry.GetPieceRange(slice).Count; part++)
-                Assert.Equal(new ChallengeVerdict(ChallengeOutcome.Proven, 0, ""), Judge(
+                Assert.Equal(new ChallengeVerdict(ChallengeOutcome.Proven, 0, ""), Check(
                     Answer(Challenge(slice, parts: (byte)(1 << part))), Challenge(slice, parts: (byte)(1 << part))));
     }
 
@@ -36,32 +36,32 @@ public sealed class ProgressAnswerTests
     [InlineData(V1.AnswerState.Busy, ChallengeOutcome.Unknown)]
     [InlineData(V1.AnswerState.Unspecified, ChallengeOutcome.Unknown)]
     [InlineData((V1.AnswerState)77, ChallengeOutcome.Unknown)]
-    public void Judge_AnythingButHeld_IsNoProof(V1.AnswerState state, ChallengeOutcome outcome) =>
-        Assert.Equal(outcome, Judge(Answer(Challenge(), state), Challenge()).Outcome);
+    public void Check_StateOtherThanHeld_IsNotProven(V1.AnswerState state, ChallengeOutcome outcome) =>
+        Assert.Equal(outcome, Check(Answer(Challenge(), state), Challenge()).Outcome);
 
     [Fact]
-    public void Judge_ForAnotherNonceSliceModelOrParts_IsNoProof()
+    public void Check_ReplayForAnotherNonceSliceModelOrParts_IsNotProven()
     {
         var answer = Answer(Challenge(parts: 3));
-        Assert.Equal(ChallengeOutcome.Proven, Judge(answer, Challenge(parts: 3)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven, Judge(answer, Challenge(nonce: 1, parts: 3)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven, Judge(answer, Challenge(slice: 2, parts: 3)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven, Judge(answer, Challenge(parts: 2)).Outcome);
+        Assert.Equal(ChallengeOutcome.Proven, Check(answer, Challenge(parts: 3)).Outcome);
+        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(nonce: 1, parts: 3)).Outcome);
+        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(slice: 2, parts: 3)).Outcome);
+        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(parts: 2)).Outcome);
         Assert.NotEqual(ChallengeOutcome.Proven,
-            Judge(answer, Challenge(parts: 3) with { Model = Hash256.Compute("x"u8) }).Outcome);
+            Check(answer, Challenge(parts: 3) with { Model = Hash256.Compute("x"u8) }).Outcome);
     }
 
     [Fact]
-    public void Judge_AnotherSigner_ProvesNothing_AndBlamesNobody()
+    public void Check_WrongSigner_IsUnknown()
     {
         var answer = ProgressAnswer.Create(
             TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, null);
         Assert.Equal((ChallengeOutcome.Unknown, "it is signed by another node"),
-            (Judge(answer, Challenge()).Outcome, Judge(answer, Challenge()).Fault));
+            (Check(answer, Challenge()).Outcome, Check(answer, Challenge()).Fault));
     }
 
     [Fact]
-    public void Judge_AnyByteChanged_IsNoProof()
+    public void Check_AnyByteChanged_IsNotProven()
     {
         const ulong seed = 4_712;
         var random = new SplitMix64(seed);
@@ -72,7 +72,7 @@ public sealed class ProgressAnswerTests
             var bytes = (byte[])honest.Clone();
             bytes[random.NextBelow(bytes.Length)] ^= (byte)(1 + random.NextBelow(255));
             if (TryParse(bytes) is not { } answer) continue;
-            var outcome = Judge(answer, Challenge()).Outcome;
+            var outcome = Check(answer, Challenge()).Outcome;
             Assert.True(outcome != ChallengeOutcome.Proven, $"mutant {i} of seed {seed}");
             if (outcome == ChallengeOutcome.Failed) failed++;
         }
@@ -82,33 +82,33 @@ public sealed class ProgressAnswerTests
 
     /// <summary>A claimant can sign anything.</summary>
     [Fact]
-    public void Judge_SignedOtherBytes_AnotherLeaf_OrNone_IsFailed()
+    public void Check_WrongBytesWrongLeafOrNoLeaf_Fails()
     {
         var challenge = Challenge(parts: 3);
         var leaf = challenge.SelectLeaf(_model.ByTorrent)!.Value;
         var honest = _model.Prove(leaf);
         foreach (var proof in (LeafProof?[])[
             honest with { Block = new byte[honest.Block.Length] },
-            _model.Prove(_model.LeavesOf(1).First(place => place != leaf)), null])
+            _model.Prove(_model.GetLeaves(1).First(place => place != leaf)), null])
         {
             var answer = ProgressAnswer.Create(
                 TestRecords.Bob, TestRecords.Network, challenge, V1.AnswerState.Held, proof);
-            Assert.Equal(ChallengeOutcome.Failed, Judge(answer, challenge).Outcome);
+            Assert.Equal(ChallengeOutcome.Failed, Check(answer, challenge).Outcome);
         }
     }
 
     [Fact]
-    public void Judge_OfPartsThatTheSliceDoesNotHave_IsUnknown()
+    public void Check_PartsOutsideTheSlice_IsUnknown()
     {
         var challenge = Challenge() with { Parts = SliceProgressMap.FromBitmap([0, 0, 0, 1]) };
         Assert.Null(challenge.SelectLeaf(_model.ByManifest));
         var answer = ProgressAnswer.Create(
             TestRecords.Bob, TestRecords.Network, challenge, V1.AnswerState.Held, null);
-        Assert.Equal(ChallengeOutcome.Unknown, Judge(answer, challenge).Outcome);
+        Assert.Equal(ChallengeOutcome.Unknown, Check(answer, challenge).Outcome);
     }
 
     [Fact]
-    public void Read_WithinTheLimits_IsTheChallenge_ElseNone()
+    public void Read_AcceptsOnlyChallengesWithinLimits()
     {
         var message = Challenge().ToMessage();
         Assert.Equal(Challenge(), ProgressChallenge.Read(message));

@@ -14,22 +14,22 @@ public sealed class TimedAnswerTests
     private static V1.Answer Answer(V1.AnswerState state = V1.AnswerState.Held, Hash256? hash = null) =>
         TimedAnswer.Create(TestRecords.Bob, TestRecords.Network, Challenge(), state, hash);
 
-    private static TimedOutcome Judge(V1.Answer answer, bool isLate = false, TimedChallenge? challenge = null) =>
+    private static TimedOutcome Check(V1.Answer answer, bool isLate = false, TimedChallenge? challenge = null) =>
         TimedAnswer.Check(answer, TestRecords.Bob.Id, TestRecords.Network, TestRecords.Bob, challenge ?? Challenge(),
             _hash, isLate);
 
     [Fact]
-    public void Judge_TheRightHash_GoesByItsTime()
+    public void Check_CorrectHash_IsInTimeOrSlow()
     {
-        Assert.Equal(TimedOutcome.InTime, Judge(Answer(hash: _hash)));
-        Assert.Equal(TimedOutcome.Slow, Judge(Answer(hash: _hash), isLate: true));
+        Assert.Equal(TimedOutcome.InTime, Check(Answer(hash: _hash)));
+        Assert.Equal(TimedOutcome.Slow, Check(Answer(hash: _hash), isLate: true));
     }
 
     [Fact]
-    public void Judge_AnotherHashOrNone_IsDifferent()
+    public void Check_WrongOrMissingHash_IsDifferent()
     {
-        Assert.Equal(TimedOutcome.Different, Judge(Answer(hash: Hash256.Compute("other"u8)), isLate: true));
-        Assert.Equal(TimedOutcome.Different, Judge(Answer()));
+        Assert.Equal(TimedOutcome.Different, Check(Answer(hash: Hash256.Compute("other"u8)), isLate: true));
+        Assert.Equal(TimedOutcome.Different, Check(Answer()));
     }
 
     [Theory]
@@ -38,36 +38,37 @@ public sealed class TimedAnswerTests
     [InlineData(V1.AnswerState.Busy, TimedOutcome.Unknown)]
     [InlineData(V1.AnswerState.Unspecified, TimedOutcome.Unknown)]
     [InlineData((V1.AnswerState)77, TimedOutcome.Unknown)]
-    public void Judge_AnythingButHeld_SaysNothingOfTheBytes(V1.AnswerState state, TimedOutcome outcome) =>
-        Assert.Equal(outcome, Judge(Answer(state)));
+    public void Check_StateOtherThanHeld_IsNotHeldOrUnknown(V1.AnswerState state, TimedOutcome outcome) =>
+        Assert.Equal(outcome, Check(Answer(state)));
 
     [Fact]
-    public void Judge_AReplayOrAnotherSignature_IsUnknown()
+    public void Check_ReplayOrWrongSignature_IsUnknown()
     {
-        Assert.Equal(TimedOutcome.Unknown, Judge(Answer(hash: _hash), challenge: Challenge(nonce: 8)));
-        Assert.Equal(TimedOutcome.Unknown, Judge(Answer(hash: _hash), challenge: Challenge(slice: 2)));
+        Assert.Equal(TimedOutcome.Unknown, Check(Answer(hash: _hash), challenge: Challenge(nonce: 8)));
+        Assert.Equal(TimedOutcome.Unknown, Check(Answer(hash: _hash), challenge: Challenge(slice: 2)));
         var changed = Answer(hash: _hash);
         changed.Hash = Answer(hash: Hash256.Compute("other"u8)).Hash;
-        Assert.Equal(TimedOutcome.Unknown, Judge(changed));
-        var of = TimedAnswer.Create(TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, _hash);
-        Assert.Equal(TimedOutcome.Unknown, Judge(of));
+        Assert.Equal(TimedOutcome.Unknown, Check(changed));
+        var wrongSigner =
+            TimedAnswer.Create(TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, _hash);
+        Assert.Equal(TimedOutcome.Unknown, Check(wrongSigner));
     }
 
     /// <summary>The limit for all 16 spans falls between a read at 50 MB/s and a download at 100 Mbit/s.</summary>
     [Fact]
-    public void InTimeMs_OfAWholeChallenge_IsMoreThanADiskTakesAndLessThanALine()
+    public void TimeLimit_AllowsADiskReadButNotADownload()
     {
         const long bytes = (long)SpanDraw.MaxSpans * SpanDraw.LeavesPerSpan << 14;
         Assert.Equal(64 << 20, bytes);
         Assert.Equal(2_342, TimedAnswer.GetTimeLimitMs(bytes));
         Assert.InRange(TimedAnswer.GetTimeLimitMs(bytes), bytes / 50_000, bytes / 12_500);
         // The smallest slice that gets a timed challenge.
-        const long least = (long)SpanDraw.MinLeaves << 14;
-        Assert.InRange(TimedAnswer.GetTimeLimitMs(least), least / 50_000, least / 12_500);
+        const long minBytes = (long)SpanDraw.MinLeaves << 14;
+        Assert.InRange(TimedAnswer.GetTimeLimitMs(minBytes), minBytes / 50_000, minBytes / 12_500);
     }
 
     [Fact]
-    public void Read_OfAChallengeBeyondTheLimits_IsNull()
+    public void Read_ChallengeBeyondLimits_IsRejected()
     {
         static V1.Challenge With(Action<V1.Challenge> change)
         {

@@ -14,8 +14,8 @@ internal sealed class ReconcilePair
 
     public ReconcilePair(IEnumerable<IndexItem> first, IEnumerable<IndexItem> second)
     {
-        foreach (IndexItem item in first) Give(_initiator, item);
-        foreach (IndexItem item in second) Give(_responder, item);
+        foreach (IndexItem item in first) AddItem(_initiator, item);
+        foreach (IndexItem item in second) AddItem(_responder, item);
     }
 
     public int Messages { get; private set; }
@@ -36,7 +36,7 @@ internal sealed class ReconcilePair
     public ReconcileOutcome Run()
     {
         (LastPushed, LastWanted) = (0, 0);
-        Reconcile message = _initiator.Reconciler.Start(++_session, Salt(_session));
+        Reconcile message = _initiator.Reconciler.Start(++_session, DeriveSalt(_session));
         while (true)
         {
             ReconcileStep answer = Handle(_responder, message, _initiator);
@@ -50,14 +50,15 @@ internal sealed class ReconcilePair
     }
 
     /// <summary>Runs sessions until one completes, and returns the number of sessions.</summary>
-    public int RunUntilDone(int atMost)
+    public int RunUntilDone(int maxSessions)
     {
-        for (int sessions = 1; sessions <= atMost; sessions++)
+        for (int sessions = 1; sessions <= maxSessions; sessions++)
         {
             if (Run() == ReconcileOutcome.Done) return sessions;
         }
         throw new InvalidOperationException(
-            $"after {atMost} sessions the sides have {Initiator.Count} and {Responder.Count} items and are not done");
+            $"after {maxSessions} sessions the sides have {Initiator.Count} and {Responder.Count} items and are not " +
+            "done");
     }
 
     public void AssertEqual(IEnumerable<IndexItem> expected)
@@ -66,20 +67,20 @@ internal sealed class ReconcilePair
         sorted.Sort();
         Assert.Equal(sorted.Count, Initiator.Count);
         Assert.Equal(sorted.Count, Responder.Count);
-        Assert.True(sorted.SequenceEqual(ItemsOf(Initiator)), "the initiator's items differ from the expected ones");
-        Assert.True(sorted.SequenceEqual(ItemsOf(Responder)), "the responder's items differ from the expected ones");
+        Assert.True(sorted.SequenceEqual(GetItems(Initiator)), "the initiator's items differ from the expected ones");
+        Assert.True(sorted.SequenceEqual(GetItems(Responder)), "the responder's items differ from the expected ones");
     }
 
-    public static byte[] Salt(ulong session) => FingerprintKey.DeriveSalt(new byte[32], session);
+    public static byte[] DeriveSalt(ulong session) => FingerprintKey.DeriveSalt(new byte[32], session);
 
-    public static List<IndexItem> ItemsOf(RecordIndex index)
+    public static List<IndexItem> GetItems(RecordIndex index)
     {
         var items = new List<IndexItem>((int)index.Count);
         for (long i = 0; i < index.Count; i++) items.Add(index.GetAt(i));
         return items;
     }
 
-    private Reconcile Count(Reconcile message)
+    private Reconcile Transmit(Reconcile message)
     {
         int size = new Frame { Reconcile = message }.CalculateSize();
         Assert.InRange(size, 1, 64 * 1024);
@@ -91,17 +92,17 @@ internal sealed class ReconcilePair
 
     private ReconcileStep Handle(Side side, Reconcile message, Side peer)
     {
-        long most = 2 * side.Index.Count;
-        ReconcileStep step = side.Reconciler.Handle(Count(message));
+        long maxItemsRead = 2 * side.Index.Count;
+        ReconcileStep step = side.Reconciler.Handle(Transmit(message));
         Assert.True(step.Outcome != ReconcileOutcome.Malformed, step.Reason);
-        Assert.InRange(step.ItemsRead, 0, most);
+        Assert.InRange(step.ItemsRead, 0, maxItemsRead);
         Assert.InRange(step.ToPush.Count, 0, ReconcileLimits.MaxPushPerStep);
-        foreach (Hash256 id in step.ToPush) Give(peer, _known[id]);
-        foreach (Hash256 id in step.ToWant) Give(side, _known[id]);
+        foreach (Hash256 id in step.ToPush) AddItem(peer, _known[id]);
+        foreach (Hash256 id in step.ToWant) AddItem(side, _known[id]);
         return step;
     }
 
-    private void Give(Side side, IndexItem item)
+    private void AddItem(Side side, IndexItem item)
     {
         Assert.True(side.Index.Add(item), $"{item} was sent to a side that already had it");
         _known[item.Id] = item;

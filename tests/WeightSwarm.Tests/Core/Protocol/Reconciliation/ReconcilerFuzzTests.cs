@@ -15,9 +15,9 @@ public sealed class ReconcilerFuzzTests
     public void Handle_MutatedMessages_NeverThrowsAndNeverExceedsALimit()
     {
         var random = new SplitMix64(Seed);
-        List<IndexItem> common = Items.Random(random, 150);
-        RecordIndex ours = Items.Index([.. common, .. Items.Random(random, 40)]);
-        List<byte[]> seeds = Seeds(Items.Index([.. common, .. Items.Random(random, 40)]), ours);
+        List<IndexItem> common = Items.CreateMany(random, 150);
+        RecordIndex ours = Items.CreateIndex([.. common, .. Items.CreateMany(random, 40)]);
+        List<byte[]> seeds = CreateSeedMessages(Items.CreateIndex([.. common, .. Items.CreateMany(random, 40)]), ours);
         var reconciler = new Reconciler(ours);
         int parsed = 0, malformed = 0;
         for (int i = 0; i < Messages; i++)
@@ -41,20 +41,20 @@ public sealed class ReconcilerFuzzTests
     {
         const ulong seed = 22;
         var random = new SplitMix64(seed);
-        List<IndexItem> items = Items.Random(random, 20_000);
-        RecordIndex index = Items.Index(items);
+        List<IndexItem> items = Items.CreateMany(random, 20_000);
+        RecordIndex index = Items.CreateIndex(items);
         items.Sort();
         for (int i = 0; i < 150; i++)
         {
-            Reconcile message = FullMessage(random, items);
+            Reconcile message = CreateFullMessage(random, items);
             Assert.True(HandleChecked(new Reconciler(index), message, index, $"seed {seed}, message {i}"), "rejected");
         }
     }
 
     /// <summary>Creates up to 1,000 ranges that end at random items, each with a random valid body.</summary>
-    private static Reconcile FullMessage(SplitMix64 random, List<IndexItem> items)
+    private static Reconcile CreateFullMessage(SplitMix64 random, List<IndexItem> items)
     {
-        var message = new Reconcile { Salt = ByteString.CopyFrom(ReconcilePair.Salt(random.Next())) };
+        var message = new Reconcile { Salt = ByteString.CopyFrom(ReconcilePair.DeriveSalt(random.Next())) };
         var ends = new SortedSet<IndexItem>();
         for (long i = 1 + random.NextBelow(1_000); i > 0; i--) ends.Add(items[(int)random.NextBelow(items.Count)]);
         IndexItem at = default;
@@ -62,15 +62,16 @@ public sealed class ReconcilerFuzzTests
         {
             var range = new V1.Range { UntilDays = end.Day - at.Day, UntilId = ByteString.CopyFrom(end.Id.ToArray()) };
             if (random.NextBelow(3) == 0) range.Skip = true;
-            else if (random.NextBelow(20) == 0) range.Ids = Bytes(random, 0, exactly: 32 * (int)random.NextBelow(2));
-            else range.Fingerprint = Bytes(random, 0, exactly: Fingerprint.Size);
+            else if (random.NextBelow(20) == 0)
+                range.Ids = CreateRandomBytes(random, 0, exactly: 32 * (int)random.NextBelow(2));
+            else range.Fingerprint = CreateRandomBytes(random, 0, exactly: Fingerprint.Size);
             message.Ranges.Add(range);
             at = end;
         }
         return message;
     }
 
-    private bool HandleChecked(Reconciler reconciler, Reconcile message, RecordIndex index, string seen)
+    private bool HandleChecked(Reconciler reconciler, Reconcile message, RecordIndex index, string context)
     {
         ReconcileStep step;
         try
@@ -79,49 +80,50 @@ public sealed class ReconcilerFuzzTests
         }
         catch (Exception failure)
         {
-            throw new InvalidOperationException($"{seen}: {message}", failure);
+            throw new InvalidOperationException($"{context}: {message}", failure);
         }
-        Assert.True(step.ItemsRead <= 2 * index.Count, $"{seen}: read {step.ItemsRead} items");
-        Assert.True(step.ToPush.Count <= index.Count, $"{seen}: pushes {step.ToPush.Count}");
-        Assert.True(step.ToWant.Count <= 2_048, $"{seen}: wants {step.ToWant.Count}");
+        Assert.True(step.ItemsRead <= 2 * index.Count, $"{context}: read {step.ItemsRead} items");
+        Assert.True(step.ToPush.Count <= index.Count, $"{context}: pushes {step.ToPush.Count}");
+        Assert.True(step.ToWant.Count <= 2_048, $"{context}: wants {step.ToWant.Count}");
         if (step.Reply is { } reply)
         {
-            Assert.True(reply.Ranges.Count <= ReconcileLimits.MaxRanges, $"{seen}: {reply.Ranges.Count} ranges");
+            Assert.True(reply.Ranges.Count <= ReconcileLimits.MaxRanges, $"{context}: {reply.Ranges.Count} ranges");
             int size = reply.CalculateSize();
-            Assert.True(size <= ReconcileLimits.MaxMessageBytes, $"{seen}: {size} bytes");
+            Assert.True(size <= ReconcileLimits.MaxMessageBytes, $"{context}: {size} bytes");
             reply.Answer = false;
-            reply.Salt = ByteString.CopyFrom(ReconcilePair.Salt(1));
+            reply.Salt = ByteString.CopyFrom(ReconcilePair.DeriveSalt(1));
             ReconcileStep echoed = new Reconciler(_empty).Handle(reply);
-            Assert.True(echoed.Outcome != ReconcileOutcome.Malformed, $"{seen}: own reply rejected: {echoed.Reason}");
+            Assert.True(
+                echoed.Outcome != ReconcileOutcome.Malformed, $"{context}: own reply rejected: {echoed.Reason}");
         }
         return step.Outcome != ReconcileOutcome.Malformed;
     }
 
     private static ulong Reopen(Reconciler reconciler)
     {
-        if (!reconciler.IsOpen) reconciler.Start(5, ReconcilePair.Salt(5));
+        if (!reconciler.IsOpen) reconciler.Start(5, ReconcilePair.DeriveSalt(5));
         return 5;
     }
 
     /// <summary>
     /// Returns the messages of an honest session, plus one with range shapes that honest peers never send.
     /// </summary>
-    private static List<byte[]> Seeds(RecordIndex theirs, RecordIndex ours)
+    private static List<byte[]> CreateSeedMessages(RecordIndex theirs, RecordIndex ours)
     {
         var initiator = new Reconciler(theirs);
         var responder = new Reconciler(ours);
         var seeds = new List<byte[]>();
-        Reconcile? message = initiator.Start(1, ReconcilePair.Salt(1));
+        Reconcile? message = initiator.Start(1, ReconcilePair.DeriveSalt(1));
         while (message is not null)
         {
             seeds.Add(message.ToByteArray());
             message = (message.Answer ? initiator : responder).Handle(message).Reply;
         }
-        var odd = new Reconcile { Salt = ByteString.CopyFrom(ReconcilePair.Salt(2)) };
-        odd.Ranges.Add(new V1.Range { UntilDays = Items.Today, Ids = ByteString.Empty });
-        odd.Ranges.Add(new V1.Range { UntilDays = 1, UntilId = ByteString.CopyFrom(1), Skip = true });
-        odd.Ranges.Add(new V1.Range { Ids = ByteString.CopyFrom(ours.GetAt(ours.Count - 1).Id.ToArray()) });
-        seeds.Add(odd.ToByteArray());
+        var unusual = new Reconcile { Salt = ByteString.CopyFrom(ReconcilePair.DeriveSalt(2)) };
+        unusual.Ranges.Add(new V1.Range { UntilDays = Items.Today, Ids = ByteString.Empty });
+        unusual.Ranges.Add(new V1.Range { UntilDays = 1, UntilId = ByteString.CopyFrom(1), Skip = true });
+        unusual.Ranges.Add(new V1.Range { Ids = ByteString.CopyFrom(ours.GetAt(ours.Count - 1).Id.ToArray()) });
+        seeds.Add(unusual.ToByteArray());
         return seeds;
     }
 
@@ -129,7 +131,7 @@ public sealed class ReconcilerFuzzTests
     {
         for (long edits = random.NextBelow(3); edits >= 0; edits--)
         {
-            if (random.NextBelow(30) == 0) message.Salt = Bytes(random, 17);
+            if (random.NextBelow(30) == 0) message.Salt = CreateRandomBytes(random, 17);
             if (random.NextBelow(30) == 0) message.Answer = !message.Answer;
             if (message.Ranges.Count == 0) continue;
             V1.Range range = message.Ranges[(int)random.NextBelow(message.Ranges.Count)];
@@ -137,9 +139,10 @@ public sealed class ReconcilerFuzzTests
             {
                 case 0: range.UntilDays = (uint)random.Next() >> (int)random.NextBelow(32); break;
                 case 1: range.UntilDays += (uint)random.NextBelow(3) - 1; break;
-                case 2: range.UntilId = Bytes(random, 34); break;
-                case 3: range.Fingerprint = Bytes(random, random.NextBelow(4) == 0 ? 14 : 0, exactly: 12); break;
-                case 4: range.Ids = Bytes(random, 0, exactly: 32 * (int)random.NextBelow(3)); break;
+                case 2: range.UntilId = CreateRandomBytes(random, 34); break;
+                case 3: range.Fingerprint =
+                    CreateRandomBytes(random, random.NextBelow(4) == 0 ? 14 : 0, exactly: 12); break;
+                case 4: range.Ids = CreateRandomBytes(random, 0, exactly: 32 * (int)random.NextBelow(3)); break;
                 case 5: range.Skip = random.NextBelow(9) > 0; break;
                 case 6: range.Ids = ByteString.Empty; break;
                 case 7: message.Ranges.Remove(range); break;
@@ -149,7 +152,7 @@ public sealed class ReconcilerFuzzTests
         return message;
     }
 
-    private static ByteString Bytes(SplitMix64 random, int below, int exactly = 0)
+    private static ByteString CreateRandomBytes(SplitMix64 random, int below, int exactly = 0)
     {
         var bytes = new byte[below > 0 ? random.NextBelow(below) : exactly];
         for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)random.Next();

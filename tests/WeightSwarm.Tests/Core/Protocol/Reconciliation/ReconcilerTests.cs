@@ -17,7 +17,7 @@ public sealed class ReconcilerTests
     [InlineData(20_000)]
     public void Reconcile_EqualSets_IsDoneInOneRoundAndMovesNothing(int count)
     {
-        List<IndexItem> items = Items.Random(new SplitMix64(11), count);
+        List<IndexItem> items = Items.CreateMany(new SplitMix64(11), count);
         var pair = new ReconcilePair(items, items);
         Assert.Equal(ReconcileOutcome.Done, pair.Run());
         Assert.Equal((2, 1, 0, 0), (pair.Messages, pair.Rounds, pair.LastPushed, pair.LastWanted));
@@ -30,9 +30,9 @@ public sealed class ReconcilerTests
     [InlineData(5_000, 3)]
     [InlineData(20_000, 3)]
     [InlineData(20_000, 1)]
-    public void Reconcile_OneSideEmpty_FillsItWhicheverRoleItHas(int count, int days)
+    public void Reconcile_OneSideEmpty_FillsItInEitherRole(int count, int days)
     {
-        List<IndexItem> items = Items.Random(new SplitMix64(12), count, days);
+        List<IndexItem> items = Items.CreateMany(new SplitMix64(12), count, days);
         foreach (ReconcilePair pair in new[] { new ReconcilePair(items, []), new ReconcilePair([], items) })
         {
             Assert.Equal(ReconcileOutcome.Done, pair.Run());
@@ -49,9 +49,9 @@ public sealed class ReconcilerTests
     public void Reconcile_DisjointSets_EndsWithTheUnion(int first, int second)
     {
         var random = new SplitMix64(13);
-        List<IndexItem> left = Items.Random(random, first), right = Items.Random(random, second);
+        List<IndexItem> left = Items.CreateMany(random, first), right = Items.CreateMany(random, second);
         var pair = new ReconcilePair(left, right);
-        pair.RunUntilDone(atMost: 4);
+        pair.RunUntilDone(maxSessions: 4);
         pair.AssertEqual([.. left, .. right]);
     }
 
@@ -61,19 +61,20 @@ public sealed class ReconcilerTests
         for (ulong seed = 100; seed < 160; seed++)
         {
             var random = new SplitMix64(seed);
-            List<IndexItem> common = Items.Random(random, (int)random.NextBelow(1L << (int)random.NextBelow(14)), 5);
-            List<IndexItem> left = Items.Random(random, (int)random.NextBelow(1L << (int)random.NextBelow(11)), 5);
-            List<IndexItem> right = Items.Random(random, (int)random.NextBelow(1L << (int)random.NextBelow(11)), 5);
+            List<IndexItem> common =
+                Items.CreateMany(random, (int)random.NextBelow(1L << (int)random.NextBelow(14)), 5);
+            List<IndexItem> left = Items.CreateMany(random, (int)random.NextBelow(1L << (int)random.NextBelow(11)), 5);
+            List<IndexItem> right = Items.CreateMany(random, (int)random.NextBelow(1L << (int)random.NextBelow(11)), 5);
             var pair = new ReconcilePair([.. common, .. left], [.. common, .. right]);
-            string seen = $"seed {seed}: {common.Count} in common, {left.Count} and {right.Count} unique";
+            string context = $"seed {seed}: {common.Count} in common, {left.Count} and {right.Count} unique";
             try
             {
-                pair.RunUntilDone(atMost: 2);
+                pair.RunUntilDone(maxSessions: 2);
                 pair.AssertEqual([.. common, .. left, .. right]);
             }
             catch (Exception failure)
             {
-                throw new InvalidOperationException(seen, failure);
+                throw new InvalidOperationException(context, failure);
             }
         }
     }
@@ -82,9 +83,9 @@ public sealed class ReconcilerTests
     public void Reconcile_RolesExchanged_MovesTheSameItems()
     {
         var random = new SplitMix64(14);
-        List<IndexItem> common = Items.Random(random, 4_000);
-        List<IndexItem> left = [.. common, .. Items.Random(random, 90)];
-        List<IndexItem> right = [.. common, .. Items.Random(random, 40)];
+        List<IndexItem> common = Items.CreateMany(random, 4_000);
+        List<IndexItem> left = [.. common, .. Items.CreateMany(random, 90)];
+        List<IndexItem> right = [.. common, .. Items.CreateMany(random, 40)];
         var one = new ReconcilePair(left, right);
         var other = new ReconcilePair(right, left);
         Assert.Equal(ReconcileOutcome.Done, one.Run());
@@ -99,7 +100,7 @@ public sealed class ReconcilerTests
         var reconciler = new Reconciler(new RecordIndex());
         var answer = new Reconcile { Session = 8, Answer = true };
         Assert.Equal(ReconcileOutcome.Stale, reconciler.Handle(answer).Outcome);
-        reconciler.Start(7, ReconcilePair.Salt(7));
+        reconciler.Start(7, ReconcilePair.DeriveSalt(7));
         Assert.Equal(ReconcileOutcome.Stale, reconciler.Handle(answer).Outcome);
         answer.Session = 7;
         Assert.Equal(ReconcileOutcome.Done, reconciler.Handle(answer).Outcome);
@@ -110,9 +111,9 @@ public sealed class ReconcilerTests
     [Fact]
     public void Handle_PeerThatNeverAgrees_EndsAfterSixteenRounds()
     {
-        RecordIndex index = Items.Index(Items.Random(new SplitMix64(15), 3_000));
+        RecordIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(15), 3_000));
         var reconciler = new Reconciler(index);
-        reconciler.Start(1, ReconcilePair.Salt(1));
+        reconciler.Start(1, ReconcilePair.DeriveSalt(1));
         var answer = new Reconcile { Session = 1, Answer = true };
         answer.Ranges.Add(new V1.Range { Fingerprint = ByteString.CopyFrom(new byte[12]) });
         for (int round = 2; round <= ReconcileLimits.MaxRounds; round++)
@@ -123,15 +124,15 @@ public sealed class ReconcilerTests
     }
 
     [Fact]
-    public void Handle_EmptyListFromAnyone_PushesNoMoreThanOneStepMay()
+    public void Handle_EmptyIdList_PushesAtMostTheStepLimit()
     {
-        RecordIndex index = Items.Index(Items.Random(new SplitMix64(16), 9_000));
+        RecordIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(16), 9_000));
         Reconcile message = Request(new V1.Range { Ids = ByteString.Empty });
         ReconcileStep step = new Reconciler(index).Handle(message);
         Assert.Equal(ReconcileLimits.MaxPushPerStep, step.ToPush.Count);
         V1.Range rest = Assert.Single(step.Reply!.Ranges, range => range.HasFingerprint);
         Assert.True(rest.UntilId.IsEmpty && rest.UntilDays == 0, "the remaining range must be unbounded");
-        Assert.Equal(9_000 - 4_096, index.Count - index.Rank(RangeBound.Before(AfterSkip(step.Reply))));
+        Assert.Equal(9_000 - 4_096, index.Count - index.Rank(RangeBound.Before(GetSkipEnd(step.Reply))));
     }
 
     [Theory]
@@ -139,10 +140,10 @@ public sealed class ReconcilerTests
     [InlineData(500)]
     [InlineData(990)]
     [InlineData(1_000)]
-    public void Handle_ManyDifferingRanges_KeepsToTheFrameAndGetsSomewhere(int ranges)
+    public void Handle_ManyDifferingRanges_FitsTheFrameAndMakesProgress(int ranges)
     {
-        List<IndexItem> items = Items.Random(new SplitMix64(17), 60_000);
-        RecordIndex index = Items.Index(items);
+        List<IndexItem> items = Items.CreateMany(new SplitMix64(17), 60_000);
+        RecordIndex index = Items.CreateIndex(items);
         items.Sort();
         var request = new RangeList();
         for (int i = 1; i <= ranges; i++)
@@ -173,16 +174,16 @@ public sealed class ReconcilerTests
     [InlineData("range 1: does not end after its start")]
     [InlineData("range 1: ends on day 4294967304, beyond 4294967295")]
     [InlineData("range 1: follows the unbounded range")]
-    public void Handle_MalformedMessage_SaysWhatIsWrongAndDoesNoWork(string reason)
+    public void Handle_MalformedMessage_ReportsTheReasonAndDoesNoWork(string reason)
     {
-        RecordIndex index = Items.Index(Items.Random(new SplitMix64(18), 100));
-        ReconcileStep step = new Reconciler(index).Handle(Malformed(reason));
+        RecordIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(18), 100));
+        ReconcileStep step = new Reconciler(index).Handle(CreateMalformed(reason));
         Assert.Equal((ReconcileOutcome.Malformed, reason), (step.Outcome, step.Reason));
         Assert.Equal((0, 0, 0, null), (step.ItemsRead, step.ToPush.Count, step.ToWant.Count, step.Reply));
     }
 
     [Fact]
-    public void Handle_MessageBeyondTheFrame_IsMalformed()
+    public void Handle_OversizedMessage_IsMalformed()
     {
         var message = Request();
         byte[] ids = AscendingIds(1_024);
@@ -194,7 +195,7 @@ public sealed class ReconcilerTests
     }
 
     [Fact]
-    public void Handle_BoundThatOnlyPadsTheOneBefore_IsMalformed()
+    public void Handle_BoundEqualToPreviousAfterPadding_IsMalformed()
     {
         ReconcileStep step = new Reconciler(new RecordIndex()).Handle(Request(Until(3, [7]), Until(0, [7, 0])));
         Assert.Equal("range 1: does not end after its start", step.Reason);
@@ -204,7 +205,7 @@ public sealed class ReconcilerTests
     public void Handle_MalformedAnswer_ClosesTheSession()
     {
         var reconciler = new Reconciler(new RecordIndex());
-        reconciler.Start(1, ReconcilePair.Salt(1));
+        reconciler.Start(1, ReconcilePair.DeriveSalt(1));
         var answer = new Reconcile { Session = 1, Answer = true, Salt = ByteString.CopyFrom(new byte[16]) };
         Assert.Equal(ReconcileOutcome.Malformed, reconciler.Handle(answer).Outcome);
         Assert.False(reconciler.IsOpen);
@@ -212,22 +213,23 @@ public sealed class ReconcilerTests
 
     private static Reconcile Request(params V1.Range[] ranges)
     {
-        var message = new Reconcile { Session = 1, Salt = ByteString.CopyFrom(ReconcilePair.Salt(1)) };
+        var message = new Reconcile { Session = 1, Salt = ByteString.CopyFrom(ReconcilePair.DeriveSalt(1)) };
         message.Ranges.AddRange(ranges);
         return message;
     }
 
-    private static Reconcile Malformed(string reason)
+    private static Reconcile CreateMalformed(string reason)
     {
         V1.Range ok = Until(9, []);
         if (reason.StartsWith("a salt", StringComparison.Ordinal))
             return new Reconcile { Salt = ByteString.CopyFrom(new byte[15]), Ranges = { ok } };
         return reason.StartsWith("1001", StringComparison.Ordinal)
             ? Request([.. Enumerable.Repeat(ok, 1_001)])
-            : MalformedRange(reason, ok);
+            : CreateWithMalformedRange(reason, ok);
     }
 
-    private static Reconcile MalformedRange(string reason, V1.Range ok) => reason.Split(": ")[1].Split(',')[0] switch
+    private static Reconcile CreateWithMalformedRange(string reason, V1.Range ok) =>
+        reason.Split(": ")[1].Split(',')[0] switch
     {
         "no body" => Request(new V1.Range { UntilDays = 1 }),
         "a skip that is false" => Request(new V1.Range { Skip = false }),
@@ -257,7 +259,7 @@ public sealed class ReconcilerTests
         return ids;
     }
 
-    private static IndexItem AfterSkip(Reconcile reply)
+    private static IndexItem GetSkipEnd(Reconcile reply)
     {
         V1.Range skip = reply.Ranges[0];
         Assert.True(skip.Skip);

@@ -21,16 +21,16 @@ public sealed class RecordIndexTests
         var model = new SortedSet<IndexItem>();
         foreach (int growth in new[] { 90, 10, 70, 2 })
         {
-            for (int i = 0; i < 12_000; i++) Step(random, index, model, growth);
-            Assert.Equal([.. model], ReconcilePair.ItemsOf(index));
+            for (int i = 0; i < 12_000; i++) AddOrRemove(random, index, model, growth);
+            Assert.Equal([.. model], ReconcilePair.GetItems(index));
         }
     }
 
     [Fact]
     public void RecordIndex_GrownAndEmptiedInOrder_EndsEmptyAndUsable()
     {
-        List<IndexItem> items = Items.Random(new SplitMix64(4), 50_000);
-        RecordIndex index = Items.Index(items);
+        List<IndexItem> items = Items.CreateMany(new SplitMix64(4), 50_000);
+        RecordIndex index = Items.CreateIndex(items);
         items.Sort();
         foreach (IndexItem item in items) Assert.True(index.Remove(item));
         Assert.Equal(0, index.Count);
@@ -40,10 +40,10 @@ public sealed class RecordIndexTests
     }
 
     [Fact]
-    public void Rank_OfEveryBound_CountsTheItemsBeforeIt()
+    public void Rank_CountsTheItemsBeforeTheBound()
     {
-        List<IndexItem> items = Items.Random(new SplitMix64(5), 5_000);
-        RecordIndex index = Items.Index(items);
+        List<IndexItem> items = Items.CreateMany(new SplitMix64(5), 5_000);
+        RecordIndex index = Items.CreateIndex(items);
         items.Sort();
         for (int i = 0; i < items.Count; i++)
         {
@@ -56,24 +56,24 @@ public sealed class RecordIndexTests
     }
 
     [Fact]
-    public void Fingerprint_OfAnyRange_IsTheDocumentedProduct()
+    public void Fingerprint_AnyRange_IsTheDocumentedProduct()
     {
         var random = new SplitMix64(6);
-        List<IndexItem> items = Items.Random(random, 700);
-        RecordIndex index = Items.Index(items);
+        List<IndexItem> items = Items.CreateMany(random, 700);
+        RecordIndex index = Items.CreateIndex(items);
         items.Sort();
-        byte[] salt = ReconcilePair.Salt(1);
+        byte[] salt = ReconcilePair.DeriveSalt(1);
         FingerprintKey key = FingerprintKey.From(salt);
         for (int i = 0; i < 50; i++)
         {
             int from = (int)random.NextBelow(701), to = from + (int)random.NextBelow(701 - from);
-            byte[] expected = Expected(items[from..to], salt);
+            byte[] expected = ComputeExpected(items[from..to], salt);
             Assert.Equal(expected, index.ComputeFingerprint(from, to, key).ToArray());
         }
     }
 
     [Fact]
-    public void Fingerprint_OfIdsAtTheEdgesOfTheField_IsTheDocumentedProduct()
+    public void Fingerprint_IdsAtFieldBoundaries_IsTheDocumentedProduct()
     {
         byte[] zero = new byte[16], one = [.. new byte[15], 1], all = [.. Enumerable.Repeat((byte)255, 16)];
         byte[] prime = [127, .. all[1..]], below = [.. prime[..15], 254], top = [128, .. new byte[15]];
@@ -85,41 +85,42 @@ public sealed class RecordIndexTests
         }
         for (ulong session = 0; session < 200; session++)
         {
-            byte[] salt = ReconcilePair.Salt(session);
-            Fingerprint whole = Items.Index(items).ComputeFingerprint(0, items.Count, FingerprintKey.From(salt));
-            Assert.Equal(Expected([.. items], salt), whole.ToArray());
+            byte[] salt = ReconcilePair.DeriveSalt(session);
+            Fingerprint fingerprint = Items.CreateIndex(items)
+                .ComputeFingerprint(0, items.Count, FingerprintKey.From(salt));
+            Assert.Equal(ComputeExpected([.. items], salt), fingerprint.ToArray());
         }
     }
 
     [Fact]
-    public void Fingerprint_OneItemOtherThanBefore_Differs()
+    public void Fingerprint_OneItemOrSaltChanged_Differs()
     {
-        List<IndexItem> items = Items.Random(new SplitMix64(7), 300);
-        FingerprintKey key = FingerprintKey.From(ReconcilePair.Salt(1));
-        RecordIndex index = Items.Index(items);
-        Fingerprint whole = index.ComputeFingerprint(0, 300, key);
-        Fingerprint otherSalt = index.ComputeFingerprint(0, 300, FingerprintKey.From(ReconcilePair.Salt(2)));
+        List<IndexItem> items = Items.CreateMany(new SplitMix64(7), 300);
+        FingerprintKey key = FingerprintKey.From(ReconcilePair.DeriveSalt(1));
+        RecordIndex index = Items.CreateIndex(items);
+        Fingerprint fingerprint = index.ComputeFingerprint(0, 300, key);
+        Fingerprint otherSalt = index.ComputeFingerprint(0, 300, FingerprintKey.From(ReconcilePair.DeriveSalt(2)));
         index.Remove(items[10]);
         Fingerprint without = index.ComputeFingerprint(0, 299, key);
         index.Add(items[10] with { Id = Hash256.Compute([1]) });
         Fingerprint replaced = index.ComputeFingerprint(0, 300, key);
-        Assert.Equal(4, new HashSet<Fingerprint> { whole, otherSalt, without, replaced }.Count);
+        Assert.Equal(4, new HashSet<Fingerprint> { fingerprint, otherSalt, without, replaced }.Count);
     }
 
     /// <summary>A tree's cached sums do not depend on its history of additions and removals.</summary>
     [Fact]
-    public void Fingerprint_UnderATrustingKey_IsThatOfTheItemsOfTheRange()
+    public void Fingerprint_WithTrustingKey_DependsOnlyOnItemsInRange()
     {
         var random = new SplitMix64(8);
-        FingerprintKey key = FingerprintKey.CreateTrusting(ReconcilePair.Salt(1));
-        List<IndexItem> gone = Items.Random(random, 4_000), items = Items.Random(random, 1_500);
-        RecordIndex index = Items.Index([.. gone[..2_000], .. items, .. gone[2_000..]]);
-        foreach (IndexItem item in gone) Assert.True(index.Remove(item));
+        FingerprintKey key = FingerprintKey.CreateTrusting(ReconcilePair.DeriveSalt(1));
+        List<IndexItem> removed = Items.CreateMany(random, 4_000), items = Items.CreateMany(random, 1_500);
+        RecordIndex index = Items.CreateIndex([.. removed[..2_000], .. items, .. removed[2_000..]]);
+        foreach (IndexItem item in removed) Assert.True(index.Remove(item));
         items.Sort();
         for (int i = 0; i < 200; i++)
         {
             int from = (int)random.NextBelow(items.Count), to = from + 1 + (int)random.NextBelow(items.Count - from);
-            RecordIndex part = Items.Index(items[from..to]);
+            RecordIndex part = Items.CreateIndex(items[from..to]);
             Assert.Equal(part.ComputeFingerprint(0, to - from, key), index.ComputeFingerprint(from, to, key));
             IndexItem last = items[to - 1];
             Assert.True(part.Remove(last) && part.Add(last with { Id = Hash256.Compute([1]) }));
@@ -128,15 +129,15 @@ public sealed class RecordIndexTests
     }
 
     [Fact]
-    public void At_RankBeyondTheItems_IsRefused()
+    public void GetAt_RankOutOfRange_Throws()
     {
-        RecordIndex index = Items.Index(Items.Random(new SplitMix64(8), 3));
+        RecordIndex index = Items.CreateIndex(Items.CreateMany(new SplitMix64(8), 3));
         Assert.Throws<ArgumentOutOfRangeException>(() => index.GetAt(3));
         Assert.Throws<ArgumentOutOfRangeException>(() => index.GetAt(-1));
     }
 
     [Fact]
-    public void Between_TwoItems_IsTheShortestPrefixThatPartsThem()
+    public void Between_TwoItems_IsTheShortestSeparatingPrefix()
     {
         var left = new IndexItem(5, new Hash256([1, 2, 3, 4, .. new byte[28]]));
         var right = new IndexItem(5, new Hash256([1, 2, 9, 8, .. new byte[28]]));
@@ -147,7 +148,7 @@ public sealed class RecordIndexTests
     }
 
     [Fact]
-    public void DeriveSalt_OtherSessionOrSecret_IsAnotherSalt()
+    public void DeriveSalt_DifferentSessionOrSecret_Differs()
     {
         byte[] secret = new byte[32], other = [.. new byte[31], 1];
         Assert.Equal(FingerprintKey.DeriveSalt(secret, 1), FingerprintKey.DeriveSalt(secret, 1));
@@ -156,11 +157,11 @@ public sealed class RecordIndexTests
         Assert.Throws<ArgumentException>(() => FingerprintKey.DeriveSalt(new byte[31], 1));
     }
 
-    private static void Step(SplitMix64 random, RecordIndex index, SortedSet<IndexItem> model, int growth)
+    private static void AddOrRemove(SplitMix64 random, RecordIndex index, SortedSet<IndexItem> model, int growth)
     {
         if (random.NextBelow(100) < growth)
         {
-            IndexItem item = Items.One(random, (uint)random.NextBelow(4));
+            IndexItem item = Items.Create(random, (uint)random.NextBelow(4));
             Assert.Equal(model.Add(item), index.Add(item));
             Assert.False(index.Add(item));
         }
@@ -174,14 +175,14 @@ public sealed class RecordIndexTests
     }
 
     /// <summary>An independent implementation of the definition in gossip.proto.</summary>
-    private static byte[] Expected(List<IndexItem> items, byte[] salt)
+    private static byte[] ComputeExpected(List<IndexItem> items, byte[] salt)
     {
         byte[] seed = SHA256.HashData([.. "weightswarm/reconcile/1\0"u8, .. salt]);
-        BigInteger y = Big(seed.AsSpan(0, 16)), z = Big(seed.AsSpan(16)), product = BigInteger.One;
+        BigInteger y = ToBigInteger(seed.AsSpan(0, 16)), z = ToBigInteger(seed.AsSpan(16)), product = BigInteger.One;
         foreach (IndexItem item in items)
         {
             byte[] id = item.Id.ToArray();
-            product = product * (z + Big(id.AsSpan(16)) + (y * Big(id.AsSpan(0, 16)))) % _prime;
+            product = product * (z + ToBigInteger(id.AsSpan(16)) + (y * ToBigInteger(id.AsSpan(0, 16)))) % _prime;
         }
         var input = new byte[24];
         product.TryWriteBytes(input, out _, isUnsigned: true);
@@ -189,5 +190,5 @@ public sealed class RecordIndexTests
         return SHA256.HashData(input)[..12];
     }
 
-    private static BigInteger Big(ReadOnlySpan<byte> bytes) => new(bytes, isUnsigned: true, isBigEndian: true);
+    private static BigInteger ToBigInteger(ReadOnlySpan<byte> bytes) => new(bytes, isUnsigned: true, isBigEndian: true);
 }

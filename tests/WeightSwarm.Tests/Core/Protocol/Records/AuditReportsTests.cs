@@ -15,25 +15,25 @@ public sealed class AuditReportsTests
     private static readonly Timings _timings = Timings.Drill;
     private static readonly Entry _model = SwarmFixture.Model(0, 40);
 
-    private readonly AuditTracker _book = new();
+    private readonly AuditTracker _tracker = new();
 
     private static CopyKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
 
-    private void Pass(CopyKey copy, long agoMs) => _book.RecordOutcome(
+    private void Pass(CopyKey copy, long agoMs) => _tracker.RecordOutcome(
         copy, ChallengeOutcome.Proven, 1, new AuditContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
-    private Record Report(int author = 9) => EnvelopeCodec.Write(
+    private Record CreateReport(int author = 9) => EnvelopeCodec.Write(
         new SimKey(7, author), TestRecords.Network, RecordKind.AuditReport, [],
-        AuditReports.Write(_book.Copies, SwarmFixture.Now.UnixMs, _timings), 1, SwarmFixture.Now.UnixMs, 20_000);
+        AuditReports.Write(_tracker.Copies, SwarmFixture.Now.UnixMs, _timings), 1, SwarmFixture.Now.UnixMs, 20_000);
 
     [Fact]
-    public void Write_PassesOfTheWindow_AreReadBackToAnEighthOfAPeriod()
+    public void Write_PassesInTheWindow_RoundTripToAnEighthOfAPeriod()
     {
         Pass(Copy(2, 0), 0);
         Pass(Copy(2, 33), 100);
         Pass(Copy(3, 0), _timings.AuditMs);
         Pass(Copy(4, 0), AuditReports.GetWindowMs(_timings));
-        var report = Report();
+        var report = CreateReport();
         var part = _timings.AuditMs / AuditReports.PartsPerPeriod;
         Assert.Equal(SwarmFixture.Now.UnixMs - part, AuditReports.GetPassedMs(report, Copy(2, 0), _timings));
         Assert.Equal(SwarmFixture.Now.UnixMs - part, AuditReports.GetPassedMs(report, Copy(2, 33), _timings));
@@ -49,22 +49,22 @@ public sealed class AuditReportsTests
     }
 
     [Fact]
-    public void Write_OfACopyThatFailedSince_DoesNotSayThatItPassed()
+    public void Write_CopyThatFailedLater_IsOmitted()
     {
         Pass(Copy(2, 0), 0);
-        _book.RecordOutcome(
+        _tracker.RecordOutcome(
             Copy(2, 0), ChallengeOutcome.Failed, 1, new AuditContext(SwarmFixture.Now.UnixMs, true, 0, false),
             _timings);
         Pass(Copy(2, 1), 0);
-        Assert.Equal(0, AuditReports.GetPassedMs(Report(), Copy(2, 0), _timings));
-        Assert.True(AuditReports.GetPassedMs(Report(), Copy(2, 1), _timings) > 0);
+        Assert.Equal(0, AuditReports.GetPassedMs(CreateReport(), Copy(2, 0), _timings));
+        Assert.True(AuditReports.GetPassedMs(CreateReport(), Copy(2, 1), _timings) > 0);
     }
 
     [Fact]
-    public void Write_OfMorePassesThanFit_KeepsTheNewestAndFitsAnEnvelope()
+    public void Write_TooManyPasses_KeepsTheNewestAndFitsAnEnvelope()
     {
         for (var holder = 0; holder < 2_000; holder++) Pass(Copy(holder, holder % 40), 7 * holder);
-        var report = Report();
+        var report = CreateReport();
         Assert.InRange(report.Bytes.Length, 8_000, EnvelopeCodec.MaxBytes);
         Assert.True(AuditReports.GetPassedMs(report, Copy(1, 1), _timings) > 0);
         Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(1_999, 1_999 % 40), _timings));
@@ -72,9 +72,9 @@ public sealed class AuditReportsTests
     }
 
     [Fact]
-    public void IsWellFormed_OfBodiesOverTheLimits_IsFalse()
+    public void IsWellFormed_BodyOverTheLimits_IsFalse()
     {
-        static bool Of(params V1.AuditPass[] passes)
+        static bool IsWellFormed(params V1.AuditPass[] passes)
         {
             var body = new V1.AuditReport();
             body.Passes.AddRange(passes);
@@ -86,10 +86,10 @@ public sealed class AuditReportsTests
         static V1.AuditPass Pass(int bytes, uint ago = 0) =>
             new() { Copy = 1, Slices = ByteString.CopyFrom(new byte[bytes]), Ago = ago };
 
-        Assert.True(Of(Pass(512, 1024)));
-        Assert.False(Of(Pass(0)));
-        Assert.False(Of(Pass(513)));
-        Assert.False(Of(Pass(1, 1025)));
-        Assert.False(Of([.. Enumerable.Repeat(Pass(1), AuditReports.MaxPasses + 1)]));
+        Assert.True(IsWellFormed(Pass(512, 1024)));
+        Assert.False(IsWellFormed(Pass(0)));
+        Assert.False(IsWellFormed(Pass(513)));
+        Assert.False(IsWellFormed(Pass(1, 1025)));
+        Assert.False(IsWellFormed([.. Enumerable.Repeat(Pass(1), AuditReports.MaxPasses + 1)]));
     }
 }

@@ -11,7 +11,7 @@ public sealed class BucketTests(ITestOutputHelper output)
     private static readonly Hash256 _model = Hash256.Compute("model"u8);
 
     [Fact]
-    public void Of_FewerBits_IsTheTopOfTheBucket()
+    public void Compute_FewerBits_ReturnsTheTopBits()
     {
         var bucket = Bucket.Compute(_model);
         Assert.InRange(bucket, 0, 1023);
@@ -26,32 +26,34 @@ public sealed class BucketTests(ITestOutputHelper output)
     [InlineData(RecordKind.Proposal, false)]
     [InlineData(RecordKind.Observation, false)]
     [InlineData((RecordKind)900, false)]
-    public void Of_ARecord_IsThatOfItsModelOrNone(RecordKind kind, bool belongs)
+    public void Compute_ForRecord_ReturnsItsModelsBucketOrNone(RecordKind kind, bool hasBucket)
     {
         var subject = kind is RecordKind.Claim or RecordKind.ReleaseIntent
             ? RecordBodies.CreateSliceSubject(_model, 3) : _model.ToArray();
-        var record = TestRecords.Of(TestRecords.Bob, kind, subject, new V1.Holding());
-        Assert.Equal(belongs ? Bucket.Compute(_model, 10) : Bucket.None, Bucket.Compute(record, 10));
+        var record = TestRecords.CreateSigned(TestRecords.Bob, kind, subject, new V1.Holding());
+        Assert.Equal(hasBucket ? Bucket.Compute(_model, 10) : Bucket.None, Bucket.Compute(record, 10));
     }
 
     [Fact]
-    public void Of_ASubjectThatIsTooShort_IsNone() => Assert.Equal(
-        Bucket.None, Bucket.Compute(TestRecords.Of(TestRecords.Bob, RecordKind.Holding, [1, 2], new V1.Holding()), 10));
+    public void Compute_SubjectTooShort_ReturnsNone() => Assert.Equal(
+        Bucket.None, Bucket.Compute(
+            TestRecords.CreateSigned(TestRecords.Bob, RecordKind.Holding, [1, 2], new V1.Holding()), 10));
 
     /// <summary>
     /// Chi-square over 1,024 buckets has mean 1,023 and standard deviation 45. The test allows five standard deviations
     /// (about one chance in a million).
     /// </summary>
     [Fact]
-    public void DutyOf_ManyNodes_IsSpreadEvenly()
+    public void GetAssigned_ManyNodes_IsSpreadEvenly()
     {
         const ulong seed = 20261121;
-        const int nodes = 20_480, each = nodes / 1024;
+        const int nodes = 20_480, perBucket = nodes / 1024;
         var random = new SplitMix64(seed);
-        var duties = new int[1024];
-        for (var node = 0; node < nodes; node++) duties[Bucket.GetAssigned(new NodeId(Items.Id(random)))]++;
-        var chiSquare = duties.Sum(d => (d - each) * (d - each)) / each;
-        output.WriteLine($"seed {seed}: chi-square {chiSquare}, {duties.Min()} to {duties.Max()} nodes in a bucket");
+        var nodeCounts = new int[1024];
+        for (var node = 0; node < nodes; node++) nodeCounts[Bucket.GetAssigned(new NodeId(Items.CreateId(random)))]++;
+        var chiSquare = nodeCounts.Sum(d => (d - perBucket) * (d - perBucket)) / perBucket;
+        output.WriteLine(
+            $"seed {seed}: chi-square {chiSquare}, {nodeCounts.Min()} to {nodeCounts.Max()} nodes in a bucket");
         Assert.InRange(chiSquare, 1023 - 5 * 45, 1023 + 5 * 45);
     }
 }

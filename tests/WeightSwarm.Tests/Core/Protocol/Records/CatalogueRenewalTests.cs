@@ -79,7 +79,7 @@ public sealed class CatalogueRenewalTests
     [InlineData(0, false, false)]
     [InlineData(20, true, null)]
     [InlineData(20, false, true)]
-    public void Handover_AfterATheftOnDay10_GoesByTheOriginalDate(int day, bool active, bool? keptActive)
+    public void Handover_AfterKeyTheftOnDay10_UsesTheOriginalDate(int day, bool active, bool? keptActive)
     {
         var renewed = RecordBodies.ReadCuratedEntry(_founder.Renew(Write("org/a", 1, day, active), At(300), Skew));
         Assert.Equal(keptActive, CuratorHandover.Decide(renewed, isWithinBudget: true, At(10))?.Active);

@@ -16,7 +16,7 @@ public sealed class DeclineRecordTests
     };
 
     [Fact]
-    public void Body_OfRules_GivesThemBack()
+    public void Rules_RoundTrip()
     {
         DeclineRule[] rules = [_full, new()];
         var node = new V1.Node { Declines = { rules.Select(DeclineBodies.Encode) } };
@@ -25,7 +25,7 @@ public sealed class DeclineRecordTests
     }
 
     [Fact]
-    public void Fit_OfTooManyRules_OrTooLongOnes_IsFalse()
+    public void AreWithinLimits_TooManyOrTooLongRules_IsFalse()
     {
         var rule = new DeclineRule { Name = "a/*" };
         Assert.True(DeclineBodies.AreWithinLimits([.. Enumerable.Repeat(rule, 32)]));

@@ -22,7 +22,7 @@ public sealed class EnvelopeCodecTests
     private static NetworkId Network { get; } = new(Hash256.Compute("network"u8));
 
     [Fact]
-    public void Id_OfAKnownEnvelope_IsTheHashOfTheSpecifiedBytes()
+    public void Id_KnownEnvelope_MatchesTheSpecification()
     {
         // SHA-256 of the 144-byte layout specified in records.proto, computed independently in Python.
         var record = EnvelopeCodec.Read(Sample().ToByteArray(), Network)!;
@@ -48,25 +48,25 @@ public sealed class EnvelopeCodecTests
     [InlineData(32, 3)]
     [InlineData(64, 128)]
     [InlineData(1, 15_000)]
-    public void Read_OfFieldsInAnyOrder_FindsTheParts(int subjectBytes, int bodyBytes)
+    public void Read_FieldsInAnyOrder_FindsEachField(int subjectBytes, int bodyBytes)
     {
-        var whole = Sample();
-        whole.Subject = ByteString.CopyFrom([.. Enumerable.Repeat((byte)0xBB, subjectBytes)]);
-        whole.Body = ByteString.CopyFrom([.. Enumerable.Range(0, bodyBytes).Select(i => (byte)(i * 7))]);
+        var envelope = Sample();
+        envelope.Subject = ByteString.CopyFrom([.. Enumerable.Repeat((byte)0xBB, subjectBytes)]);
+        envelope.Body = ByteString.CopyFrom([.. Enumerable.Range(0, bodyBytes).Select(i => (byte)(i * 7))]);
         V1.Envelope[] fields =
         [
-            new() { Signature = whole.Signature }, new() { Body = whole.Body }, new() { Kind = whole.Kind },
-            new() { IssuedMs = whole.IssuedMs }, new() { Subject = whole.Subject }, new() { TtlS = whole.TtlS },
-            new() { Seq = whole.Seq }, new() { Author = whole.Author },
+            new() { Signature = envelope.Signature }, new() { Body = envelope.Body }, new() { Kind = envelope.Kind },
+            new() { IssuedMs = envelope.IssuedMs }, new() { Subject = envelope.Subject },
+            new() { TtlS = envelope.TtlS }, new() { Seq = envelope.Seq }, new() { Author = envelope.Author },
         ];
         byte[] bytes = [.. fields.SelectMany(field => field.ToByteArray())];
-        foreach (var way in new[] { whole.ToByteArray(), bytes })
+        foreach (var encoding in new[] { envelope.ToByteArray(), bytes })
         {
-            var record = EnvelopeCodec.Read(way, Network)!;
-            Assert.Equal(whole.Author.ToByteArray(), record.PublicKey.ToArray());
-            Assert.Equal(whole.Subject.ToByteArray(), record.Subject.ToArray());
-            Assert.Equal(whole.Body.ToByteArray(), record.Body.ToArray());
-            Assert.Equal(whole.Signature.ToByteArray(), record.Signature.ToArray());
+            var record = EnvelopeCodec.Read(encoding, Network)!;
+            Assert.Equal(envelope.Author.ToByteArray(), record.PublicKey.ToArray());
+            Assert.Equal(envelope.Subject.ToByteArray(), record.Subject.ToArray());
+            Assert.Equal(envelope.Body.ToByteArray(), record.Body.ToArray());
+            Assert.Equal(envelope.Signature.ToByteArray(), record.Signature.ToArray());
         }
     }
 
@@ -81,9 +81,9 @@ public sealed class EnvelopeCodecTests
 
     [Theory]
     [MemberData(nameof(Limits))]
-    public void Read_AtALimit_TakesWhatIsWithin(string what, bool taken)
+    public void Read_EnforcesFieldLimits(string fieldAndValue, bool accepted)
     {
-        var (field, value) = what.Split(' ') is var parts ? (parts[0], parts[1]) : default;
+        var (field, value) = fieldAndValue.Split(' ') is var parts ? (parts[0], parts[1]) : default;
         var envelope = Sample();
         var size = int.TryParse(value, out var n) ? n : 0;
         switch (field)
@@ -95,11 +95,11 @@ public sealed class EnvelopeCodecTests
             case "ttl": envelope.TtlS = 0; break;
             default: envelope.IssuedMs = value == "2^53" ? 1UL << 53 : (1UL << 53) - 1; break;
         }
-        Assert.Equal(taken, EnvelopeCodec.Read(envelope.ToByteArray(), Network) is not null);
+        Assert.Equal(accepted, EnvelopeCodec.Read(envelope.ToByteArray(), Network) is not null);
     }
 
     [Fact]
-    public void Read_OfSixteenKibibytes_IsTheMost()
+    public void Read_AcceptsAtMost16KiB()
     {
         var envelope = Sample();
         envelope.Body = ByteString.CopyFrom(new byte[16_000]);
@@ -112,7 +112,7 @@ public sealed class EnvelopeCodecTests
     }
 
     [Fact]
-    public void Read_WithPaddingThatNobodySigned_Refuses()
+    public void Read_UnsignedPadding_IsRejected()
     {
         // Field 100, length-delimited, four bytes. The parser would skip it, but every node would relay it.
         byte[] padded = [.. Sample().ToByteArray(), 0xA2, 0x06, 4, 1, 2, 3, 4];
@@ -120,7 +120,7 @@ public sealed class EnvelopeCodecTests
     }
 
     [Fact]
-    public void Signature_WithAnyFieldChanged_DoesNotHold()
+    public void Signature_WithAnyFieldChanged_IsInvalid()
     {
         using var key = new EcdsaKey();
         var record = EnvelopeCodec.Write(
@@ -139,7 +139,7 @@ public sealed class EnvelopeCodecTests
     }
 
     [Fact]
-    public void Signature_WithBytesMovedBetweenFields_DoesNotHold()
+    public void Signature_WithBytesMovedBetweenFields_IsInvalid()
     {
         using var key = new EcdsaKey();
         var record = EnvelopeCodec.Write(

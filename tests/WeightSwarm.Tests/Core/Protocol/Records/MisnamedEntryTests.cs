@@ -22,12 +22,12 @@ public sealed class MisnamedEntryTests
     public void EntryOrProposal_IsKeptForGossip_ButStaysOutOfTheView(string name, string revision)
     {
         var entry = EntryValue(name) with { Revision = revision };
-        var (record, proposal) = (Sign(entry, seq: 2), Of(
+        var (record, proposal) = (Sign(entry, seq: 2), CreateSigned(
             Bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, "")));
         _bench.Handle(new CoreInput.Publish(Sign(EntryValue("org/good"), seq: 1)));
         Assert.Single(_bench.Core.View!.Models);
 
-        _bench.Frame(_bench.Linked(2), CoreBench.Push(_bench.NodeRecord(2), record, proposal));
+        _bench.Frame(_bench.OpenLink(2), CoreBench.Push(_bench.NodeRecord(2), record, proposal));
 
         Assert.Equal(record.Id, _bench.Core.FindRecord(record.Key)?.Id);
         Assert.NotNull(_bench.Core.FindRecord(proposal.Key));
@@ -45,5 +45,5 @@ public sealed class MisnamedEntryTests
     }
 
     private static WeightSwarm.Core.Protocol.Records.Record Sign(Entry entry, ulong seq) =>
-        Of(Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, seq);
+        CreateSigned(Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, seq);
 }

@@ -24,7 +24,7 @@ public sealed class RecordSetTests
     }
 
     [Fact]
-    public void Offer_TheSameTwice_IsADuplicate()
+    public void Offer_SameRecordTwice_IsADuplicate()
     {
         var record = NodeRecord(Alice, 1, Now.UnixMs);
         _set.Offer(record, Now);
@@ -33,7 +33,7 @@ public sealed class RecordSetTests
     }
 
     [Fact]
-    public void Offer_ALargerSeq_ReplacesAndASmallerIsStale()
+    public void Offer_HigherSeqReplaces_LowerSeqIsStale()
     {
         var (old, newer) = (NodeRecord(Alice, 1, Now.UnixMs), NodeRecord(Alice, 2, Now.UnixMs));
         _set.Offer(old, Now);
@@ -62,7 +62,7 @@ public sealed class RecordSetTests
     }
 
     [Fact]
-    public void Offer_WhatIsNoEnvelope_IsMalformed()
+    public void Offer_InvalidEnvelope_IsMalformed()
     {
         Assert.Equal(Acceptance.Malformed, _set.Offer(new byte[] { 1, 2, 3 }, Now, out var record));
         Assert.Null(record);
@@ -76,39 +76,41 @@ public sealed class RecordSetTests
 
     [Theory]
     [MemberData(nameof(WrongSubjects))]
-    public void Offer_WithASubjectThatItsKindDoesNotHave_IsMalformed(RecordKind kind, int length) =>
-        Assert.Equal(Acceptance.Malformed, _set.Offer(Of(Founder, kind, new byte[length], new V1.Node()), Now));
+    public void Offer_SubjectInvalidForItsKind_IsMalformed(RecordKind kind, int length) =>
+        Assert.Equal(
+            Acceptance.Malformed, _set.Offer(CreateSigned(Founder, kind, new byte[length], new V1.Node()), Now));
 
     [Fact]
-    public void Offer_AnEntryOfAnotherModel_IsMalformed()
+    public void Offer_EntryWithMismatchedSubject_IsMalformed()
     {
         var body = RecordBodies.MapEntry(EntryValue("a/b"));
-        Assert.Equal(Acceptance.Malformed, _set.Offer(Of(Founder, RecordKind.Entry, new byte[32], body), Now));
+        Assert.Equal(
+            Acceptance.Malformed, _set.Offer(CreateSigned(Founder, RecordKind.Entry, new byte[32], body), Now));
     }
 
     [Fact]
-    public void Offer_ASliceOfMoreLeavesThanAnIntHolds_IsMalformed()
+    public void Offer_SliceLeafCountAboveIntMax_IsMalformed()
     {
         var body = RecordBodies.MapEntry(EntryValue("a/b"));
         (body.PieceLength, body.PiecesPerSlice, body.Pieces) = (256 << 20, 1 << 24, 1 << 24);
         body.SliceLeaves.Clear();
         body.SliceLeaves.Add(uint.MaxValue);
         var subject = body.InfoHashV2.ToByteArray();
-        Assert.Equal(Acceptance.Malformed, _set.Offer(Of(Founder, RecordKind.Entry, subject, body), Now));
+        Assert.Equal(Acceptance.Malformed, _set.Offer(CreateSigned(Founder, RecordKind.Entry, subject, body), Now));
         body.SliceLeaves[0] = int.MaxValue;
-        Assert.Equal(Acceptance.Accepted, _set.Offer(Of(Founder, RecordKind.Entry, subject, body), Now));
+        Assert.Equal(Acceptance.Accepted, _set.Offer(CreateSigned(Founder, RecordKind.Entry, subject, body), Now));
     }
 
     [Fact]
-    public void Offer_AnUnknownKind_IsCarried()
+    public void Offer_UnknownKind_IsStored()
     {
-        var record = Of(Alice, (RecordKind)999, [1], new V1.Node { Version = "later" });
+        var record = CreateSigned(Alice, (RecordKind)999, [1], new V1.Node { Version = "later" });
         Assert.Equal(Acceptance.Accepted, _set.Offer(record, Now));
         Assert.Equal(record.Bytes.ToArray(), _set.Find(record.Id)!.Bytes.ToArray());
     }
 
     [Fact]
-    public void Offer_FromTheFuture_IsRefusedBeyondTheSkew()
+    public void Offer_FromTheFuture_IsRejectedBeyondTheSkew()
     {
         var edge = Now.UnixMs + 10 * Minute;
         Assert.Equal(Acceptance.Future, _set.Offer(NodeRecord(Alice, 1, edge + 1), Now));
@@ -134,17 +136,18 @@ public sealed class RecordSetTests
     }
 
     [Fact]
-    public void Offer_ALongerLeaseThanItsKindAllows_IsRefused()
+    public void Offer_LeaseTooLongForItsKind_IsRejected()
     {
         Assert.Equal(Acceptance.TooLongLived, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs, 72 * Hour + 1000), Now));
         var body = RecordBodies.MapCharter("test", Policy.Default);
         Assert.Equal(Acceptance.TooLongLived, _set.Offer(
-            Of(Founder, RecordKind.Charter, [], body, 400 * Day + 1000), Now));
-        Assert.Equal(Acceptance.Accepted, _set.Offer(Of(Founder, RecordKind.Charter, [], body, 400 * Day), Now));
+            CreateSigned(Founder, RecordKind.Charter, [], body, 400 * Day + 1000), Now));
+        Assert.Equal(
+            Acceptance.Accepted, _set.Offer(CreateSigned(Founder, RecordKind.Charter, [], body, 400 * Day), Now));
     }
 
     [Fact]
-    public void Offer_ACharterOfAnybodyElse_IsNotAuthorised() =>
+    public void Offer_CharterFromNonFounder_IsNotAuthorised() =>
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(Charter(Alice, Policy.Default), Now));
 
     [Fact]
@@ -154,7 +157,7 @@ public sealed class RecordSetTests
         _set.Offer(Charter(Founder, Policy.Default, Curator(Alice, "org/"), Curator(Bob, "", Now.UnixMs + 1)), Now);
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(Entry(Alice, "other/model"), Now));
         Assert.Equal(Acceptance.Accepted, _set.Offer(Entry(Alice, "org/model"), Now));
-        var late = Of(Bob, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
+        var late = CreateSigned(Bob, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
             RecordBodies.MapEntry(EntryValue("org/model")), 400 * Day, issuedMs: Now.UnixMs + 1);
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(late, Now.Plus(1)));
         Assert.Equal(Acceptance.Accepted, _set.Offer(Entry(Bob, "org/model"), Now.Plus(Day)));
@@ -162,7 +165,7 @@ public sealed class RecordSetTests
     }
 
     [Fact]
-    public void Offer_WithAWrongSignature_IsRefused()
+    public void Offer_WrongSignature_IsRejected()
     {
         var envelope = V1.Envelope.Parser.ParseFrom(NodeRecord(Alice, 1, Now.UnixMs).Bytes.Span);
         envelope.Author = ByteString.CopyFrom(Bob.PublicKey);
@@ -185,7 +188,7 @@ public sealed class RecordSetTests
     [Theory]
     [InlineData(365)]
     [InlineData(-365)]
-    public void Expire_WhenTheWallClockJumps_GoesByTheMonotonicOne(int days)
+    public void Expire_WhenTheWallClockJumps_UsesTheMonotonicClock(int days)
     {
         _set.Offer(NodeRecord(Alice, 1, Now.UnixMs, ttlMs: Hour), Now);
         var jump = days * Day;
@@ -195,7 +198,7 @@ public sealed class RecordSetTests
     }
 
     [Fact]
-    public void Offer_AReplayAfterTheLease_IsDeadByTime()
+    public void Offer_ReplayAfterTheLease_IsExpired()
     {
         var record = NodeRecord(Alice, 1, Now.UnixMs, ttlMs: Hour);
         _set.Offer(record, Now);
@@ -205,7 +208,7 @@ public sealed class RecordSetTests
     }
 
     [Fact]
-    public void Offer_ARenewal_MovesTheEndOfTheLease()
+    public void Offer_NewerVersion_ExtendsTheLease()
     {
         _set.Offer(NodeRecord(Alice, 1, Now.UnixMs, ttlMs: Hour), Now);
         var later = Now.Plus(Hour / 2);

@@ -17,72 +17,72 @@ public sealed class RenewalTests
     private static byte[] Model(int number) => Hash256.Compute([(byte)number]).ToArray();
 
     private static Record Holding(SimKey key, int model, Instant at) =>
-        Of(key, RecordKind.Holding, Model(model), new V1.Holding(), Lease, (ulong)at.UnixMs, at.UnixMs);
+        CreateSigned(key, RecordKind.Holding, Model(model), new V1.Holding(), Lease, (ulong)at.UnixMs, at.UnixMs);
 
     private static Record Renewal(SimKey key, Instant at, params Record[] listed) => Page(key, 0, at, listed);
 
-    private static Record Page(SimKey key, int page, Instant at, params Record[] listed) => Of(
+    private static Record Page(SimKey key, int page, Instant at, params Record[] listed) => CreateSigned(
         key, RecordKind.Renewal, Renewals.GetSubject(page).ToArray(), Renewals.Write(listed.Select(r => r.Id.Prefix)),
         Lease, (ulong)at.UnixMs, at.UnixMs);
 
-    private void Take(Record record, Instant at) => Assert.Equal(Acceptance.Accepted, _set.Offer(record, at));
+    private void Accept(Record record, Instant at) => Assert.Equal(Acceptance.Accepted, _set.Offer(record, at));
 
-    private IEnumerable<Hash256> Gone(Instant at) => _set.Expire(at).Select(r => r.Id).Order();
+    private IEnumerable<Hash256> Expire(Instant at) => _set.Expire(at).Select(r => r.Id).Order();
 
     [Fact]
-    public void Expire_OfWhatARenewalLists_ComesWithTheRenewalsEnd()
+    public void RenewedRecords_ExpireWithTheRenewal()
     {
-        var (kept, left) = (Holding(Alice, 1, Now), Holding(Alice, 2, Now));
-        foreach (var record in new[] { _node, kept, left }) Take(record, Now);
+        var (kept, unlisted) = (Holding(Alice, 1, Now), Holding(Alice, 2, Now));
+        foreach (var record in new[] { _node, kept, unlisted }) Accept(record, Now);
         var later = Now.Plus(Day);
         var renewal = Renewal(Alice, later, _node, kept);
-        Take(renewal, later);
-        Assert.Equal([left.Id], Gone(Now.Plus(Lease + Skew)));
-        Assert.Empty(Gone(later.Plus(Lease + Skew - 1)));
+        Accept(renewal, later);
+        Assert.Equal([unlisted.Id], Expire(Now.Plus(Lease + Skew)));
+        Assert.Empty(Expire(later.Plus(Lease + Skew - 1)));
         Assert.Equal(
-            new[] { _node.Id, kept.Id, renewal.Id }.Order(), Gone(later.Plus(Lease + Skew)));
+            new[] { _node.Id, kept.Id, renewal.Id }.Order(), Expire(later.Plus(Lease + Skew)));
         Assert.Equal((0, 0L), (_set.Count, _set.Index.Count));
     }
 
     [Fact]
-    public void Expire_OfARecordThatOutlivesItsRenewal_ComesWithItsOwnEnd()
+    public void RecordThatOutlivesTheRenewal_ExpiresWithItsOwnLease()
     {
-        Take(Renewal(Alice, Now, _node), Now);
+        Accept(Renewal(Alice, Now, _node), Now);
         var later = Now.Plus(Hour);
         var holding = Holding(Alice, 1, later);
-        Take(holding, later);
-        Take(_node, Now.Plus(Lease - Hour));
-        Assert.DoesNotContain(holding.Id, Gone(Now.Plus(Lease + Skew)));
-        Assert.Equal([holding.Id], Gone(later.Plus(Lease + Skew)));
+        Accept(holding, later);
+        Accept(_node, Now.Plus(Lease - Hour));
+        Assert.DoesNotContain(holding.Id, Expire(Now.Plus(Lease + Skew)));
+        Assert.Equal([holding.Id], Expire(later.Plus(Lease + Skew)));
     }
 
     [Fact]
-    public void Offer_OfARecordWhoseLeaseIsOver_NeedsARenewalThatListsIt()
+    public void Offer_AfterTheLease_NeedsARenewalThatListsTheRecord()
     {
         var late = Now.Plus(Lease + Skew);
         Assert.Equal(Acceptance.Expired, _set.Offer(_node, late));
-        Take(Renewal(Alice, Now.Plus(Day), _node), late);
+        Accept(Renewal(Alice, Now.Plus(Day), _node), late);
         Assert.Equal(Acceptance.Accepted, _set.Offer(_node, late));
         Assert.Equal(Acceptance.Duplicate, _set.Offer(_node, late));
         // The record still expires with the renewal's lease.
-        Assert.Empty(Gone(Now.Plus(Day + Lease + Skew - 1)));
-        Assert.Equal(2, Gone(Now.Plus(Day + Lease + Skew)).Count());
+        Assert.Empty(Expire(Now.Plus(Day + Lease + Skew - 1)));
+        Assert.Equal(2, Expire(Now.Plus(Day + Lease + Skew)).Count());
         Assert.Equal(Acceptance.Expired, _set.Offer(_node, Now.Plus(Day + Lease + Skew)));
     }
 
-    public static TheoryData<string> WhatDoesNotKeep => ["another author's", "another record", "over", "none"];
+    public static TheoryData<string> IneffectiveRenewals => ["another author's", "another record", "over", "none"];
 
     [Theory]
-    [MemberData(nameof(WhatDoesNotKeep))]
-    public void Offer_OfARecordWhoseLeaseIsOver_IsExpiredWhereTheRenewalIs(string which)
+    [MemberData(nameof(IneffectiveRenewals))]
+    public void Offer_AfterTheLease_WithoutAValidRenewal_IsExpired(string scenario)
     {
         var late = Now.Plus(2 * Lease);
-        if (which == "another author's") Take(Renewal(Bob, Now.Plus(Lease), _node), late);
-        if (which == "another record") Take(Renewal(Alice, Now.Plus(Lease), Holding(Alice, 1, Now)), late);
-        if (which == "over")
+        if (scenario == "another author's") Accept(Renewal(Bob, Now.Plus(Lease), _node), late);
+        if (scenario == "another record") Accept(Renewal(Alice, Now.Plus(Lease), Holding(Alice, 1, Now)), late);
+        if (scenario == "over")
         {
             // The renewal has lapsed, but no tick has removed it yet.
-            Take(Renewal(Alice, Now, _node), Now);
+            Accept(Renewal(Alice, Now, _node), Now);
             late = Now.Plus(Lease + Skew);
         }
         Assert.Equal(Acceptance.Expired, _set.Offer(_node, late));
@@ -97,105 +97,105 @@ public sealed class RenewalTests
 
     [Theory]
     [MemberData(nameof(KindsThatCannotBeRenewed))]
-    public void Renewal_OfAnotherKind_HasNoEffect(RecordKind kind, byte[] subject)
+    public void Renewal_ForNonRenewableKind_HasNoEffect(RecordKind kind, byte[] subject)
     {
-        var record = Of(Alice, kind, subject, new V1.Prune(), Hour);
-        Take(record, Now);
-        Take(Renewal(Alice, Now, record), Now);
-        Assert.Equal([record.Id], Gone(Now.Plus(Hour + Skew)));
+        var record = CreateSigned(Alice, kind, subject, new V1.Prune(), Hour);
+        Accept(record, Now);
+        Accept(Renewal(Alice, Now, record), Now);
+        Assert.Equal([record.Id], Expire(Now.Plus(Hour + Skew)));
         Assert.Equal(Acceptance.Expired, _set.Offer(record, Now.Plus(Hour + Skew)));
     }
 
     [Fact]
-    public void Renewal_ThatListsLess_LetsTheRestGoByTheirOwnLeases()
+    public void RecordsDroppedFromARenewal_RevertToTheirOwnLeases()
     {
-        var (over, alive) = (Holding(Alice, 1, Now), Holding(Alice, 2, Now.Plus(2 * Day)));
+        var (lapsed, alive) = (Holding(Alice, 1, Now), Holding(Alice, 2, Now.Plus(2 * Day)));
         var (first, second) = (Now.Plus(2 * Day), Now.Plus(Lease + Hour));
-        foreach (var (record, at) in new[] { (_node, Now), (over, Now), (alive, first) }) Take(record, at);
-        Take(Renewal(Alice, first, _node, over, alive), first);
-        Take(Renewal(Alice, second, _node), second);
-        Assert.Equal([over.Id], Gone(second));
-        Assert.Equal(Acceptance.Expired, _set.Offer(over, second));
-        Assert.Equal(Acceptance.Stale, _set.Offer(Renewal(Alice, first, _node, over, alive), second));
-        Assert.Equal([alive.Id], Gone(Now.Plus(2 * Day + Lease + Skew)));
+        foreach (var (record, at) in new[] { (_node, Now), (lapsed, Now), (alive, first) }) Accept(record, at);
+        Accept(Renewal(Alice, first, _node, lapsed, alive), first);
+        Accept(Renewal(Alice, second, _node), second);
+        Assert.Equal([lapsed.Id], Expire(second));
+        Assert.Equal(Acceptance.Expired, _set.Offer(lapsed, second));
+        Assert.Equal(Acceptance.Stale, _set.Offer(Renewal(Alice, first, _node, lapsed, alive), second));
+        Assert.Equal([alive.Id], Expire(Now.Plus(2 * Day + Lease + Skew)));
     }
 
     [Fact]
     public void Renewal_OnTwoPages_KeepsWhatEitherLists()
     {
         var holding = Holding(Alice, 1, Now);
-        Take(_node, Now);
-        Take(holding, Now);
+        Accept(_node, Now);
+        Accept(holding, Now);
         var (one, two) = (Now.Plus(Day), Now.Plus(2 * Day));
-        Take(Page(Alice, 0, one, _node, holding), one);
+        Accept(Page(Alice, 0, one, _node, holding), one);
         var last = Page(Alice, Renewals.MaxPages - 1, two, holding);
-        Take(last, two);
-        Take(Page(Alice, 0, two.Plus(1), _node), two.Plus(1));
-        Assert.Equal(new[] { holding.Id, last.Id }.Order(), Gone(two.Plus(Lease + Skew)));
-        Assert.Contains(_node.Id, Gone(two.Plus(1 + Lease + Skew)));
+        Accept(last, two);
+        Accept(Page(Alice, 0, two.Plus(1), _node), two.Plus(1));
+        Assert.Equal(new[] { holding.Id, last.Id }.Order(), Expire(two.Plus(Lease + Skew)));
+        Assert.Contains(_node.Id, Expire(two.Plus(1 + Lease + Skew)));
     }
 
     [Fact]
-    public void Offer_OfANewerRecord_TakesThePlaceOfARenewedOne()
+    public void Offer_NewerRecord_ReplacesARenewedOne()
     {
-        Take(_node, Now);
-        Take(Renewal(Alice, Now, _node), Now);
+        Accept(_node, Now);
+        Accept(Renewal(Alice, Now, _node), Now);
         var later = Now.Plus(Day);
         var newer = NodeRecord(Alice, (ulong)later.UnixMs, later.UnixMs);
-        Take(newer, later);
+        Accept(newer, later);
         Assert.Equal(Acceptance.Stale, _set.Offer(_node, Now.Plus(2 * Day)));
-        Assert.DoesNotContain(newer.Id, Gone(Now.Plus(Lease + Skew)));
-        Assert.Equal([newer.Id], Gone(later.Plus(Lease + Skew)));
+        Assert.DoesNotContain(newer.Id, Expire(Now.Plus(Lease + Skew)));
+        Assert.Equal([newer.Id], Expire(later.Plus(Lease + Skew)));
     }
 
     [Fact]
-    public void Renewal_ThatListsLessAfterTheWallClockWasSetBack_MakesNoLeaseLonger()
+    public void RecordDroppedFromARenewal_AfterClockSetBack_GetsNoLongerLease()
     {
-        Take(_node, Now);
-        Take(Renewal(Alice, Now, _node), Now);
+        Accept(_node, Now);
+        Accept(Renewal(Alice, Now, _node), Now);
         var back = new Instant(Now.MonotonicMs + Day, Now.UnixMs + Day - 5 * Minute);
-        Take(Renewal(Alice, back), back);
-        Assert.Contains(_node.Id, Gone(new Instant(Now.MonotonicMs + Lease + Skew, Now.UnixMs + Lease)));
+        Accept(Renewal(Alice, back), back);
+        Assert.Contains(_node.Id, Expire(new Instant(Now.MonotonicMs + Lease + Skew, Now.UnixMs + Lease)));
     }
 
     [Fact]
-    public void TakeOutFuture_OfARenewal_TakesBackWhatItGave()
+    public void RemoveFutureDated_Renewal_UndoesItsExtension()
     {
         var ahead = Now.Plus(Hour);
-        Take(_node, Now);
-        Take(Renewal(Alice, ahead, _node), ahead);
+        Accept(_node, Now);
+        Accept(Renewal(Alice, ahead, _node), ahead);
         Assert.Single(_set.RemoveFutureDated(Alice.Id, new Instant(ahead.MonotonicMs, Now.UnixMs)));
-        Assert.Contains(_node.Id, Gone(Now.Plus(Lease + Skew + Hour)));
+        Assert.Contains(_node.Id, Expire(Now.Plus(Lease + Skew + Hour)));
     }
 
-    public static TheoryData<byte[], int> Sound => new()
+    public static TheoryData<byte[], int> ValidRenewals => new()
     {
         { [], 0 }, { [], 1024 }, { [0, 0, 0, 1], 1 }, { [0, 0, 0, 15], 1 },
     };
 
     [Theory]
-    [MemberData(nameof(Sound))]
+    [MemberData(nameof(ValidRenewals))]
     public void Offer_WithinTheLimits_IsAccepted(byte[] subject, int listed) =>
-        Assert.Equal(Acceptance.Accepted, _set.Offer(Listing(subject, listed), Now));
+        Assert.Equal(Acceptance.Accepted, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
 
-    public static TheoryData<byte[], int> Unsound => new()
+    public static TheoryData<byte[], int> InvalidRenewals => new()
     {
         { [], 1025 }, { [0, 0, 0, 0], 1 }, { [0, 0, 0, 16], 1 }, { [1, 0, 0, 0], 1 }, { [1], 1 }, { new byte[32], 1 },
     };
 
     [Theory]
-    [MemberData(nameof(Unsound))]
+    [MemberData(nameof(InvalidRenewals))]
     public void Offer_BeyondTheLimits_IsMalformed(byte[] subject, int listed) =>
-        Assert.Equal(Acceptance.Malformed, _set.Offer(Listing(subject, listed), Now));
+        Assert.Equal(Acceptance.Malformed, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
 
-    private static Record Listing(byte[] subject, int listed) => Of(
+    private static Record CreateRenewalWithCount(byte[] subject, int listed) => CreateSigned(
         Alice, RecordKind.Renewal, subject, Renewals.Write(Enumerable.Range(1, listed).Select(n => (ulong)n)), Lease);
 
     [Fact]
-    public void Listed_OfIdsInAnyOrder_AreFoundAllTheSame()
+    public void Lists_UnsortedIds_FindsTheRecord()
     {
         var body = new V1.Renewal { Records = { ulong.MaxValue, _node.Id.Prefix, 7, 7 } };
-        var renewal = Of(Alice, RecordKind.Renewal, [], body, Lease);
+        var renewal = CreateSigned(Alice, RecordKind.Renewal, [], body, Lease);
         Assert.True(Renewals.Lists(renewal, _node));
         Assert.False(Renewals.Lists(renewal, NodeRecord(Bob, 1, Now.UnixMs)));
     }
@@ -205,10 +205,10 @@ public sealed class RenewalTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Offer_OfTheSameInAnyOrder_LeavesTheSame(ulong seed)
+    public void Offer_SameRecordsInAnyOrder_Converges(ulong seed)
     {
         var random = new SplitMix64(seed);
-        var all = RandomWeek(random);
+        var all = CreateRandomWeek(random);
         var now = Now.Plus(7 * Day);
         RecordSet[] sets = [new(Network, Alice), new(Network, Alice), new(Network, Alice)];
         foreach (var set in sets)
@@ -227,17 +227,18 @@ public sealed class RenewalTests
         Assert.Equal(0, sets[0].Count);
     }
 
-    private static List<Record> RandomWeek(SplitMix64 random)
+    private static List<Record> CreateRandomWeek(SplitMix64 random)
     {
-        List<Record> said = [];
+        List<Record> records = [];
         for (var hour = 0; hour < 7 * 24; hour++)
         {
             var at = Now.Plus(hour * Hour);
             foreach (var key in new[] { Alice, Bob })
-                if (random.NextBelow(8) == 0) said.Add(Holding(key, (int)random.NextBelow(6), at));
+                if (random.NextBelow(8) == 0) records.Add(Holding(key, (int)random.NextBelow(6), at));
                 else if (random.NextBelow(12) == 0)
-                    said.Add(Page(key, (int)random.NextBelow(2), at, [.. said.Where(_ => random.NextBelow(3) > 0)]));
+                    records.Add(
+                        Page(key, (int)random.NextBelow(2), at, [.. records.Where(_ => random.NextBelow(3) > 0)]));
         }
-        return said;
+        return records;
     }
 }

@@ -21,111 +21,113 @@ public sealed class ReplayTests
     private static readonly Hash256 _model = Hash256.Compute("model"u8);
 
     private readonly RecordSet _records = new(Network, Alice);
-    private readonly List<Record> _kept = [];
+    private readonly List<Record> _history = [];
     private Instant _now = Now;
 
     public ReplayTests()
     {
-        Say(Founder, RecordKind.Charter, [], RecordBodies.MapCharter("x", Policy.Default), 400 * Day);
+        Publish(Founder, RecordKind.Charter, [], RecordBodies.MapCharter("x", Policy.Default), 400 * Day);
         for (var step = 0; step < Days * PerDay; step++)
         {
             _records.Expire(_now);
-            for (var author = 1; author <= Authors; author++) SpeakOf(new SimKey(7, author), step, author);
-            for (var author = 1; author <= Authors; author++) RenewOf(new SimKey(7, Authors + author), step, author);
+            for (var author = 1; author <= Authors; author++) PublishRecords(new SimKey(7, author), step, author);
+            for (var author = 1; author <= Authors; author++)
+                PublishOrRenew(new SimKey(7, Authors + author), step, author);
             if (step % 40 == 0)
-                Say(Founder, RecordKind.Entry, _model.ToArray(), RecordBodies.MapEntry(EntryValue("a/b")), 400 * Day);
+                Publish(
+                    Founder, RecordKind.Entry, _model.ToArray(), RecordBodies.MapEntry(EntryValue("a/b")), 400 * Day);
             _now = _now.Plus(Day / PerDay);
         }
         _records.Expire(_now);
     }
 
     [Fact]
-    public void Offer_OfNinetyDaysOfRecords_AcceptsNoneInAnyOrder()
+    public void Replay_InAnyOrder_IsRejected()
     {
-        Assert.True(_kept.Count > 8_000, $"{_kept.Count} records");
+        Assert.True(_history.Count > 8_000, $"{_history.Count} records");
         var before = _records.Records.Select(r => r.Id).ToList();
         Assert.NotEmpty(before);
-        foreach (var replay in Orders()) AssertNoneAccepted(_records, replay, _now);
+        foreach (var replay in GetReplayOrders()) AssertNoneAccepted(_records, replay, _now);
         Assert.Equal(before, _records.Records.Select(r => r.Id));
         Assert.Empty(_records.Equivocators);
     }
 
     [Fact]
-    public void Offer_DayAfterDayOfTheReplay_AcceptsNoneThoughLeasesEnd()
+    public void Replay_RepeatedWhileLeasesExpire_IsRejected()
     {
         for (var day = 0; day < 5; day++)
         {
             _records.Expire(_now);
-            AssertNoneAccepted(_records, _kept, _now);
+            AssertNoneAccepted(_records, _history, _now);
             _now = _now.Plus(Day);
         }
     }
 
     [Fact]
-    public void Offer_ToANodeThatKnowsOnlyWhatLivesNow_AcceptsNone()
+    public void Replay_ToNodeWithOnlyLiveRecords_IsRejected()
     {
         var fresh = new RecordSet(Network, Alice);
         foreach (var live in _records.Records.OrderBy(r => r.Kind != RecordKind.Charter)
             .ThenBy(r => r.Kind != RecordKind.Renewal).ToList())
             Assert.Equal(Acceptance.Accepted, fresh.Offer(live, _now));
-        foreach (var replay in Orders()) AssertNoneAccepted(fresh, replay, _now);
+        foreach (var replay in GetReplayOrders()) AssertNoneAccepted(fresh, replay, _now);
     }
 
     [Fact]
-    public void Arrived_OfTheReplayFromAPeer_KeepsNothingAndBansTheFlood()
+    public void Replay_FromAPeer_StoresNothingAndBansThePeer()
     {
         var bench = new CoreBench(drill: false);
         bench.SetClock(_now.UnixMs);
         bench.Handle(new CoreInput.RecordsRestored([.. _records.Records.Select(r => r.Bytes)]));
-        var session = bench.Linked(200);
+        var session = bench.OpenLink(200);
         List<CoreOutput> outputs = [];
-        foreach (var some in _kept.Chunk(100)) outputs.AddRange(bench.Frame(session, CoreBench.Push(some)));
+        foreach (var batch in _history.Chunk(100)) outputs.AddRange(bench.Frame(session, CoreBench.Push(batch)));
         Assert.Empty(outputs.OfType<CoreOutput.Persist>());
         Assert.Single(outputs.OfType<CoreOutput.Ban>());
         Assert.Equal(_records.Count, bench.Core.Records.Count());
     }
 
-    private void SpeakOf(SimKey key, int step, int author)
+    private void PublishRecords(SimKey key, int step, int author)
     {
-        Say(key, RecordKind.Node, [], new V1.Node { FreeBytes = (ulong)step }, 72 * Hour);
-        Say(key, RecordKind.Holding, _model.ToArray(), new V1.Holding { LastScrubDay = (uint)step }, 72 * Hour);
+        Publish(key, RecordKind.Node, [], new V1.Node { FreeBytes = (ulong)step }, 72 * Hour);
+        Publish(key, RecordKind.Holding, _model.ToArray(), new V1.Holding { LastScrubDay = (uint)step }, 72 * Hour);
         // Occasional records, with different leases.
         if ((step + author) % 3 == 0)
-            Say(key, RecordKind.Claim, SliceOf(step % 5), new V1.Claim(), (1 + author) * Hour);
+            Publish(key, RecordKind.Claim, CreateSliceSubject(step % 5), new V1.Claim(), (1 + author) * Hour);
         if ((step + author) % 7 == 0)
-            Say(key, RecordKind.Observation, Bob.Id.Hash.ToArray(), new V1.Observation { Down = true }, 24 * Hour);
+            Publish(key, RecordKind.Observation, Bob.Id.Hash.ToArray(), new V1.Observation { Down = true }, 24 * Hour);
     }
 
     /// <summary>Occasionally publishes new records. In between, renews all but a changing subset of them.</summary>
-    private void RenewOf(SimKey key, int step, int author)
+    private void PublishOrRenew(SimKey key, int step, int author)
     {
         if ((step + author) % 31 == 0)
-            Say(key, RecordKind.Node, [], new V1.Node { FreeBytes = (ulong)step }, 72 * Hour);
+            Publish(key, RecordKind.Node, [], new V1.Node { FreeBytes = (ulong)step }, 72 * Hour);
         for (var model = 0; model < 4; model++)
             if ((step + author) % (11 + 7 * model) == 0)
-                Say(key, RecordKind.Holding, Hash256.Compute([(byte)model]).ToArray(),
+                Publish(key, RecordKind.Holding, Hash256.Compute([(byte)model]).ToArray(),
                     new V1.Holding { LastScrubDay = (uint)step }, 72 * Hour);
         if ((step + author) % PerDay != 0) return;
-        var standing = _records.Records.Where(r => r.Author == key.Id && Renewals.MayRenew(r.Kind))
+        var renewedIds = _records.Records.Where(r => r.Author == key.Id && Renewals.MayRenew(r.Kind))
             .Select(r => r.Id.Prefix).Where(id => (id ^ (ulong)step / 40) % 5 > 0);
-        Say(key, RecordKind.Renewal, [], Renewals.Write(standing), 72 * Hour);
+        Publish(key, RecordKind.Renewal, [], Renewals.Write(renewedIds), 72 * Hour);
     }
 
-    private static byte[] SliceOf(int slice) => RecordBodies.CreateSliceSubject(_model, slice);
+    private static byte[] CreateSliceSubject(int slice) => RecordBodies.CreateSliceSubject(_model, slice);
 
-    private void Say(SimKey key, RecordKind kind, byte[] subject, IMessage body, long ttlMs)
+    private void Publish(SimKey key, RecordKind kind, byte[] subject, IMessage body, long ttlMs)
     {
         var record = EnvelopeCodec.Write(key, Network, kind, subject, body, (ulong)_now.UnixMs, _now.UnixMs, ttlMs);
         Assert.Equal(Acceptance.Accepted, _records.Offer(record, _now));
-        _kept.Add(record);
+        _history.Add(record);
     }
 
-    private IEnumerable<IReadOnlyList<Record>> Orders()
+    private IEnumerable<IReadOnlyList<Record>> GetReplayOrders()
     {
         var random = new SplitMix64(Seed);
-        yield return _kept;
-        yield return [.. Enumerable.Reverse(_kept)];
-        yield return [.. _kept.OrderBy(_ => random.Next())];
+        yield return _history;
+        yield return [.. Enumerable.Reverse(_history)];
+        yield return [.. _history.OrderBy(_ => random.Next())];
     }
 
     private static void AssertNoneAccepted(RecordSet records, IReadOnlyList<Record> replay, Instant now)

@@ -24,7 +24,7 @@ internal static class TestRecords
         EnvelopeCodec.Write(
         key, Network, RecordKind.Node, [], new V1.Node { FreeBytes = free }, seq, issuedMs, ttlMs);
 
-    public static Record Of(
+    public static Record CreateSigned(
         SimKey key, RecordKind kind, byte[] subject, IMessage body, long ttlMs = Hour, ulong seq = 1,
         long? issuedMs = null) =>
         EnvelopeCodec.Write(key, Network, kind, subject, body, seq, issuedMs ?? Now.UnixMs, ttlMs);
@@ -32,7 +32,7 @@ internal static class TestRecords
     public static Record Charter(SimKey key, Policy policy, params Curator[] curators) =>
         Charter(key, 1, policy, curators);
 
-    public static Record Charter(SimKey key, ulong seq, Policy policy, params Curator[] curators) => Of(
+    public static Record Charter(SimKey key, ulong seq, Policy policy, params Curator[] curators) => CreateSigned(
         key, RecordKind.Charter, [], RecordBodies.MapCharter(new Charter("test", [.. curators], policy)), 400 * Day,
         seq);
 
@@ -40,7 +40,8 @@ internal static class TestRecords
         new([.. key.PublicKey], expiresMs, scope, budget);
 
     public static Record Entry(SimKey key, string model) =>
-        Of(key, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(), RecordBodies.MapEntry(EntryValue(model)),
+        CreateSigned(
+            key, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(), RecordBodies.MapEntry(EntryValue(model)),
             400 * Day);
 
     public static Entry EntryValue(string model) => new()

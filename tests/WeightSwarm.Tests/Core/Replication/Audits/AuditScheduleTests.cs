@@ -12,17 +12,17 @@ public sealed class AuditScheduleTests
     private static CopyKey Copy(int holder, int slice) =>
         new(SwarmFixture.Id(holder), SwarmFixture.Model(0, 64).ModelId, slice);
 
-    private static SwarmFixture Subnets(int nodes, int perSubnet)
+    private static SwarmFixture CreateSwarmInSubnets(int nodes, int perSubnet)
     {
-        var swarm = new SwarmFixture().Wanting(3, DomainRule.Subnet, _timings);
+        var swarm = new SwarmFixture().WithCopies(3, DomainRule.Subnet, _timings);
         for (var node = 1; node <= nodes; node++) swarm.Node(node, subnet: $"v4:10.0.{node / perSubnet}.0/24");
         return swarm;
     }
 
     [Fact]
-    public void AuditorsOf_ManyCopies_AreThreeOfDifferentDomainsAndNeverTheHolders()
+    public void GetAuditors_ReturnsThreeFromDistinctDomainsOutsideTheHolders()
     {
-        var schedule = new AuditSchedule(Subnets(40, 4).SeenBy(1), SwarmFixture.Now);
+        var schedule = new AuditSchedule(CreateSwarmInSubnets(40, 4).SeenBy(1), SwarmFixture.Now);
         for (var slice = 0; slice < 64; slice++)
         {
             var holder = 1 + slice % 40;
@@ -36,26 +36,27 @@ public sealed class AuditScheduleTests
     }
 
     [Fact]
-    public void AuditorsOf_TwoDomainsBesideTheHolders_AreTwo()
+    public void GetAuditors_OnlyTwoOtherDomains_ReturnsTwo()
     {
-        var schedule = new AuditSchedule(Subnets(11, 4).SeenBy(1), SwarmFixture.Now);
+        var schedule = new AuditSchedule(CreateSwarmInSubnets(11, 4).SeenBy(1), SwarmFixture.Now);
         Assert.Equal(2, schedule.GetAuditors(Copy(5, 0), 0).Length);
     }
 
     [Fact]
-    public void AuditorsOf_WithNodesOnProbation_LeavesThemOut()
+    public void GetAuditors_ExcludesNodesOnProbation()
     {
-        var swarm = new SwarmFixture().Wanting(3, DomainRule.Subnet, _timings).Node(1, subnet: "v4:10.0.1.0/24")
+        var swarm = new SwarmFixture().WithCopies(3, DomainRule.Subnet, _timings).Node(1, subnet: "v4:10.0.1.0/24")
             .Node(2, subnet: "v4:10.0.2.0/24");
-        for (var node = 3; node < 30; node++) swarm.Young(node, $"v4:10.1.{node}.0/24");
+        for (var node = 3; node < 30; node++) swarm.OnProbation(node, $"v4:10.1.{node}.0/24");
         var schedule = new AuditSchedule(swarm.SeenBy(1), SwarmFixture.Now);
         Assert.Equal(SwarmFixture.Id(1), Assert.Single(schedule.GetAuditors(Copy(2, 0), 0)));
     }
 
     [Fact]
-    public void PlaceOf_EveryNode_IsItsPlaceAmongTheAuditors()
+    public void GetAuditorRank_MatchesGetAuditors()
     {
-        foreach (var view in new[] { Subnets(60, 3).SeenBy(1), Subnets(60, 20).SeenBy(1), Subnets(7, 1).SeenBy(1) })
+        foreach (var view in new[] { CreateSwarmInSubnets(60, 3).SeenBy(1), CreateSwarmInSubnets(60, 20).SeenBy(1),
+            CreateSwarmInSubnets(7, 1).SeenBy(1) })
         {
             var schedule = new AuditSchedule(view, SwarmFixture.Now);
             for (var slice = 0; slice < 40; slice++)
@@ -69,25 +70,25 @@ public sealed class AuditScheduleTests
     }
 
     [Fact]
-    public void AuditorsOf_EpochAfterEpoch_AreOthersAndShareTheWorkEvenly()
+    public void GetAuditors_OverManyEpochs_SpreadsTheWorkEvenly()
     {
         const int Nodes = 30, Epochs = 2_000;
         var schedule = new AuditSchedule(
-            new SwarmFixture().Wanting(3, timings: _timings).Nodes(1, Nodes).SeenBy(1), SwarmFixture.Now);
-        var duties = new SortedDictionary<int, int>();
+            new SwarmFixture().WithCopies(3, timings: _timings).Nodes(1, Nodes).SeenBy(1), SwarmFixture.Now);
+        var assignments = new SortedDictionary<int, int>();
         for (var epoch = 0; epoch < Epochs; epoch++)
         {
             var first = schedule.GetAuditors(Copy(1, 0), epoch)[0];
             var number = Enumerable.Range(1, Nodes).Single(n => SwarmFixture.Id(n) == first);
-            duties[number] = duties.GetValueOrDefault(number) + 1;
+            assignments[number] = assignments.GetValueOrDefault(number) + 1;
         }
         // 2,000 over 29 nodes: 69 each; six standard deviations are 49.
-        Assert.Equal(Nodes - 1, duties.Count);
-        Assert.All(duties.Values, n => Assert.InRange(n, 20, 118));
+        Assert.Equal(Nodes - 1, assignments.Count);
+        Assert.All(assignments.Values, n => Assert.InRange(n, 20, 118));
     }
 
     [Fact]
-    public void DueMs_OfThePlaces_AreAThirdApartAndWithinTheEpoch()
+    public void GetDueMs_RanksAreAThirdOfAnEpochApart()
     {
         var offsets = new SortedSet<long>();
         var jitters = new SortedSet<long>();
@@ -110,17 +111,17 @@ public sealed class AuditScheduleTests
     }
 
     [Fact]
-    public void NextBeginningMs_IsTheFirstMomentAtWhichAnEpochChanges()
+    public void GetNextEpochStartMs_ReturnsTheFirstEpochChange()
     {
         var next = AuditSchedule.GetNextEpochStartMs(SwarmFixture.Now.UnixMs, _timings);
         Assert.InRange(next, SwarmFixture.Now.UnixMs + 1, SwarmFixture.Now.UnixMs + _timings.AuditMs / 6);
-        var begun = 0;
+        var started = 0;
         for (var slice = 0; slice < 64; slice++)
         {
             var before = AuditSchedule.GetEpoch(Copy(2, slice), SwarmFixture.Now.UnixMs, _timings);
             Assert.Equal(before, AuditSchedule.GetEpoch(Copy(2, slice), next - 1, _timings));
-            begun += (int)(AuditSchedule.GetEpoch(Copy(2, slice), next, _timings) - before);
+            started += (int)(AuditSchedule.GetEpoch(Copy(2, slice), next, _timings) - before);
         }
-        Assert.InRange(begun, 1, 63);
+        Assert.InRange(started, 1, 63);
     }
 }

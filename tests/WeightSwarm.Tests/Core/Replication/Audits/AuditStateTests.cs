@@ -25,49 +25,50 @@ public sealed class AuditStateTests
     private readonly SessionId _session;
     private long _started = 1;
     private ulong _seq;
-    private int[] _claimed = [];
+    private int[] _heldSlices = [];
 
     public AuditStateTests()
     {
         _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
         _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
-        _session = _bench.Linked(Peer);
-        SayNode();
-        Pass(_timings.StartupQuietMs + 2 * _timings.PlanMs);
+        _session = _bench.OpenLink(Peer);
+        PushNodeRecord();
+        Advance(_timings.StartupQuietMs + 2 * _timings.PlanMs);
     }
 
     private static NodeId Holder => new SimKey(7, Peer).Id;
 
     private CopyKey Copy(int slice) => new(Holder, _entry.ModelId, slice);
 
-    private void Say(RecordKind kind, byte[] subject, IMessage body) =>
+    private void PushRecord(RecordKind kind, byte[] subject, IMessage body) =>
         _bench.Frame(_session, CoreBench.Push(EnvelopeCodec.Write(
             new SimKey(7, Peer), TestRecords.Network, kind, subject, body,
             _seq = Math.Max(_seq + 1, (ulong)_bench.Now.UnixMs), _bench.Now.UnixMs, 30_000)));
 
-    private void SayNode() => Say(RecordKind.Node, [], new V1.Node
+    private void PushNodeRecord() => PushRecord(RecordKind.Node, [], new V1.Node
     {
         FreeBytes = 1,
         StartedMs = (ulong)_started,
         Endpoints = { new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, Peer, 1), GossipPort = 7000 } },
     });
 
-    private void Claim(params int[] slices) => Say(RecordKind.Holding, _entry.ModelId.ToArray(), new V1.Holding
+    private void PushHolding(params int[] slices) =>
+        PushRecord(RecordKind.Holding, _entry.ModelId.ToArray(), new V1.Holding
     {
-        Verified = ByteString.CopyFrom(SliceSet.Create(_claimed = slices).ToBitmap()),
+        Verified = ByteString.CopyFrom(SliceSet.Create(_heldSlices = slices).ToBitmap()),
     });
 
     private void Renew()
     {
-        SayNode();
-        if (_claimed.Length > 0) Claim(_claimed);
+        PushNodeRecord();
+        if (_heldSlices.Length > 0) PushHolding(_heldSlices);
     }
 
     /// <summary>
     /// Advances time while the peer answers pings, renews its lease and answers challenges as specified.
     /// </summary>
-    private List<CoreOutput> Pass(long ms, Func<CoreOutput.RequestAudit, ChallengeOutcome?>? answer = null)
+    private List<CoreOutput> Advance(long ms, Func<CoreOutput.RequestAudit, ChallengeOutcome?>? answer = null)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -80,69 +81,70 @@ public sealed class AuditStateTests
                 {
                     Pong = new V1.Pong { Nonce = ping.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
                 });
-            foreach (var ask in outputs.OfType<CoreOutput.RequestAudit>())
-                if (answer?.Invoke(ask) is { } outcome)
-                    all.AddRange(_bench.Handle(new CoreInput.AuditEnded(ask.Copy, ask.Nonce, outcome, "other bytes")));
+            foreach (var request in outputs.OfType<CoreOutput.RequestAudit>())
+                if (answer?.Invoke(request) is { } outcome)
+                    all.AddRange(
+                        _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, outcome, "other bytes")));
         }
         return all;
     }
 
-    private static List<CoreOutput.RequestAudit> Asked(IEnumerable<CoreOutput> outputs) =>
+    private static List<CoreOutput.RequestAudit> GetRequests(IEnumerable<CoreOutput> outputs) =>
         [.. outputs.OfType<CoreOutput.RequestAudit>()];
 
     [Fact]
-    public void FirstHolding_IsAuditedAtOnceWithManyLeaves_ThenOnceInAPeriodWithOne()
+    public void FirstHolding_IsAuditedPromptlyWithManyLeaves_ThenOncePerPeriodWithOne()
     {
-        Claim(0);
-        var first = Asked(Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven));
+        PushHolding(0);
+        var first = GetRequests(Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven));
         Assert.Equal((Copy(0), LeafDraw.MaxLeaves), Assert.Single(first.Select(a => (a.Copy, a.Leaves))));
-        var later = Asked(Pass(6 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
+        var later = GetRequests(Advance(6 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
         Assert.All(later, a => Assert.Equal((Copy(0), 1), (a.Copy, a.Leaves)));
         Assert.InRange(later.Count, 5, 7);
         Assert.Equal(later.Count, later.Select(a => a.Nonce).Distinct().Count());
     }
 
     [Fact]
-    public void Deadline_OfAChallenge_GrowsWithItsBytes()
+    public void ChallengeTimeout_GrowsWithItsSize()
     {
-        Claim(0);
-        var ask = Asked(Pass(2 * _timings.PlanMs))[0];
+        PushHolding(0);
+        var request = GetRequests(Advance(2 * _timings.PlanMs))[0];
         // Eight leaves of 17,200 bytes at 50 kB/s.
-        Assert.Equal(_timings.AuditTimeoutMs + 2_752, ask.TimeoutMs);
+        Assert.Equal(_timings.AuditTimeoutMs + 2_752, request.TimeoutMs);
     }
 
     [Fact]
-    public void WrongBytes_TakeTheCopyOutOfTheCount_AndHaveAllOthersOfTheHolderAudited()
+    public void FailedAudit_ExcludesTheCopy_AndAuditsTheHoldersOtherCopies()
     {
-        Claim(0, 1, 2);
-        Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
-        var outputs = Pass(
+        PushHolding(0, 1, 2);
+        Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
+        var outputs = Advance(
             _timings.AuditMs, a => a.Copy.Slice == 1 ? ChallengeOutcome.Failed : ChallengeOutcome.Proven);
         Assert.Equal([Copy(1)], _bench.Core.Audits.Failed.Keys);
         Assert.True(_bench.Core.View!.FailedAudits.ContainsKey(Copy(1)));
-        var bursts = Asked(outputs).Where(a => a.Leaves == LeafDraw.MaxLeaves).ToList();
+        var bursts = GetRequests(outputs).Where(a => a.Leaves == LeafDraw.MaxLeaves).ToList();
         Assert.Equal(2, bursts.Count(a => a.Copy == Copy(0)));
         Assert.Equal(2, bursts.Count(a => a.Copy == Copy(2)));
         Assert.Contains(outputs, o => o is CoreOutput.SaveAudits { Audits.HasCredit: false } k && k.Copy == Copy(1));
     }
 
     [Fact]
-    public void CopyThatFailed_ShowsALeafAndThenSixteen_CountsAgain()
+    public void FailedCopy_CountsAgain_AfterProvingOneLeafThenSixteen()
     {
-        Claim(0);
-        Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Failed);
+        PushHolding(0);
+        Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Failed);
         Assert.Single(_bench.Core.Audits.Failed);
-        var retried = Asked(Pass(3 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
+        var retried = GetRequests(Advance(3 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
         Assert.Equal([1, 8, 8], retried.Take(3).Select(a => a.Leaves));
         Assert.Empty(_bench.Core.Audits.Failed);
         Assert.Empty(_bench.Core.View!.FailedAudits);
     }
 
     [Fact]
-    public void CopyThatGoesOnFailing_IsTriedMoreAndMoreRarely()
+    public void CopyThatKeepsFailing_IsRetriedWithBackoff()
     {
-        Claim(0);
-        var tries = Asked(Pass(32 * _timings.AuditMs, _ => ChallengeOutcome.Failed));
+        PushHolding(0);
+        var tries = GetRequests(Advance(32 * _timings.AuditMs, _ => ChallengeOutcome.Failed));
         // Immediately, then after slightly more than 1, 2, 4, 8 and 16 periods.
         Assert.InRange(tries.Count, 5, 6);
         Assert.All(tries.Skip(1), a => Assert.Equal(1, a.Leaves));
@@ -151,53 +153,54 @@ public sealed class AuditStateTests
     [Theory]
     [InlineData(ChallengeOutcome.Offline)]
     [InlineData(ChallengeOutcome.Unknown)]
-    public void Silence_IsAskedForAgainAFewTimes_AndTakesNothing(ChallengeOutcome outcome)
+    public void UnansweredAudit_IsRetriedAFewTimes_AndDoesNotFail(ChallengeOutcome outcome)
     {
-        Claim(0);
-        var asked = Asked(Pass(4 * _timings.AuditMs, _ => outcome));
-        Assert.InRange(asked.Count, 6, 5 * 3);
+        PushHolding(0);
+        var requests = GetRequests(Advance(4 * _timings.AuditMs, _ => outcome));
+        Assert.InRange(requests.Count, 6, 5 * 3);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
     [Fact]
-    public void Denial_OfWhatIsClaimed_FailsOnlyTheSecondTime()
+    public void DenyingAnAdvertisedSlice_FailsOnlyTheSecondTime()
     {
-        Claim(0);
-        Pass(_timings.AuditConfirmMs / 2, _ => ChallengeOutcome.NotHeld);
+        PushHolding(0);
+        Advance(_timings.AuditConfirmMs / 2, _ => ChallengeOutcome.NotHeld);
         Assert.Empty(_bench.Core.Audits.Failed);
-        Pass(2 * _timings.AuditConfirmMs, _ => ChallengeOutcome.NotHeld);
+        Advance(2 * _timings.AuditConfirmMs, _ => ChallengeOutcome.NotHeld);
         Assert.Single(_bench.Core.Audits.Failed);
     }
 
     [Fact]
-    public void Denial_OfWhatIsTakenBack_IsNoFailure()
+    public void DenyingAWithdrawnSlice_DoesNotFail()
     {
-        Claim(0);
-        Pass(_timings.AuditConfirmMs / 2, _ => ChallengeOutcome.NotHeld);
-        Claim(1);
-        Pass(3 * _timings.AuditConfirmMs, a => a.Copy.Slice == 0 ? ChallengeOutcome.NotHeld : ChallengeOutcome.Proven);
+        PushHolding(0);
+        Advance(_timings.AuditConfirmMs / 2, _ => ChallengeOutcome.NotHeld);
+        PushHolding(1);
+        Advance(
+            3 * _timings.AuditConfirmMs, a => a.Copy.Slice == 0 ? ChallengeOutcome.NotHeld : ChallengeOutcome.Proven);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
     [Fact]
-    public void Restart_OfTheHolder_BringsFourLeavesButNotSoonAgain()
+    public void HolderRestart_TriggersARateLimitedFourLeafAudit()
     {
-        Claim(0);
-        Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
+        PushHolding(0);
+        Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
         _started = 2;
-        var first = Asked(Pass(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
+        var first = GetRequests(Advance(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
         Assert.Single(first, a => a.Leaves == 4);
         _started = 3;
-        var second = Asked(Pass(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
+        var second = GetRequests(Advance(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
         Assert.DoesNotContain(second, a => a.Leaves == 4);
     }
 
     [Fact]
-    public void Report_ComesSoonAfterTheFirstPass_AndFourTimesInAPeriodAtMost()
+    public void Report_FollowsTheFirstPass_ThenAtMostFourPerPeriod()
     {
-        Claim(0, 1, 2, 3);
-        Assert.Single(Reports(Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven)));
-        Assert.InRange(Reports(Pass(4 * _timings.AuditMs, _ => ChallengeOutcome.Proven)).Count, 4, 16);
+        PushHolding(0, 1, 2, 3);
+        Assert.Single(Reports(Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven)));
+        Assert.InRange(Reports(Advance(4 * _timings.AuditMs, _ => ChallengeOutcome.Proven)).Count, 4, 16);
 
         static List<WeightSwarm.Core.Protocol.Records.Record> Reports(IEnumerable<CoreOutput> outputs) =>
             [.. outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(
@@ -205,9 +208,9 @@ public sealed class AuditStateTests
     }
 
     [Fact]
-    public void Remembered_OfAnEarlierRun_KeepsAFailedCopyFailed()
+    public void AuditsRestored_KeepsAFailedCopyFailed()
     {
-        Claim(0);
+        PushHolding(0);
         _bench.Handle(new CoreInput.AuditsRestored([KeyValuePair.Create(
             Copy(0), CopyAudits.None with { FailedMs = _bench.Now.UnixMs, Fails = 1 })]));
         Assert.True(_bench.Core.View!.FailedAudits.ContainsKey(Copy(0)));
@@ -216,14 +219,14 @@ public sealed class AuditStateTests
     [Fact]
     public void Results_DatedInTheFuture_DoNotSuppressAudits()
     {
-        Claim(0, 1);
-        Pass(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven);
+        PushHolding(0, 1);
+        Advance(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven);
         var future = _bench.Now.UnixMs + 365 * TestRecords.Day;
         _bench.Handle(new CoreInput.AuditsRestored([
             KeyValuePair.Create(Copy(0), CopyAudits.None with { PassedMs = future }),
             KeyValuePair.Create(Copy(1), CopyAudits.None with { FailedMs = future, Fails = 1 })]));
 
-        Pass(4 * _timings.AuditMs, _ => ChallengeOutcome.Proven);
+        Advance(4 * _timings.AuditMs, _ => ChallengeOutcome.Proven);
 
         Assert.True(_bench.Core.Audits.Get(Copy(0)).Passes >= 2);
         Assert.Empty(_bench.Core.Audits.Failed);
@@ -234,9 +237,9 @@ public sealed class AuditStateTests
     {
         _bench.Handle(new CoreInput.AuditsRestored([KeyValuePair.Create(
             Copy(1), CopyAudits.None with { PassedMs = _bench.Now.UnixMs + 365 * TestRecords.Day })]));
-        Claim(0);
+        PushHolding(0);
 
-        var report = Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven).OfType<CoreOutput.Persist>()
+        var report = Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven).OfType<CoreOutput.Persist>()
             .Last(output => output.Record.Kind == RecordKind.AuditReport).Record;
 
         Assert.NotEqual(0, AuditReports.GetPassedMs(report, Copy(0), _timings));
@@ -246,20 +249,21 @@ public sealed class AuditStateTests
     [Fact]
     public void Restart_WithAnEarlierClock_IsNoticed()
     {
-        Claim(0);
-        Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
+        PushHolding(0);
+        Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
         _started = 0;
-        Assert.Single(Asked(Pass(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven)), ask => ask.Leaves == 4);
+        Assert.Single(
+            GetRequests(Advance(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven)), request => request.Leaves == 4);
     }
 
     [Fact]
-    public void Ended_WithAnotherNonce_IsIgnored()
+    public void AuditEnded_WithWrongNonce_IsIgnored()
     {
-        Claim(0);
-        var ask = Asked(Pass(2 * _timings.PlanMs))[0];
-        _bench.Handle(new CoreInput.AuditEnded(ask.Copy, new Nonce(5), ChallengeOutcome.Failed, "x"));
+        PushHolding(0);
+        var request = GetRequests(Advance(2 * _timings.PlanMs))[0];
+        _bench.Handle(new CoreInput.AuditEnded(request.Copy, new Nonce(5), ChallengeOutcome.Failed, "x"));
         Assert.Empty(_bench.Core.Audits.Failed);
-        _bench.Handle(new CoreInput.AuditEnded(ask.Copy, ask.Nonce, ChallengeOutcome.Failed, "x"));
+        _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, ChallengeOutcome.Failed, "x"));
         Assert.Single(_bench.Core.Audits.Failed);
     }
 }

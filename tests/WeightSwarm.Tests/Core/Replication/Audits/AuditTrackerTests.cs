@@ -12,114 +12,116 @@ public sealed class AuditTrackerTests
     private static readonly Timings _timings = Timings.Real;
     private static readonly CopyKey _copy = new(SwarmFixture.Id(2), SwarmFixture.Model(0, 4).ModelId, 1);
 
-    private readonly AuditTracker _book = new();
+    private readonly AuditTracker _tracker = new();
 
-    private static AuditContext At(long ms, bool claimed = true, long started = 5, bool storm = false) =>
-        new(Start + ms, claimed, started, storm);
+    private static AuditContext At(long ms, bool claimed = true, long started = 5, bool breakerOpen = false) =>
+        new(Start + ms, claimed, started, breakerOpen);
 
-    private AuditVerdict Enter(ChallengeOutcome outcome, AuditContext moment, int leaves = 1) =>
-        _book.RecordOutcome(_copy, outcome, leaves, moment, _timings, "leaf 3 is another");
+    private AuditVerdict RecordOutcome(ChallengeOutcome outcome, AuditContext context, int leaves = 1) =>
+        _tracker.RecordOutcome(_copy, outcome, leaves, context, _timings, "leaf 3 is another");
 
     [Fact]
-    public void Enter_OneWrongAnswer_TakesTheCreditAtOnce()
+    public void WrongAnswer_RemovesCreditImmediately()
     {
-        Enter(ChallengeOutcome.Proven, At(0));
-        Assert.True(_book.Get(_copy).HasCredit);
-        Assert.Equal(AuditVerdict.Failed, Enter(ChallengeOutcome.Failed, At(1_000)));
-        Assert.False(_book.Get(_copy).HasCredit);
-        Assert.Equal(Start + 1_000, _book.Failed[_copy]);
-        Assert.Equal("leaf 3 is another", _book.Get(_copy).Fault);
+        RecordOutcome(ChallengeOutcome.Proven, At(0));
+        Assert.True(_tracker.Get(_copy).HasCredit);
+        Assert.Equal(AuditVerdict.Failed, RecordOutcome(ChallengeOutcome.Failed, At(1_000)));
+        Assert.False(_tracker.Get(_copy).HasCredit);
+        Assert.Equal(Start + 1_000, _tracker.Failed[_copy]);
+        Assert.Equal("leaf 3 is another", _tracker.Get(_copy).Fault);
     }
 
     [Theory]
     [InlineData(ChallengeOutcome.Offline)]
     [InlineData(ChallengeOutcome.Unknown)]
-    public void Enter_ManyAnswersThatAreNone_TakeNoCredit(ChallengeOutcome outcome)
+    public void InconclusiveAudits_NeverRemoveCredit(ChallengeOutcome outcome)
     {
         for (var day = 0; day < 100; day++)
-            Assert.Equal(AuditVerdict.Inconclusive, Enter(outcome, At(day * _timings.AuditMs)));
-        Assert.Empty(_book.Failed);
-        var audits = _book.Get(_copy);
+            Assert.Equal(AuditVerdict.Inconclusive, RecordOutcome(outcome, At(day * _timings.AuditMs)));
+        Assert.Empty(_tracker.Failed);
+        var audits = _tracker.Get(_copy);
         Assert.Equal(outcome == ChallengeOutcome.Offline ? (100, 0) : (0, 100), (audits.Offline, audits.Unknown));
         Assert.Equal((0L, 0, 0), (audits.PassedMs, audits.Passes, audits.Fails));
     }
 
     [Fact]
-    public void Enter_WhileTheStormBreakerIsOpen_TakesNoCredit()
+    public void Failure_WhileTheBreakerIsOpen_KeepsCredit()
     {
-        Assert.Equal(AuditVerdict.Inconclusive, Enter(ChallengeOutcome.Failed, At(0, storm: true)));
-        Enter(ChallengeOutcome.NotHeld, At(1, storm: true));
-        Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 2, storm: true));
-        Assert.Empty(_book.Failed);
-        Assert.Equal(0, _book.Get(_copy).DeniedMs);
+        Assert.Equal(AuditVerdict.Inconclusive, RecordOutcome(ChallengeOutcome.Failed, At(0, breakerOpen: true)));
+        RecordOutcome(ChallengeOutcome.NotHeld, At(1, breakerOpen: true));
+        RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 2, breakerOpen: true));
+        Assert.Empty(_tracker.Failed);
+        Assert.Equal(0, _tracker.Get(_copy).DeniedMs);
     }
 
     [Fact]
-    public void Enter_StormBreakerOpens_GivesNoCreditBack()
+    public void BreakerOpening_DoesNotRestoreCredit()
     {
-        Enter(ChallengeOutcome.Failed, At(0));
-        Enter(ChallengeOutcome.Offline, At(1, storm: true));
-        Assert.False(_book.Get(_copy).HasCredit);
+        RecordOutcome(ChallengeOutcome.Failed, At(0));
+        RecordOutcome(ChallengeOutcome.Offline, At(1, breakerOpen: true));
+        Assert.False(_tracker.Get(_copy).HasCredit);
     }
 
     [Fact]
-    public void Enter_DeniedTwiceWhileClaimed_Fails()
+    public void TwoDenials_WhileAdvertised_Fail()
     {
-        Assert.Equal(AuditVerdict.Denied, Enter(ChallengeOutcome.NotHeld, At(0)));
-        Assert.True(_book.Get(_copy).HasCredit);
-        Assert.Equal(AuditVerdict.Denied, Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs - 1)));
-        Assert.True(_book.Get(_copy).HasCredit);
-        Assert.Equal(AuditVerdict.Failed, Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs)));
-        Assert.False(_book.Get(_copy).HasCredit);
+        Assert.Equal(AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(0)));
+        Assert.True(_tracker.Get(_copy).HasCredit);
+        Assert.Equal(AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs - 1)));
+        Assert.True(_tracker.Get(_copy).HasCredit);
+        Assert.Equal(AuditVerdict.Failed, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs)));
+        Assert.False(_tracker.Get(_copy).HasCredit);
     }
 
     [Fact]
-    public void Enter_DeniedAndTakenBack_TakesNoCredit()
+    public void Denial_ThenWithdrawal_KeepsCredit()
     {
-        Enter(ChallengeOutcome.NotHeld, At(0));
+        RecordOutcome(ChallengeOutcome.NotHeld, At(0));
         Assert.Equal(
-            AuditVerdict.Inconclusive, Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, claimed: false)));
-        Assert.True(_book.Get(_copy).HasCredit);
+            AuditVerdict.Inconclusive,
+            RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, claimed: false)));
+        Assert.True(_tracker.Get(_copy).HasCredit);
         // If the holder advertises the copy again, the next denial counts as the first.
-        Assert.Equal(AuditVerdict.Denied, Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 1)));
+        Assert.Equal(AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 1)));
     }
 
     [Fact]
-    public void Enter_DeniedAroundARestart_BeginsAgain()
+    public void Restart_BetweenTwoDenials_ResetsTheCount()
     {
-        Enter(ChallengeOutcome.NotHeld, At(0, started: 5));
-        Assert.Equal(AuditVerdict.Denied, Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, started: 6)));
-        Assert.True(_book.Get(_copy).HasCredit);
+        RecordOutcome(ChallengeOutcome.NotHeld, At(0, started: 5));
+        Assert.Equal(
+            AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, started: 6)));
+        Assert.True(_tracker.Get(_copy).HasCredit);
     }
 
     [Fact]
-    public void Enter_ProvenBetweenTwoDenials_BeginsAgain()
+    public void Proof_BetweenTwoDenials_ResetsTheCount()
     {
-        Enter(ChallengeOutcome.NotHeld, At(0));
-        Enter(ChallengeOutcome.Proven, At(1));
-        Assert.Equal(AuditVerdict.Denied, Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs)));
+        RecordOutcome(ChallengeOutcome.NotHeld, At(0));
+        RecordOutcome(ChallengeOutcome.Proven, At(1));
+        Assert.Equal(AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs)));
     }
 
     [Fact]
-    public void Enter_SixteenLeavesInARow_GiveTheCreditBack()
+    public void SixteenLeavesInARow_RestoreCredit()
     {
-        Enter(ChallengeOutcome.Failed, At(0));
-        Assert.Equal(AuditVerdict.Passed, Enter(ChallengeOutcome.Proven, At(1), leaves: 8));
-        Assert.False(_book.Get(_copy).HasCredit);
-        Enter(ChallengeOutcome.Failed, At(2));
-        Assert.Equal(AuditVerdict.Passed, Enter(ChallengeOutcome.Proven, At(3), leaves: 8));
-        Assert.Equal(AuditVerdict.Cleared, Enter(ChallengeOutcome.Proven, At(4), leaves: 8));
-        Assert.True(_book.Get(_copy).HasCredit);
-        Assert.Empty(_book.Failed);
+        RecordOutcome(ChallengeOutcome.Failed, At(0));
+        Assert.Equal(AuditVerdict.Passed, RecordOutcome(ChallengeOutcome.Proven, At(1), leaves: 8));
+        Assert.False(_tracker.Get(_copy).HasCredit);
+        RecordOutcome(ChallengeOutcome.Failed, At(2));
+        Assert.Equal(AuditVerdict.Passed, RecordOutcome(ChallengeOutcome.Proven, At(3), leaves: 8));
+        Assert.Equal(AuditVerdict.Cleared, RecordOutcome(ChallengeOutcome.Proven, At(4), leaves: 8));
+        Assert.True(_tracker.Get(_copy).HasCredit);
+        Assert.Empty(_tracker.Failed);
     }
 
     [Fact]
-    public void Restore_OfAFailedCopy_KeepsItFailed()
+    public void Restore_FailedCopy_StaysFailed()
     {
-        Enter(ChallengeOutcome.Failed, At(7));
+        RecordOutcome(ChallengeOutcome.Failed, At(7));
         var later = new AuditTracker();
-        later.Restore(_copy, _book.Get(_copy));
-        Assert.Equal(_book.Failed, later.Failed);
+        later.Restore(_copy, _tracker.Get(_copy));
+        Assert.Equal(_tracker.Failed, later.Failed);
         later.Forget(_copy);
         Assert.Empty(later.Failed);
     }

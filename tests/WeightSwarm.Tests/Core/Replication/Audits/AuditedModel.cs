@@ -24,7 +24,7 @@ internal sealed class AuditedModel
 
     public AuditedModel()
     {
-        _contents = [.. _files.Select((f, i) => NaiveTorrent.Content(i + 1, f.Bytes))];
+        _contents = [.. _files.Select((f, i) => NaiveTorrent.CreateContent(i + 1, f.Bytes))];
         var (result, bytes) = NaiveTorrent.Build(
             "model", PieceBytes, [.. _files.Select((f, i) => (f.Path, _contents[i]))]);
         Metainfo = result.Metainfo ?? throw new InvalidOperationException(result.Reason);
@@ -57,10 +57,10 @@ internal sealed class AuditedModel
     public SliceLeafMap ByTorrent { get; }
     public SliceLeafMap ByManifest { get; }
 
-    public ReadOnlySpan<byte> ContentOf(int file) => _contents[file];
+    public ReadOnlySpan<byte> GetContent(int file) => _contents[file];
 
     /// <summary>Returns all leaves of a slice, computed by iterating over its pieces.</summary>
-    public List<LeafPosition> LeavesOf(int slice)
+    public List<LeafPosition> GetLeaves(int slice)
     {
         var (first, count) = Entry.GetPieceRange(slice);
         List<LeafPosition> leaves = [];
@@ -75,12 +75,12 @@ internal sealed class AuditedModel
     }
 
     /// <summary>Returns the proof that an honest holder would give.</summary>
-    public LeafProof Prove(LeafPosition place)
+    public LeafProof Prove(LeafPosition position)
     {
-        var file = Metainfo.Files[place.File];
-        var pieceInFile = (int)(place.Leaf / (PieceBytes / NaiveTorrent.Leaf));
-        var piece = _contents[place.File].AsMemory(
+        var file = Metainfo.Files[position.File];
+        var pieceInFile = (int)(position.Leaf / (PieceBytes / NaiveTorrent.Leaf));
+        var piece = _contents[position.File].AsMemory(
             pieceInFile * PieceBytes, (int)Metainfo.GetPieceBytes(file.FirstPiece + pieceInFile));
-        return PossessionProof.Prove(Metainfo, ByTorrent, place, piece);
+        return PossessionProof.Prove(Metainfo, ByTorrent, position, piece);
     }
 }

@@ -8,18 +8,18 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 /// <summary>A failed audit changes only the auditor's own replica count.</summary>
 public sealed class FailedAuditTests
 {
-    private static readonly SwarmFixture _swarm = new SwarmFixture().Wanting(3).Nodes(1, 6)
+    private static readonly SwarmFixture _swarm = new SwarmFixture().WithCopies(3).Nodes(1, 6)
         .With(SwarmFixture.Model(0, 2))
         .Holds(1, 0, 1).Holds(2, 0, 1).Holds(3, 0, 1);
 
     [Fact]
-    public void Count_OfASliceWithAFailedCopy_WantsAnotherInItsPlace()
+    public void Count_WithAFailedCopy_NeedsAReplacement()
     {
-        var view = _swarm.SeenBy(1).Failing((2, 1));
-        Assert.Equal((3, 0), Of(view, 0));
-        Assert.Equal((2, 1), Of(view, 1));
+        var view = _swarm.SeenBy(1).WithFailedAudits((2, 1));
+        Assert.Equal((3, 0), GetDurableAndNeed(view, 0));
+        Assert.Equal((2, 1), GetDurableAndNeed(view, 1));
 
-        static (int, int) Of(SwarmView view, int slice)
+        static (int, int) GetDurableAndNeed(SwarmView view, int slice)
         {
             var count = SliceCounter.Count(view.Models[0], slice, view, SwarmFixture.Now);
             return (count.Durable, count.Need);
@@ -27,9 +27,9 @@ public sealed class FailedAuditTests
     }
 
     [Fact]
-    public void Explain_OfAFailedCopy_SaysSo()
+    public void Explain_FailedCopy_GivesTheReason()
     {
-        var view = _swarm.SeenBy(1).Failing((2, 1));
+        var view = _swarm.SeenBy(1).WithFailedAudits((2, 1));
         var copies = SliceCounter.Explain(view.Models[0], 1, view, SwarmFixture.Now).Copies;
         var verdict = copies.Single(c => c.Node == SwarmFixture.Id(2));
         Assert.Equal((false, "not counted: failed an audit 90 s ago"), (verdict.Counted, verdict.Reason));
@@ -38,15 +38,15 @@ public sealed class FailedAuditTests
     [Fact]
     public void Plan_AllOtherCopiesFailed_HasNoSourceForTheSlice()
     {
-        var view = _swarm.SeenBy(4).Failing((1, 1), (2, 1), (3, 1));
-        var plan = new Planner().Plan(view, SwarmFixture.Own(), SwarmFixture.Now);
+        var view = _swarm.SeenBy(4).WithFailedAudits((1, 1), (2, 1), (3, 1));
+        var plan = new Planner().Plan(view, SwarmFixture.CreateSituation(), SwarmFixture.Now);
         Assert.Contains("no source", plan.Steps.Single(s => s.Slice == 1).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void HealthReport_WithAFailedCopy_CountsItNot()
+    public void HealthReport_ExcludesAFailedCopy()
     {
-        var health = HealthReport.FromView(_swarm.SeenBy(1).Failing((2, 1)), SwarmFixture.Now).Models[0];
+        var health = HealthReport.FromView(_swarm.SeenBy(1).WithFailedAudits((2, 1)), SwarmFixture.Now).Models[0];
         Assert.Equal((2, 1, 1), (health.Counted, health.WorstSlice, health.SlicesBelowTarget));
     }
 }

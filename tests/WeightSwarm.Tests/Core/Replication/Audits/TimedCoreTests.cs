@@ -36,15 +36,15 @@ public sealed class TimedCoreTests
     {
         _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
-        _bench.Handle(new CoreInput.Publish(TestRecords.Of(TestRecords.Founder, RecordKind.Entry,
+        _bench.Handle(new CoreInput.Publish(TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Entry,
             _entry.ModelId.ToArray(), RecordBodies.MapEntry(_entry), 400L * 86_400_000)));
-        _session = _bench.Linked(Peer);
+        _session = _bench.OpenLink(Peer);
         _bench.Handle(new CoreInput.SlicesHeld(_entry.ModelId, SliceSet.Create([0, 1]), true));
     }
 
     private CopyKey Copy(int slice) => new(new SimKey(7, Peer).Id, _entry.ModelId, slice);
 
-    private void Say(RecordKind kind, byte[] subject, IMessage body) =>
+    private void PushRecord(RecordKind kind, byte[] subject, IMessage body) =>
         _bench.Frame(_session, CoreBench.Push(EnvelopeCodec.Write(
             new SimKey(7, Peer), TestRecords.Network, kind, subject, body,
             _seq = Math.Max(_seq + 1, (ulong)_bench.Now.UnixMs), _bench.Now.UnixMs, 30_000)));
@@ -52,15 +52,15 @@ public sealed class TimedCoreTests
     /// <summary>
     /// Advances time while the peer stays online and holds slice 0. Challenges end with the given outcomes.
     /// </summary>
-    private List<CoreOutput> Pass(long ms, TimedOutcome timed, ChallengeOutcome audit)
+    private List<CoreOutput> Advance(long ms, TimedOutcome timed, ChallengeOutcome audit)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
         {
             if (passed % 5_000 == 0)
             {
-                Say(RecordKind.Node, [], new V1.Node { FreeBytes = 1, StartedMs = 1 });
-                Say(RecordKind.Holding, _entry.ModelId.ToArray(), new V1.Holding
+                PushRecord(RecordKind.Node, [], new V1.Node { FreeBytes = 1, StartedMs = 1 });
+                PushRecord(RecordKind.Holding, _entry.ModelId.ToArray(), new V1.Holding
                 {
                     Verified = ByteString.CopyFrom(SliceSet.Create([0]).ToBitmap()),
                 });
@@ -72,10 +72,11 @@ public sealed class TimedCoreTests
                 {
                     Pong = new V1.Pong { Nonce = ping.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
                 });
-            foreach (var ask in outputs.OfType<CoreOutput.RequestTimedHash>())
-                all.AddRange(_bench.Handle(new CoreInput.TimedEnded(ask.Copy, ask.Nonce, timed)));
-            foreach (var ask in outputs.OfType<CoreOutput.RequestAudit>())
-                all.AddRange(_bench.Handle(new CoreInput.AuditEnded(ask.Copy, ask.Nonce, audit, "other bytes")));
+            foreach (var request in outputs.OfType<CoreOutput.RequestTimedHash>())
+                all.AddRange(_bench.Handle(new CoreInput.TimedEnded(request.Copy, request.Nonce, timed)));
+            foreach (var request in outputs.OfType<CoreOutput.RequestAudit>())
+                all.AddRange(
+                    _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, audit, "other bytes")));
         }
         return all;
     }
@@ -85,23 +86,26 @@ public sealed class TimedCoreTests
     [InlineData(TimedOutcome.Slow)]
     [InlineData(TimedOutcome.NotHeld)]
     [InlineData(TimedOutcome.Unknown)]
-    public void Ended_WithoutOtherBytes_AsksForNoLeaves(TimedOutcome outcome)
+    public void TimedChallenge_WithoutAMismatch_TriggersNoFullAudit(TimedOutcome outcome)
     {
-        var outputs = Pass(2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, ChallengeOutcome.Proven);
-        var asked = outputs.OfType<CoreOutput.RequestTimedHash>().ToList();
-        Assert.InRange(asked.Count, 1, 2);
-        Assert.All(asked, ask => Assert.Equal(Copy(0), ask.Copy));
-        Assert.DoesNotContain(outputs.OfType<CoreOutput.RequestAudit>(), ask => ask.Leaves == LeafDraw.MaxLeaves);
+        var outputs = Advance(
+            2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, ChallengeOutcome.Proven);
+        var requests = outputs.OfType<CoreOutput.RequestTimedHash>().ToList();
+        Assert.InRange(requests.Count, 1, 2);
+        Assert.All(requests, request => Assert.Equal(Copy(0), request.Copy));
+        Assert.DoesNotContain(
+            outputs.OfType<CoreOutput.RequestAudit>(), request => request.Leaves == LeafDraw.MaxLeaves);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
     [Fact]
-    public void Ended_WithAnotherHash_IsSettledByLeaves()
+    public void TimedChallenge_WithWrongHash_IsResolvedByAnAudit()
     {
-        var outputs = Pass(
+        var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedOutcome.Different, ChallengeOutcome.Proven);
         Assert.NotEmpty(outputs.OfType<CoreOutput.RequestTimedHash>());
-        Assert.InRange(outputs.OfType<CoreOutput.RequestAudit>().Count(ask => ask.Leaves == LeafDraw.MaxLeaves), 2, 4);
+        Assert.InRange(
+            outputs.OfType<CoreOutput.RequestAudit>().Count(request => request.Leaves == LeafDraw.MaxLeaves), 2, 4);
         Assert.Empty(_bench.Core.Audits.Failed);
         Assert.True(_bench.Core.TimedHashes.Get(Copy(0)).Different > 0);
     }

@@ -31,19 +31,19 @@ public sealed class ReleaseRuleTests
 
     private Release Announced(ReleaseFacts facts, ReleaseReason reason = ReleaseReason.Drain)
     {
-        var (release, act) = _rule.Advance(Wanted(reason), facts, _start);
-        Assert.Equal(ReleaseAction.Announce, act);
+        var (release, action) = _rule.Advance(Wanted(reason), facts, _start);
+        Assert.Equal(ReleaseAction.Announce, action);
         return release;
     }
 
     private Release Collecting(ReleaseFacts facts, ReleaseReason reason = ReleaseReason.Drain)
     {
-        var (release, act) = _rule.Advance(Announced(facts, reason), facts, _start.Plus(_timings.ReleaseWaitMs));
-        Assert.Equal(ReleaseAction.Challenge, act);
+        var (release, action) = _rule.Advance(Announced(facts, reason), facts, _start.Plus(_timings.ReleaseWaitMs));
+        Assert.Equal(ReleaseAction.Challenge, action);
         return release;
     }
 
-    private static Release Proven(Release release, params int[] nodes) => nodes.Aggregate(release, (r, node) =>
+    private static Release WithProofs(Release release, params int[] nodes) => nodes.Aggregate(release, (r, node) =>
         ReleaseRule.RecordProof(r, SwarmFixture.Id(node), ChallengeOutcome.Proven, ticketMs: 0));
 
     private ReleaseStep Decide(Release release, ReleaseFacts facts, long afterMs = 1) =>
@@ -52,8 +52,8 @@ public sealed class ReleaseRuleTests
     [Fact]
     public void Waiting_TooFewCopiesElsewhere_Waits()
     {
-        var (release, act) = _rule.Advance(Wanted(), Facts(2), _start);
-        Assert.Equal((ReleaseAction.None, ReleasePhase.Waiting), (act, release.Phase));
+        var (release, action) = _rule.Advance(Wanted(), Facts(2), _start);
+        Assert.Equal((ReleaseAction.None, ReleasePhase.Waiting), (action, release.Phase));
         Assert.Equal("waiting for copies elsewhere: 2 of 3 seen", release.StatusText);
     }
 
@@ -80,14 +80,15 @@ public sealed class ReleaseRuleTests
         ReleaseAction.None, _rule.Advance(Wanted(), Facts(3, Ticket(2, 900)), _start).Action);
 
     [Fact]
-    public void Waiting_OthersOfItsOwnAreOut_Waits() => Assert.Equal(
+    public void Waiting_OtherOwnReleasesInProgress_Waits() => Assert.Equal(
         ReleaseAction.None, _rule.Advance(Wanted(), Facts(3) with { MayAnnounce = false }, _start).Action);
 
     [Fact]
-    public void Waiting_ForbiddenOrCutOff_Waits()
+    public void Waiting_BlockedOrCutOff_Waits()
     {
-        var (release, act) = _rule.Advance(Wanted(), Facts(3) with { BlockedReason = "the breaker is open" }, _start);
-        Assert.Equal((ReleaseAction.None, "the breaker is open"), (act, release.StatusText));
+        var (release, action) =
+            _rule.Advance(Wanted(), Facts(3) with { BlockedReason = "the breaker is open" }, _start);
+        Assert.Equal((ReleaseAction.None, "the breaker is open"), (action, release.StatusText));
         Assert.Equal(
             ReleaseAction.None, _rule.Advance(Wanted(), Facts(3) with { MonitorsUnreachable = true }, _start).Action);
     }
@@ -105,11 +106,11 @@ public sealed class ReleaseRuleTests
     }
 
     [Fact]
-    public void Announced_WaitIsOver_AsksEveryCountingHolder()
+    public void Announced_WaitIsOver_ChallengesEveryCountedHolder()
     {
         var facts = Facts(5);
         facts = facts with { Holders = facts.Holders.SetItem(0, facts.Holders[0] with { Counts = false }) };
-        Assert.Equal([3, 4, 5, 6], Collecting(facts).Challenged.Select(NumberOf));
+        Assert.Equal([3, 4, 5, 6], Collecting(facts).Challenged.Select(GetNodeNumber));
     }
 
     [Theory]
@@ -117,10 +118,10 @@ public sealed class ReleaseRuleTests
     [InlineData("monitors")]
     [InlineData("neighbours")]
     [InlineData("unwanted")]
-    public void Announced_GroundGone_WithdrawsAndBacksOff(string what)
+    public void Announced_PreconditionLost_WithdrawsAndBacksOff(string scenario)
     {
         var release = Announced(Facts(3));
-        var facts = what switch
+        var facts = scenario switch
         {
             "forbidden" => Facts(3) with { BlockedReason = "the breaker is open" },
             "monitors" => Facts(3) with { MonitorsUnreachable = true },
@@ -128,13 +129,13 @@ public sealed class ReleaseRuleTests
             _ => Facts(3) with { Wanted = false },
         };
         var now = _start.Plus(1000);
-        var (next, act) = _rule.Advance(release, facts, now);
-        Assert.Equal((ReleaseAction.Withdraw, ReleasePhase.BackingOff), (act, next.Phase));
+        var (next, action) = _rule.Advance(release, facts, now);
+        Assert.Equal((ReleaseAction.Withdraw, ReleasePhase.BackingOff), (action, next.Phase));
         Assert.InRange(next.DueMs - now.MonotonicMs, _timings.ReleaseBackoffMs, 2 * _timings.ReleaseBackoffMs - 1);
     }
 
     [Fact]
-    public void Announced_HalfOfTheNeighboursLeft_GoesOn() => Assert.Equal(ReleaseAction.None,
+    public void Announced_HalfOfTheNeighboursRemain_Continues() => Assert.Equal(ReleaseAction.None,
         _rule.Advance(Announced(Facts(3)), Facts(3) with { Neighbours = 3 }, _start.Plus(1000)).Action);
 
     [Fact]
@@ -148,21 +149,21 @@ public sealed class ReleaseRuleTests
     }
 
     [Fact]
-    public void Announced_EveryOtherHolderHasASmallerTicket_WithdrawsUnasked()
+    public void Announced_EveryOtherHolderHasASmallerTicket_WithdrawsWithoutChallenging()
     {
         var facts = Facts(3, Ticket(2, -1), Ticket(3, -2), Ticket(4, -3));
-        var (release, act) = _rule.Advance(Announced(Facts(3)), facts, _start.Plus(_timings.ReleaseWaitMs));
+        var (release, action) = _rule.Advance(Announced(Facts(3)), facts, _start.Plus(_timings.ReleaseWaitMs));
         Assert.Equal(
-            (ReleaseAction.Withdraw, "only 0 of 3 copies elsewhere could be proven"), (act, release.StatusText));
+            (ReleaseAction.Withdraw, "only 0 of 3 copies elsewhere could be proven"), (action, release.StatusText));
     }
 
     [Fact]
-    public void Collecting_EnoughProven_GivesUpWithoutWaitingForTheRest()
+    public void Collecting_EnoughProven_CompletesWithoutWaitingForTheRest()
     {
         var facts = Facts(4);
-        var release = Proven(Collecting(facts), 2, 3);
+        var release = WithProofs(Collecting(facts), 2, 3);
         Assert.Equal(ReleaseAction.None, Decide(release, facts).Action);
-        Assert.Equal(ReleaseAction.Complete, Decide(Proven(release, 5), facts).Action);
+        Assert.Equal(ReleaseAction.Complete, Decide(WithProofs(release, 5), facts).Action);
     }
 
     [Theory]
@@ -173,25 +174,25 @@ public sealed class ReleaseRuleTests
     public void Collecting_AnythingButProven_DoesNotCount(ChallengeOutcome outcome)
     {
         var facts = Facts(3);
-        var release = Proven(Collecting(facts), 2, 3);
+        var release = WithProofs(Collecting(facts), 2, 3);
         release = ReleaseRule.RecordProof(release, SwarmFixture.Id(4), outcome, ticketMs: 0);
         Assert.Equal(ReleaseAction.Withdraw, Decide(release, facts).Action);
     }
 
     [Fact]
-    public void Collecting_TimeIsOver_Withdraws()
+    public void Collecting_TimedOut_Withdraws()
     {
         var facts = Facts(3);
-        var release = Proven(Collecting(facts), 2, 3);
+        var release = WithProofs(Collecting(facts), 2, 3);
         Assert.Equal(ReleaseAction.None, Decide(release, facts, _timings.ProofValidityMs - 1).Action);
         Assert.Equal(ReleaseAction.Withdraw, Decide(release, facts, _timings.ProofValidityMs).Action);
     }
 
     [Fact]
-    public void Collecting_ReceiptsTooOldWhenLookedAt_Withdraws()
+    public void Collecting_ProofsExpired_Withdraws()
     {
         var facts = Facts(3);
-        var release = Proven(Collecting(facts), 2, 3, 4);
+        var release = WithProofs(Collecting(facts), 2, 3, 4);
         Assert.Equal(ReleaseAction.Complete, Decide(release, facts, _timings.ProofValidityMs).Action);
         Assert.Equal(ReleaseAction.Withdraw, Decide(release, facts, _timings.ProofValidityMs + 1).Action);
     }
@@ -200,7 +201,7 @@ public sealed class ReleaseRuleTests
     public void Collecting_HolderWithSmallerTicketByGossip_IsExcludedThoughItProved()
     {
         var facts = Facts(3);
-        var release = Proven(Collecting(facts), 2, 3, 4);
+        var release = WithProofs(Collecting(facts), 2, 3, 4);
         Assert.Equal(ReleaseAction.Withdraw, Decide(release, Facts(3, Ticket(4, -1))).Action);
         Assert.Equal(ReleaseAction.Complete, Decide(release, Facts(3, Ticket(4, +1))).Action);
     }
@@ -209,7 +210,7 @@ public sealed class ReleaseRuleTests
     public void Collecting_HolderWithSmallerTicketByItsAnswer_IsExcluded()
     {
         var facts = Facts(3);
-        var release = Proven(Collecting(facts), 2, 3);
+        var release = WithProofs(Collecting(facts), 2, 3);
         var smaller = ReleaseRule.RecordProof(release, SwarmFixture.Id(4), ChallengeOutcome.Proven, _start.UnixMs - 1);
         Assert.Equal(ReleaseAction.Withdraw, Decide(smaller, facts).Action);
         var larger = ReleaseRule.RecordProof(release, SwarmFixture.Id(4), ChallengeOutcome.Proven, _start.UnixMs + 1);
@@ -222,14 +223,14 @@ public sealed class ReleaseRuleTests
         var seen = _rule.Advance(Announced(Facts(3)), Facts(3, Ticket(4, -1)), _start.Plus(1000)).Release;
         var asking = _rule.Advance(seen, Facts(3), _start.Plus(_timings.ReleaseWaitMs)).Release;
         Assert.DoesNotContain(SwarmFixture.Id(4), asking.Challenged);
-        Assert.Equal(ReleaseAction.Withdraw, Decide(Proven(asking, 2, 3), Facts(3)).Action);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(WithProofs(asking, 2, 3), Facts(3)).Action);
     }
 
     [Fact]
     public void Collecting_EqualTimes_AreOrderedByNode()
     {
         var facts = Facts(3);
-        var release = Proven(Collecting(facts), 2, 3, 4);
+        var release = WithProofs(Collecting(facts), 2, 3, 4);
         // This node has the smallest id, so the other node's ticket is larger.
         Assert.Equal(ReleaseAction.Complete, Decide(release, Facts(3, Ticket(4, 0))).Action);
         Assert.Equal(ReleaseAction.Withdraw, Decide(release, Facts(3, Ticket(0, 0), Ticket(4, -1))).Action);
@@ -244,11 +245,11 @@ public sealed class ReleaseRuleTests
             Holders = [.. facts.Holders.Select((h, i) => h with { Domains = i < 2 ? ["site attic"] : ["site barn"] })],
         };
         var release = Collecting(Facts(3));
-        Assert.Equal(ReleaseAction.Withdraw, Decide(Proven(release, 2, 3, 4), facts).Action);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(WithProofs(release, 2, 3, 4), facts).Action);
     }
 
     [Fact]
-    public void Receive_UnaskedOrAnsweredTwice_ChangesNothing()
+    public void RecordProof_UnsolicitedOrRepeated_IsIgnored()
     {
         var release = Collecting(Facts(3));
         Assert.Same(release, ReleaseRule.RecordProof(release, SwarmFixture.Id(9), ChallengeOutcome.Proven, 0));
@@ -259,13 +260,13 @@ public sealed class ReleaseRuleTests
     }
 
     [Fact]
-    public void BackingOff_TriesAgainWithANewTicketAndNoOldReceipts()
+    public void BackingOff_RetriesWithANewTicketAndNoOldProofs()
     {
-        var withdrawn = Decide(Proven(Collecting(Facts(3)), 2, 3), Facts(3), _timings.ProofValidityMs).Release;
+        var withdrawn = Decide(WithProofs(Collecting(Facts(3)), 2, 3), Facts(3), _timings.ProofValidityMs).Release;
         var due = _start.Plus(withdrawn.DueMs - _start.MonotonicMs);
         Assert.Equal(ReleaseAction.None, _rule.Advance(withdrawn, Facts(3), due.Plus(-1)).Action);
-        var (again, act) = _rule.Advance(withdrawn, Facts(3), due);
-        Assert.Equal((ReleaseAction.Announce, due.UnixMs), (act, again.Ticket.IssuedMs));
+        var (again, action) = _rule.Advance(withdrawn, Facts(3), due);
+        Assert.Equal((ReleaseAction.Announce, due.UnixMs), (action, again.Ticket.IssuedMs));
         Assert.Empty(again.Proofs);
     }
 
@@ -274,7 +275,7 @@ public sealed class ReleaseRuleTests
     [InlineData(ReleasePhase.Announced)]
     [InlineData(ReleasePhase.Collecting)]
     [InlineData(ReleasePhase.BackingOff)]
-    public void Deadline_Passed_OwnerWinsInEveryPhase(ReleasePhase phase)
+    public void DeadlinePassed_CompletesUnprovenInEveryPhase(ReleasePhase phase)
     {
         var facts = Facts(
             0) with { DeadlinePassed = true, BlockedReason = "the breaker is open", MonitorsUnreachable = true };
@@ -284,6 +285,6 @@ public sealed class ReleaseRuleTests
             _rule.Advance(Wanted() with { Phase = phase }, facts with { Wanted = false }, _start).Action);
     }
 
-    private static int NumberOf(WeightSwarm.Core.Common.Identity.NodeId id) =>
+    private static int GetNodeNumber(WeightSwarm.Core.Common.Identity.NodeId id) =>
         Enumerable.Range(0, 100).First(n => SwarmFixture.Id(n) == id);
 }

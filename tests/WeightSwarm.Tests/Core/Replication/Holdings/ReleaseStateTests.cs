@@ -28,21 +28,21 @@ public sealed class ReleaseStateTests
     private Hash256 Model => _entry.ModelId;
 
     /// <summary>Starts with all four slices on this node and on the given peers.</summary>
-    private void Begin(params int[] peers)
+    private void Start(params int[] peers)
     {
         _bench.Handle(new CoreInput.SlicesHeld(Model, SliceSet.All(4), InPlace: false));
         _bench.Handle(new CoreInput.StartupLoadCompleted());
-        Meet(peers);
+        ConnectHolders(peers);
     }
 
     /// <summary>Connects the given peers, each holding all four slices.</summary>
-    private void Meet(params int[] peers)
+    private void ConnectHolders(params int[] peers)
     {
         _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
         foreach (var peer in peers)
         {
-            _peers[peer] = _bench.Linked(peer);
-            Say(peer, RecordKind.Node, [], new V1.Node
+            _peers[peer] = _bench.OpenLink(peer);
+            PushRecord(peer, RecordKind.Node, [], new V1.Node
             {
                 FreeBytes = 1,
                 Endpoints =
@@ -54,21 +54,21 @@ public sealed class ReleaseStateTests
                     },
                 },
             });
-            Say(peer, RecordKind.Holding, Model.ToArray(), new V1.Holding
+            PushRecord(peer, RecordKind.Holding, Model.ToArray(), new V1.Holding
             {
                 Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(4).ToBitmap()),
             });
         }
-        Pass(_timings.StartupQuietMs + 200);
+        Advance(_timings.StartupQuietMs + 200);
     }
 
-    private void Say(int peer, RecordKind kind, byte[] subject, Google.Protobuf.IMessage body) =>
+    private void PushRecord(int peer, RecordKind kind, byte[] subject, Google.Protobuf.IMessage body) =>
         _bench.Frame(_peers[peer], CoreBench.Push(EnvelopeCodec.Write(
             new SimKey(7, peer), TestRecords.Network, kind, subject, body, (ulong)_bench.Now.UnixMs, _bench.Now.UnixMs,
             30_000)));
 
     /// <summary>Advances time while the peers answer every ping.</summary>
-    private List<CoreOutput> Pass(long ms)
+    private List<CoreOutput> Advance(long ms)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -90,10 +90,10 @@ public sealed class ReleaseStateTests
             ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Model, SliceSet.All(4)))]));
 
     private List<CoreOutput> Answer(IEnumerable<CoreOutput> outputs, ChallengeOutcome outcome) =>
-        [.. outputs.OfType<CoreOutput.RequestProof>().SelectMany(ask => _bench.Handle(new CoreInput.ProofEnded(
-            ask.Holder, ask.Model, ask.Slice, ask.Nonce, outcome, 0)))];
+        [.. outputs.OfType<CoreOutput.RequestProof>().SelectMany(request => _bench.Handle(new CoreInput.ProofEnded(
+            request.Holder, request.Model, request.Slice, request.Nonce, outcome, 0)))];
 
-    private static List<Record> Kept(IEnumerable<CoreOutput> outputs, RecordKind kind) =>
+    private static List<Record> GetOwnPersisted(IEnumerable<CoreOutput> outputs, RecordKind kind) =>
         [.. outputs.OfType<CoreOutput.Persist>().Select(p => p.Record)
             .Where(r => r.Kind == kind && r.Author == TestRecords.Alice.Id)];
 
@@ -101,23 +101,23 @@ public sealed class ReleaseStateTests
     /// Otherwise a slice on a slow disk would be fetched again before it is reported, and the existing copy forgotten.
     /// </summary>
     [Fact]
-    public void Fetch_BeforeAllOfEarlierRunsIsTakenUp_Waits()
+    public void Fetch_WaitsForTheStartupLoad()
     {
-        Meet(2);
+        ConnectHolders(2);
         _bench.Handle(new CoreInput.CapacityChanged(1L << 40, 1L << 40, 1L << 40));
-        Assert.Empty(Pass(5 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetch>());
+        Assert.Empty(Advance(5 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetch>());
         _bench.Handle(new CoreInput.StartupLoadCompleted());
-        var fetched = Pass(4 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetch>();
+        var fetched = Advance(4 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetch>();
         Assert.Equal([0, 1, 2, 3], fetched.Select(fetch => fetch.Slice).Distinct().Order());
     }
 
     [Fact]
-    public void Drain_OthersProveTheirCopies_HoldingGoesOutBeforeTheDataMoves()
+    public void Drain_OthersProveTheirCopies_PublishesTheHoldingBeforeMovingData()
     {
-        Begin(2, 3);
+        Start(2, 3);
         Demand();
-        var outputs = Pass(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
-        Assert.Equal(4, Kept(outputs, RecordKind.ReleaseIntent).Count);
+        var outputs = Advance(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
+        Assert.Equal(4, GetOwnPersisted(outputs, RecordKind.ReleaseIntent).Count);
         Assert.Equal(8, outputs.OfType<CoreOutput.RequestProof>().Count());
         Assert.Equal(8, outputs.OfType<CoreOutput.RequestProof>().Select(a => a.Nonce).Distinct().Count());
 
@@ -126,9 +126,9 @@ public sealed class ReleaseStateTests
         Assert.All(after.OfType<CoreOutput.MoveToTrash>(), m => Assert.Equal((2, false), (m.CopiesLeft, m.Unproven)));
         foreach (var move in after.OfType<CoreOutput.MoveToTrash>())
         {
-            var said = after.Take(after.IndexOf(move)).OfType<CoreOutput.Persist>()
+            var lastHolding = after.Take(after.IndexOf(move)).OfType<CoreOutput.Persist>()
                 .Last(p => p.Record.Kind == RecordKind.Holding);
-            var body = RecordBodies.ReadHolding(said.Record);
+            var body = RecordBodies.ReadHolding(lastHolding.Record);
             Assert.False(SliceSet.FromBitmap(body.Verified.Span, 4).Contains(move.Slice));
             Assert.True(SliceSet.FromBitmap(body.Trash.Span, 4).Contains(move.Slice));
         }
@@ -140,87 +140,90 @@ public sealed class ReleaseStateTests
     [Fact]
     public void Drain_NobodyProves_WithdrawsAndKeepsEverything()
     {
-        Begin(2, 3);
+        Start(2, 3);
         Demand();
-        var outputs = Pass(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
+        var outputs = Advance(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
         var after = Answer(outputs, ChallengeOutcome.Failed);
         Assert.Empty(after.OfType<CoreOutput.MoveToTrash>());
-        Assert.Equal(4, Kept(after, RecordKind.ReleaseIntent).Count(r => RecordBodies.ReadReleaseIntent(r).Cancelled));
+        Assert.Equal(4, GetOwnPersisted(after, RecordKind.ReleaseIntent)
+            .Count(r => RecordBodies.ReadReleaseIntent(r).Cancelled));
         Assert.All(_bench.Core.Releases, r => Assert.Equal(ReleasePhase.BackingOff, r.Phase));
         Assert.Equal(4, _bench.Core.Held[Model].Count);
     }
 
     [Fact]
-    public void Drain_ReceiptForAnotherNonce_IsIgnored()
+    public void Drain_ProofWithWrongNonce_IsIgnored()
     {
-        Begin(2, 3);
+        Start(2, 3);
         Demand();
-        var outputs = Pass(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
-        foreach (var ask in outputs.OfType<CoreOutput.RequestProof>())
+        var outputs = Advance(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
+        foreach (var request in outputs.OfType<CoreOutput.RequestProof>())
             Assert.Empty(_bench.Handle(new CoreInput.ProofEnded(
-                ask.Holder, ask.Model, ask.Slice, new Nonce(ask.Nonce.Value + 1), ChallengeOutcome.Proven, 0)));
+                request.Holder, request.Model, request.Slice, new Nonce(request.Nonce.Value + 1),
+                ChallengeOutcome.Proven, 0)));
         Assert.Equal(4, _bench.Core.Held[Model].Count);
     }
 
     [Fact]
-    public void Drain_TooFewCopiesElsewhere_SaysSoAndAsksTheOthersForMore()
+    public void Drain_TooFewCopiesElsewhere_WaitsAndMarksSlicesAsReleasing()
     {
-        Begin(2);
+        Start(2);
         Demand();
-        var outputs = Pass(2_000);
-        Assert.Empty(Kept(outputs, RecordKind.ReleaseIntent));
-        var holding = RecordBodies.ReadHolding(Kept(outputs, RecordKind.Holding)[^1]);
+        var outputs = Advance(2_000);
+        Assert.Empty(GetOwnPersisted(outputs, RecordKind.ReleaseIntent));
+        var holding = RecordBodies.ReadHolding(GetOwnPersisted(outputs, RecordKind.Holding)[^1]);
         Assert.Equal(SliceSet.All(4), SliceSet.FromBitmap(holding.Releasing.Span, 4));
         Assert.All(_bench.Core.Releases, r => Assert.Equal("waiting for copies elsewhere: 1 of 2 seen", r.StatusText));
     }
 
     [Fact]
-    public void Demand_ForFewBytes_TakesAsFewSlicesAsThatAndStaysWithThem()
+    public void Demand_ForFewBytes_SelectsAMinimalStableSetOfSlices()
     {
-        Begin(2);
+        Start(2);
         Demand(bytes: _entry.GetSliceBytes(0) + 1);
-        Pass(1_500);
+        Advance(1_500);
         var chosen = _bench.Core.Releases.Select(r => r.Slice).ToList();
         Assert.Equal(2, chosen.Count);
-        Pass(3_000);
+        Advance(3_000);
         Assert.Equal(chosen, _bench.Core.Releases.Select(r => r.Slice));
         _bench.Handle(new CoreInput.ReleaseDemanded([]));
-        Pass(1_500);
+        Advance(1_500);
         Assert.Empty(_bench.Core.Releases);
     }
 
     [Fact]
-    public void Deadline_Passed_GoesWithoutReceiptsAndSaysWhatItCosts()
+    public void Deadline_Passed_ReleasesUnprovenAndReportsCopiesLeft()
     {
-        Begin(2);
+        Start(2);
         Demand(deadlineUnixMs: _bench.Now.UnixMs + 4_000);
-        Assert.Empty(Pass(3_500).OfType<CoreOutput.MoveToTrash>());
-        var outputs = Pass(2_000);
+        Assert.Empty(Advance(3_500).OfType<CoreOutput.MoveToTrash>());
+        var outputs = Advance(2_000);
         Assert.Equal(4, outputs.OfType<CoreOutput.MoveToTrash>().Count(m => m.Unproven && m.CopiesLeft == 1));
-        var intents = Kept(outputs, RecordKind.ReleaseIntent).Select(RecordBodies.ReadReleaseIntent).ToList();
+        var intents = GetOwnPersisted(outputs, RecordKind.ReleaseIntent).Select(RecordBodies.ReadReleaseIntent)
+            .ToList();
         Assert.All(intents, i => Assert.Equal((true, 1u, "drain"), (i.Unproven, i.CopiesLeft, i.Reason)));
         Assert.Equal(4, intents.Count);
     }
 
     [Fact]
-    public void Deadline_ClockWasSet_HasNotPassed()
+    public void Deadline_IsNotTriggeredByAClockJump()
     {
-        Begin(2);
+        Start(2);
         Demand(deadlineUnixMs: _bench.Now.UnixMs + 3_600_000);
-        Pass(1_500);
+        Advance(1_500);
         _bench.SetClock(_bench.Now.UnixMs + 10 * 3_600_000);
-        Assert.Empty(Pass(2_000).OfType<CoreOutput.MoveToTrash>());
+        Assert.Empty(Advance(2_000).OfType<CoreOutput.MoveToTrash>());
         Assert.NotNull(_bench.Core.ClockSuspectReason);
     }
 
     [Fact]
-    public void Restart_IntentOfAnEarlierRun_IsTakenBack()
+    public void Restart_CancelsIntentsFromAnEarlierRun()
     {
         var intent = EnvelopeCodec.Write(
             TestRecords.Alice, TestRecords.Network, RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(Model, 2),
             new V1.ReleaseIntent { TicketMs = 5 }, 1, _bench.Now.UnixMs, 20_000);
         _bench.Handle(new CoreInput.RecordsRestored([intent.Bytes]));
-        Begin(2, 3);
+        Start(2, 3);
         Assert.DoesNotContain(_bench.Core.Records, r =>
             r.Kind == RecordKind.ReleaseIntent && !RecordBodies.ReadReleaseIntent(r).Cancelled);
     }
@@ -228,18 +231,19 @@ public sealed class ReleaseStateTests
     [Fact]
     public void InPlace_OwnersFiles_AreNeverReleased()
     {
-        Begin(2, 3);
+        Start(2, 3);
         _bench.Handle(new CoreInput.SlicesHeld(Model, SliceSet.All(4), InPlace: true));
         Demand(deadlineUnixMs: _bench.Now.UnixMs);
-        Assert.Empty(Pass(8_000).OfType<CoreOutput.MoveToTrash>());
+        Assert.Empty(Advance(8_000).OfType<CoreOutput.MoveToTrash>());
     }
 
     [Fact]
-    public void Trim_MoreThanTheMarginForLongEnough_ReleasesOnlyWithItsOwnTurn()
+    public void Trim_LastingSurplus_AnnouncesButKeepsDataWithoutProofs()
     {
-        Begin(2, 3, 4, 5);
-        var outputs = Pass(_timings.EntrySettleMs + _timings.SurplusMs + 8_000);
-        var intents = Kept(outputs, RecordKind.ReleaseIntent).Where(r => !RecordBodies.ReadReleaseIntent(r).Cancelled);
+        Start(2, 3, 4, 5);
+        var outputs = Advance(_timings.EntrySettleMs + _timings.SurplusMs + 8_000);
+        var intents = GetOwnPersisted(outputs, RecordKind.ReleaseIntent)
+            .Where(r => !RecordBodies.ReadReleaseIntent(r).Cancelled);
         Assert.Equal([0, 1, 2, 3], intents.Select(RecordBodies.GetSlice).Distinct().Order());
         Assert.Empty(outputs.OfType<CoreOutput.MoveToTrash>());
         // The other holders give no proofs, so the node keeps everything.
@@ -247,38 +251,39 @@ public sealed class ReleaseStateTests
     }
 
     [Fact]
-    public void Trim_OfAModelThatIsGoneFromItsOrigin_IsFrozen_UntilItIsBack()
+    public void Trim_IsSuspended_WhileTheOriginIsGone()
     {
-        Begin(2, 3, 4, 5, 6, 7);
+        Start(2, 3, 4, 5, 6, 7);
         _bench.Handle(new CoreInput.OriginSeen(Model, new OriginFinding(OriginState.Gone, "", 1, 1)));
-        Assert.Empty(Kept(Pass(_timings.EntrySettleMs + _timings.SurplusMs + 8_000), RecordKind.ReleaseIntent));
+        Assert.Empty(
+            GetOwnPersisted(Advance(_timings.EntrySettleMs + _timings.SurplusMs + 8_000), RecordKind.ReleaseIntent));
         Assert.Empty(_bench.Core.Releases);
 
         _bench.Handle(new CoreInput.OriginSeen(Model, new OriginFinding(OriginState.There, "", 2, 2)));
-        Pass(_timings.SurplusMs + 2_000);
+        Advance(_timings.SurplusMs + 2_000);
         Assert.Equal(4, _bench.Core.Releases.Length);
     }
 
     [Fact]
-    public void Trim_AfterTheWantedCopiesWereLowered_WaitsAgain()
+    public void Trim_AfterTheTargetIsLowered_WaitsAgain()
     {
-        Begin(2, 3, 4, 5);
-        Pass(_timings.SurplusMs + 2_000);
+        Start(2, 3, 4, 5);
+        Advance(_timings.SurplusMs + 2_000);
         Assert.Equal(4, _bench.Core.Releases.Length);
 
         var lowered = _bench.Core.Charter!.Policy with { Copies = 1 };
         _bench.Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, seq: 2, lowered)));
-        Pass(_timings.SurplusMs - 1_000);
+        Advance(_timings.SurplusMs - 1_000);
         Assert.Empty(_bench.Core.Releases);
-        Pass(4_000);
+        Advance(4_000);
         Assert.Equal(4, _bench.Core.Releases.Length);
     }
 
     [Fact]
-    public void Trim_AtTheMargin_WantsNothing()
+    public void Trim_AtTheMargin_ReleasesNothing()
     {
-        Begin(2, 3, 4);
-        Pass(_timings.EntrySettleMs + _timings.SurplusMs + 8_000);
+        Start(2, 3, 4);
+        Advance(_timings.EntrySettleMs + _timings.SurplusMs + 8_000);
         Assert.Empty(_bench.Core.Releases);
     }
 }

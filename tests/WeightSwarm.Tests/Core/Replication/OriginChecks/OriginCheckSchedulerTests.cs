@@ -10,75 +10,76 @@ public sealed class OriginCheckSchedulerTests
     private const long Hour = TestRecords.Hour, Day = TestRecords.Day;
 
     [Fact]
-    public void OfManyHolders_ThreeLook_AboutOnceAWeek_AndTheirReportsNeverLapse()
+    public void ThreeHolders_CheckAboutWeekly_AndTheirReportsNeverLapse()
     {
         var model = new WatchedModel(holders: 8);
-        Assert.Equal([null, OriginState.There], model.Pass(35 * Day));
-        var looks = model.Looks.ToLookup(look => look.Holder, look => look.AtMs);
-        Assert.Equal([0, 1, 2], looks.Select(holder => holder.Key));
-        var gaps = looks.SelectMany(times => times.Zip(times.Skip(1), (first, next) => next - first)).ToList();
+        Assert.Equal([null, OriginState.There], model.Advance(35 * Day));
+        var checks = model.Checks.ToLookup(check => check.Holder, check => check.AtMs);
+        Assert.Equal([0, 1, 2], checks.Select(holder => holder.Key));
+        var gaps = checks.SelectMany(times => times.Zip(times.Skip(1), (first, next) => next - first)).ToList();
         Assert.All(gaps, gap => Assert.InRange(gap, 6 * Day, 8 * Day + Hour));
         Assert.True(gaps.Distinct().Count() >= 10, $"the intervals have too little jitter: {string.Join(' ', gaps)}");
     }
 
     [Fact]
-    public void Restart_CausesNoLook()
+    public void Restart_CausesNoExtraCheck()
     {
         var model = new WatchedModel(holders: 1);
-        model.Pass(Day);
+        model.Advance(Day);
         for (var day = 0; day < 4; day++)
         {
             model.Restart(0);
-            Assert.Equal([OriginState.There], model.Pass(Day));
+            Assert.Equal([OriginState.There], model.Advance(Day));
         }
-        Assert.Single(model.Looks);
+        Assert.Single(model.Checks);
     }
 
     [Fact]
-    public void Holders_ThatAreOffOrMayNotLook_AreReplacedByTheNext()
+    public void Holders_ThatAreOfflineOrCannotCheck_AreReplaced()
     {
-        var model = new WatchedModel(holders: 6) { Sees = at => at == 0 ? OriginState.Unknown : OriginState.There };
-        model.Pass(Day);
-        model.Sees = at => at < 2 ? null : OriginState.There;
-        model.Pass(4 * Day);
+        var model = new WatchedModel(
+            holders: 6) { ObservedState = at => at == 0 ? OriginState.Unknown : OriginState.There };
+        model.Advance(Day);
+        model.ObservedState = at => at < 2 ? null : OriginState.There;
+        model.Advance(4 * Day);
         Assert.Equal(
             model.Holders.Skip(2).Take(3).Select(key => key.Id),
             model.View.Models[0].Origin.Watchers.Select(watcher => watcher.Node));
     }
 
     [Fact]
-    public void News_OfOneWatcher_IsConfirmedWithinTheHour()
+    public void ChangeSeenByOneWatcher_IsConfirmedWithinAnHour()
     {
         var model = new WatchedModel(holders: 5);
-        model.Pass(Day);
-        model.Looks.Clear();
-        model.Sees = _ => OriginState.Gated;
-        Assert.Equal([OriginState.There, OriginState.Gated], model.Pass(8 * Day));
-        Assert.Equal(3, model.Looks.Count);
-        Assert.InRange(model.Looks[^1].AtMs - model.Looks[0].AtMs, 0, Hour);
-        Assert.Equal(model.Looks[0].AtMs, model.View.Models[0].Origin.Verdict!.SinceMs);
+        model.Advance(Day);
+        model.Checks.Clear();
+        model.ObservedState = _ => OriginState.Gated;
+        Assert.Equal([OriginState.There, OriginState.Gated], model.Advance(8 * Day));
+        Assert.Equal(3, model.Checks.Count);
+        Assert.InRange(model.Checks[^1].AtMs - model.Checks[0].AtMs, 0, Hour);
+        Assert.Equal(model.Checks[0].AtMs, model.View.Models[0].Origin.Verdict!.SinceMs);
     }
 
     [Fact]
-    public void OneWatcher_ThatIsShutOut_IsOutvoted_AndCausesNoStormOfLooks()
+    public void BlockedWatcher_IsOutvoted_AndCausesFewExtraChecks()
     {
         var model = new WatchedModel(holders: 5);
-        model.Pass(Day);
-        model.Sees = at => at == 1 ? OriginState.Gone : OriginState.There;
-        Assert.Equal([OriginState.There], model.Pass(20 * Day));
-        Assert.InRange(model.Looks.Count, 9, 14);
+        model.Advance(Day);
+        model.ObservedState = at => at == 1 ? OriginState.Gone : OriginState.There;
+        Assert.Equal([OriginState.There], model.Advance(20 * Day));
+        Assert.InRange(model.Checks.Count, 9, 14);
     }
 
     [Fact]
-    public void Silence_CountsAfterAWeek_AndTakesNoDeletionBack()
+    public void Unreachable_CountsAfterAWeek_AndDoesNotOverrideGone()
     {
-        var model = new WatchedModel(holders: 3) { Sees = _ => OriginState.Unreachable };
-        Assert.Equal([null], model.Pass(7 * Day));
-        Assert.Equal([null, OriginState.Unreachable], model.Pass(2 * Day));
-        model.Sees = _ => OriginState.Gone;
-        model.Pass(2 * Day);
-        model.Sees = _ => OriginState.Unreachable;
-        Assert.Equal([OriginState.Gone], model.Pass(20 * Day));
+        var model = new WatchedModel(holders: 3) { ObservedState = _ => OriginState.Unreachable };
+        Assert.Equal([null], model.Advance(7 * Day));
+        Assert.Equal([null, OriginState.Unreachable], model.Advance(2 * Day));
+        model.ObservedState = _ => OriginState.Gone;
+        model.Advance(2 * Day);
+        model.ObservedState = _ => OriginState.Unreachable;
+        Assert.Equal([OriginState.Gone], model.Advance(20 * Day));
     }
 
     [Theory]
@@ -86,31 +87,31 @@ public sealed class OriginCheckSchedulerTests
     [InlineData(3, 4)]
     [InlineData(5, 7)]
     [InlineData(12, 12 + ReleaseRule.TrimMargin)]
-    public void Target_IsRaised_WhileTheOriginHasChanged_ButNotForAnOwnerWhoLeaves(int copies, int raised)
+    public void Target_IsRaised_WhileTheOriginHasChanged_ButNotForReleases(int copies, int raised)
     {
-        var model = new WatchedModel(holders: 2, copies) { Sees = _ => OriginState.Disabled };
-        model.Pass(Day);
+        var model = new WatchedModel(holders: 2, copies) { ObservedState = _ => OriginState.Disabled };
+        model.Advance(Day);
         Assert.Equal(raised, model.Target);
         var facts = new ReleaseFactsReader(model.View, model.Holders[0].Id, model.Now);
         Assert.Equal(copies, facts.Read(model.View.Models[0].Entry.ModelId, 0)!.Target);
-        model.Sees = _ => OriginState.There;
-        model.Pass(8 * Day);
+        model.ObservedState = _ => OriginState.There;
+        model.Advance(8 * Day);
         Assert.Equal(copies, model.Target);
     }
 
     [Fact]
-    public void Reports_OfStrangersOrOfLaterVersions_AreCarried_AndSayNothing()
+    public void Reports_FromNonHoldersOrNewerVersions_AreStoredButIgnored()
     {
         var model = new WatchedModel(holders: 3);
         var gone = new V1.OriginReport { State = V1.OriginState.Gone };
         model.Report(new SimKey(7, 99), WatchedModel.Id, gone);
         model.Report(model.Holders[0], [1, 2], gone);
         model.Report(model.Holders[1], WatchedModel.Id, new V1.OriginReport { State = (V1.OriginState)99 });
-        Assert.Null(model.Believed);
+        Assert.Null(model.Verdict);
     }
 
     [Fact]
-    public void Report_WithACommandAndATimeToCome_LosesBoth()
+    public void Report_WithACommandAndFutureTimes_IsSanitised()
     {
         var model = new WatchedModel(holders: 1);
         model.Report(model.Holders[0], WatchedModel.Id, new V1.OriginReport

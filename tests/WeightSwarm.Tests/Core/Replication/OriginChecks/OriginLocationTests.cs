@@ -18,13 +18,13 @@ public sealed class OriginLocationTests
     [InlineData("https://hub.example/b/resolve/main/", null)]
     [InlineData("https://files.example/models/b/", null)]
     [InlineData("", $"https://huggingface.co/ org/model {Commit}")]
-    public void Hub_IsReadFromTheAddress(string origin, string? expected) => Assert.Equal(
+    public void Hub_IsParsedFromTheOriginUrl(string origin, string? expected) => Assert.Equal(
         expected,
         OriginLocation.FromEntry(_cached with { Origin = origin }, _public)!.Hub is { } hub
             ? $"{hub.Root} {hub.Model} {hub.Revision}" : null);
 
     [Fact]
-    public void PublicHub_IsNotAsked_ForWhatMayNotBeFromThere()
+    public void HuggingFace_IsNotQueried_ForModelsThatMayComeFromElsewhere()
     {
         Assert.Null(OriginLocation.FromEntry(_cached, _public with { IsPrivate = true }));
         Assert.Null(OriginLocation.FromEntry(_cached, _public with { Timings = Timings.Drill }));

@@ -19,19 +19,21 @@ internal sealed class WatchedModel
 
     private readonly RecordSet _records = new(TestRecords.Network, TestRecords.Founder);
     private readonly SwarmViewBuilder _views = new(TestRecords.Founder.Id);
-    private readonly OriginCheckScheduler[] _duties;
+    private readonly OriginCheckScheduler[] _schedulers;
     private ulong _seq;
 
     public WatchedModel(int holders, int copies = 5)
     {
         Holders = [.. Enumerable.Range(1, holders).Select(number => new SimKey(7, number))
             .OrderBy(key => OriginView.ComputeScore(_entry.ModelId, key.Id))];
-        _duties = [.. Holders.Select(_ => new OriginCheckScheduler())];
+        _schedulers = [.. Holders.Select(_ => new OriginCheckScheduler())];
         Offer(TestRecords.Charter(TestRecords.Founder, new Policy(copies, Timings.Real, DomainRule.Node, 1 << 30)));
-        Offer(TestRecords.Of(TestRecords.Founder, RecordKind.Entry, Id, RecordBodies.MapEntry(_entry), 400 * Day));
+        Offer(TestRecords.CreateSigned(
+            TestRecords.Founder, RecordKind.Entry, Id, RecordBodies.MapEntry(_entry), 400 * Day));
         // Holdings bypass the record set so that they need no renewals.
         var holding = new V1.Holding { Verified = ByteString.CopyFrom(SliceSet.All(4).ToBitmap()) };
-        foreach (var key in Holders) _views.OnAccepted(TestRecords.Of(key, RecordKind.Holding, Id, holding), Now);
+        foreach (var key in Holders)
+            _views.OnAccepted(TestRecords.CreateSigned(key, RecordKind.Holding, Id, holding), Now);
     }
 
     public static byte[] Id => _entry.ModelId.ToArray();
@@ -45,45 +47,47 @@ internal sealed class WatchedModel
     /// The origin state that a holder observes, by its index. Null if the holder is offline or does not support origin
     /// checks.
     /// </summary>
-    public Func<int, OriginState?> Sees { get; set; } = _ => OriginState.There;
+    public Func<int, OriginState?> ObservedState { get; set; } = _ => OriginState.There;
 
     /// <summary>The checks made so far, with their times in Unix milliseconds.</summary>
-    public List<(int Holder, long AtMs)> Looks { get; } = [];
+    public List<(int Holder, long AtMs)> Checks { get; } = [];
 
     public SwarmView View => _views.Build(_ => null, [])!;
 
-    public OriginState? Believed => View.Models[0].Origin.Verdict?.State;
+    public OriginState? Verdict => View.Models[0].Origin.Verdict?.State;
 
     public int Target => View.Models[0].GetTarget(View.Policy);
 
     private static long Day => TestRecords.Day;
 
-    public void Restart(int holder) => _duties[holder] = new OriginCheckScheduler();
+    public void Restart(int holder) => _schedulers[holder] = new OriginCheckScheduler();
 
     /// <summary>Publishes a report; fails unless it is accepted.</summary>
     public void Report(SimKey author, byte[] subject, IMessage body) => Offer(
-        TestRecords.Of(author, RecordKind.OriginReport, subject, body, Timings.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
+        TestRecords.CreateSigned(
+            author, RecordKind.OriginReport, subject, body, Timings.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
 
     /// <summary>Advances time and returns the sequence of verdicts.</summary>
-    public List<OriginState?> Pass(long ms)
+    public List<OriginState?> Advance(long ms)
     {
-        List<OriginState?> believed = [Believed];
+        List<OriginState?> verdicts = [Verdict];
         for (var end = Now.UnixMs + ms; Now.UnixMs < end; Now = Now.Plus(10 * TestRecords.Minute))
         {
             foreach (var record in _records.Expire(Now)) _views.OnExpired(record, Now);
-            for (var holder = 0; holder < Holders.Count; holder++) Turn(holder);
-            if (Believed != believed[^1]) believed.Add(Believed);
+            for (var holder = 0; holder < Holders.Count; holder++) RunScheduler(holder);
+            if (Verdict != verdicts[^1]) verdicts.Add(Verdict);
         }
-        return believed;
+        return verdicts;
     }
 
-    private void Turn(int holder)
+    private void RunScheduler(int holder)
     {
-        var (duty, key) = (_duties[holder], Holders[holder]);
-        if (Sees(holder) is not { } state || duty.TakeNextTask(View with { Self = key.Id }, Now) is not { } task)
+        var (scheduler, key) = (_schedulers[holder], Holders[holder]);
+        if (ObservedState(holder) is not { } state
+            || scheduler.TakeNextTask(View with { Self = key.Id }, Now) is not { } task)
             return;
-        if (task.IsCheck) Looks.Add((holder, Now.UnixMs));
-        if ((task.IsCheck ? duty.OnChecked(task, state, "", Timings.Real, Now) : task.Own) is { } finding)
+        if (task.IsCheck) Checks.Add((holder, Now.UnixMs));
+        if ((task.IsCheck ? scheduler.OnChecked(task, state, "", Timings.Real, Now) : task.Own) is { } finding)
             Report(key, Id, OriginReports.Write(finding));
     }
 

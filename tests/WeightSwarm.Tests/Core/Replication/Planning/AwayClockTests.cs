@@ -10,7 +10,7 @@ public sealed class AwayClockTests
     [InlineData(365 * TestRecords.Day, 1)]
     public void Volume_AwaySinceAFutureDate_CountsOnlyWithinTheClockSkew(long aheadMs, int copies)
     {
-        var view = new SwarmFixture().Wanting(3).Nodes(1, 2).With(SwarmFixture.Model(1, slices: 1))
+        var view = new SwarmFixture().WithCopies(3).Nodes(1, 2).With(SwarmFixture.Model(1, slices: 1))
             .Holds(1, 0).HoldsAway(2, -aheadMs, 0).SeenBy(1);
 
         Assert.Equal(copies, HealthReport.FromView(view, SwarmFixture.Now).Models.Single().Counted);

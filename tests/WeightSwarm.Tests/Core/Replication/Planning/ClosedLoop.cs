@@ -10,7 +10,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
 /// <summary>Options for a <see cref="ClosedLoop"/>.</summary>
-internal sealed record LoopSetting
+internal sealed record LoopOptions
 {
     public required ulong Seed { get; init; }
     public required int Nodes { get; init; }
@@ -18,11 +18,11 @@ internal sealed record LoopSetting
     public long SliceBytes { get; init; } = 64 << 20;
     public int Copies { get; init; } = 3;
     public Timings Timings { get; init; } = Timings.Drill;
-    public long Room { get; init; } = 10_000_000_000;
+    public long CapacityBytes { get; init; } = 10_000_000_000;
     /// <summary>Free space of the nodes that hold everything at the start.</summary>
-    public long FirstRoom { get; init; } = 10_000_000_000;
-    public int FirstHolders { get; init; } = 1;
-    public long LongestDelayMs { get; init; } = 600;
+    public long InitialHolderCapacityBytes { get; init; } = 10_000_000_000;
+    public int InitialHolders { get; init; } = 1;
+    public long MaxDelayMs { get; init; } = 600;
     public long TransferMs { get; init; } = 2_000;
     public long PlanMs { get; init; } = 200;
     public long SkewMs { get; init; }
@@ -34,9 +34,9 @@ internal sealed record LoopSetting
     /// Number of network partitions. Nodes in different partitions exchange no messages, but believe each other to be
     /// online.
     /// </summary>
-    public int Parts { get; init; } = 1;
+    public int Partitions { get; init; } = 1;
     /// <summary>The autonomous system and country that each node declares, or empty if none does.</summary>
-    public ImmutableArray<(uint Asn, string Country)> Places { get; init; } = [];
+    public ImmutableArray<(uint Asn, string Country)> Locations { get; init; } = [];
 }
 
 /// <summary>
@@ -45,20 +45,20 @@ internal sealed record LoopSetting
 /// </summary>
 internal sealed class ClosedLoop
 {
-    private readonly LoopSetting _setting;
+    private readonly LoopOptions _options;
     private readonly SplitMix64 _random;
     private readonly Member[] _members;
     private readonly Entry _entry;
-    private readonly PriorityQueue<Action, (long, long)> _mail = new();
-    private long _now = 1_000_000, _letters;
+    private readonly PriorityQueue<Action, (long, long)> _messages = new();
+    private long _now = 1_000_000, _messageCount;
 
-    public ClosedLoop(LoopSetting setting)
+    public ClosedLoop(LoopOptions options)
     {
-        _setting = setting;
-        _random = new SplitMix64(setting.Seed);
-        _entry = SwarmFixture.Model((int)setting.Seed, setting.Slices, setting.SliceBytes);
-        _members = [.. Enumerable.Range(0, setting.Nodes).Select(n => new Member(n, setting, _random))];
-        foreach (var holder in _members.Take(setting.FirstHolders)) HoldEverything(holder);
+        _options = options;
+        _random = new SplitMix64(options.Seed);
+        _entry = SwarmFixture.Model((int)options.Seed, options.Slices, options.SliceBytes);
+        _members = [.. Enumerable.Range(0, options.Nodes).Select(n => new Member(n, options, _random))];
+        foreach (var holder in _members.Take(options.InitialHolders)) HoldEverything(holder);
         StartMs = _now;
     }
 
@@ -71,88 +71,88 @@ internal sealed class ClosedLoop
 
     /// <summary>Actual number of copies of each slice.</summary>
     public IReadOnlyList<int> CopiesBySlice =>
-        [.. Enumerable.Range(0, _setting.Slices).Select(s => _members.Count(m => m.Held.Contains(s)))];
+        [.. Enumerable.Range(0, _options.Slices).Select(s => _members.Count(m => m.Held.Contains(s)))];
 
     /// <summary>Returns the maximum number of copies of any slice in the matching locations.</summary>
-    public int MaxIn(Func<(uint Asn, string Country), bool> place) => Enumerable.Range(0, _setting.Slices)
-        .Max(s => _members.Count(m => place(_setting.Places[m.Number]) && m.Held.Contains(s)));
+    public int GetMaxCopiesIn(Func<(uint Asn, string Country), bool> location) => Enumerable.Range(0, _options.Slices)
+        .Max(s => _members.Count(m => location(_options.Locations[m.Number]) && m.Held.Contains(s)));
 
-    public int HeldBy(int node) => _members[node].Held.Count;
+    public int CountHeldBy(int node) => _members[node].Held.Count;
 
     public int OpenClaims => _members.Sum(m => m.Fetching.Count);
 
     public long ElapsedMs => _now - StartMs;
 
-    public SwarmView ViewOfAll() => ViewOf(_members[0]);
+    public SwarmView GetFirstNodeView() => BuildView(_members[0]);
 
     public void Run(long ms)
     {
         for (var end = _now + ms; _now < end; _now += 50)
         {
-            while (_mail.TryPeek(out _, out var due) && due.Item1 <= _now) _mail.Dequeue()();
-            foreach (var member in _members.Where(m => !m.Dead)) Finish(member);
-            foreach (var member in _members.Where(m => !m.Dead && m.NextPlanMs <= _now)) PlanAt(member);
+            while (_messages.TryPeek(out _, out var due) && due.Item1 <= _now) _messages.Dequeue()();
+            foreach (var member in _members.Where(m => !m.Dead)) CompleteFetches(member);
+            foreach (var member in _members.Where(m => !m.Dead && m.NextPlanMs <= _now)) RunPlanner(member);
         }
     }
 
     private void HoldEverything(Member holder)
     {
         holder.Dead = false;
-        for (var slice = 0; slice < _setting.Slices; slice++)
+        for (var slice = 0; slice < _options.Slices; slice++)
         {
             holder.Held.Add(slice);
             foreach (var member in _members) member.KnownHeld.Add((holder.Number, slice));
         }
     }
 
-    private void PlanAt(Member member)
+    private void RunPlanner(Member member)
     {
-        member.NextPlanMs += _setting.PlanMs;
+        member.NextPlanMs += _options.PlanMs;
         var own = new LocalSituation
         {
-            FreeBytes = member.Room,
-            DonatedBytes = member.Room,
-            Fetching = OfModel(SliceSet.Create(member.Fetching.Keys)),
-            Held = OfModel(SliceSet.Create(member.Held)),
+            FreeBytes = member.FreeBytes,
+            DonatedBytes = member.FreeBytes,
+            Fetching = ToModelMap(SliceSet.Create(member.Fetching.Keys)),
+            Held = ToModelMap(SliceSet.Create(member.Held)),
         };
-        foreach (var step in member.Planner.Plan(ViewOf(member), own, new Instant(_now, _now)).Steps)
+        foreach (var step in member.Planner.Plan(BuildView(member), own, new Instant(_now, _now)).Steps)
         {
-            if (step.Action == PlanAction.Take) Take(member, step);
+            if (step.Action == PlanAction.Take) StartFetch(member, step);
             if (step.Action == PlanAction.Cancel) Cancel(member, step.Slice);
         }
     }
 
-    private ImmutableSortedDictionary<Hash256, SliceSet> OfModel(SliceSet slices) =>
+    private ImmutableSortedDictionary<Hash256, SliceSet> ToModelMap(SliceSet slices) =>
         ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(_entry.ModelId, slices);
 
-    private void Take(Member member, PlanStep step)
+    private void StartFetch(Member member, PlanStep step)
     {
         ClaimsMade++;
         ClaimTimes.Add(ElapsedMs);
-        member.Fetching.Add(step.Slice, _now + _setting.TransferMs);
-        member.Room -= step.Bytes;
+        member.Fetching.Add(step.Slice, _now + _options.TransferMs);
+        member.FreeBytes -= step.Bytes;
         var claim = new SliceClaim(SwarmFixture.Id(member.Number), step.Slice, 0, step.Score, 0, _now);
-        Tell(member, m => m.KnownClaims[(step.Slice, member.Number)] = claim with { ProgressAtMs = _now });
-        TellRoom(member);
+        Broadcast(member, m => m.KnownClaims[(step.Slice, member.Number)] = claim with { ProgressAtMs = _now });
+        BroadcastFreeBytes(member);
     }
 
     private void Cancel(Member member, int slice)
     {
         Cancelled++;
         member.Fetching.Remove(slice);
-        member.Room += _setting.SliceBytes;
-        Tell(member, m => m.KnownClaims.Remove((slice, member.Number)));
-        TellRoom(member);
+        member.FreeBytes += _options.SliceBytes;
+        Broadcast(member, m => m.KnownClaims.Remove((slice, member.Number)));
+        BroadcastFreeBytes(member);
     }
 
-    private void Finish(Member member)
+    private void CompleteFetches(Member member)
     {
         foreach (var slice in member.Fetching.Where(f => f.Value <= _now).Select(f => f.Key).ToList())
         {
             Completed++;
             member.Fetching.Remove(slice);
             member.Held.Add(slice);
-            Tell(member, m =>
+            Broadcast(member, m =>
             {
                 m.KnownHeld.Add((member.Number, slice));
                 m.KnownClaims.Remove((slice, member.Number));
@@ -164,27 +164,28 @@ internal sealed class ClosedLoop
     /// Applies an update at its author immediately, and at the other nodes of its partition in order, after a random
     /// delay.
     /// </summary>
-    private void Tell(Member author, Action<Member> news)
+    private void Broadcast(Member author, Action<Member> update)
     {
-        news(author);
+        update(author);
         foreach (var reader in _members)
         {
-            if (reader == author || reader.Number % _setting.Parts != author.Number % _setting.Parts) continue;
-            var due = Math.Max(_now + _random.NextBelow(_setting.LongestDelayMs + 1), author.LastLetter[reader.Number]);
-            author.LastLetter[reader.Number] = due;
-            _mail.Enqueue(() => news(reader), (due, _letters++));
+            if (reader == author || reader.Number % _options.Partitions != author.Number % _options.Partitions)
+                continue;
+            var due = Math.Max(_now + _random.NextBelow(_options.MaxDelayMs + 1), author.LastDeliveryMs[reader.Number]);
+            author.LastDeliveryMs[reader.Number] = due;
+            _messages.Enqueue(() => update(reader), (due, _messageCount++));
         }
     }
 
-    private DomainRule Domains => _setting.Places.IsEmpty ? DomainRule.Node : DomainRule.Subnet;
+    private DomainRule Domains => _options.Locations.IsEmpty ? DomainRule.Node : DomainRule.Subnet;
 
-    private SwarmView ViewOf(Member member) => new()
+    private SwarmView BuildView(Member member) => new()
     {
         Version = _now,
         Self = SwarmFixture.Id(member.Number),
-        Policy = new Policy(_setting.Copies, _setting.Timings, Domains, _setting.SliceBytes),
-        EpochSalt = Hash256.Compute(BitConverter.GetBytes(_setting.Seed)),
-        Nodes = member.Nodes ??= NodesOf(member),
+        Policy = new Policy(_options.Copies, _options.Timings, Domains, _options.SliceBytes),
+        EpochSalt = Hash256.Compute(BitConverter.GetBytes(_options.Seed)),
+        Nodes = member.Nodes ??= BuildNodes(member),
         Models =
         [
             new ModelView(
@@ -195,53 +196,54 @@ internal sealed class ClosedLoop
         ],
     };
 
-    private ImmutableSortedDictionary<NodeId, NodeView> NodesOf(Member member) =>
+    private ImmutableSortedDictionary<NodeId, NodeView> BuildNodes(Member member) =>
         _members.ToImmutableSortedDictionary(m => SwarmFixture.Id(m.Number), m => new NodeView
         {
             Id = SwarmFixture.Id(m.Number),
-            DonatedBytes = _setting.Room,
-            FreeBytes = m != member && member.Lacks.Contains(m.Number) ? 0 : member.KnownRoom[m.Number],
-            Asn = _setting.Places.IsEmpty ? 0 : _setting.Places[m.Number].Asn,
-            Country = _setting.Places.IsEmpty ? "" : _setting.Places[m.Number].Country,
+            DonatedBytes = _options.CapacityBytes,
+            FreeBytes = m != member && member.BelievedFull.Contains(m.Number) ? 0 : member.KnownFreeBytes[m.Number],
+            Asn = _options.Locations.IsEmpty ? 0 : _options.Locations[m.Number].Asn,
+            Country = _options.Locations.IsEmpty ? "" : _options.Locations[m.Number].Country,
         });
 
-    private void TellRoom(Member member)
+    private void BroadcastFreeBytes(Member member)
     {
-        var room = SizeQuantiser.Quantise(member.Room);
-        Tell(member, m =>
+        var freeBytes = SizeQuantiser.Quantise(member.FreeBytes);
+        Broadcast(member, m =>
         {
-            m.KnownRoom[member.Number] = room;
+            m.KnownFreeBytes[member.Number] = freeBytes;
             m.Nodes = null;
         });
     }
 
     private sealed class Member
     {
-        public Member(int number, LoopSetting setting, SplitMix64 random)
+        public Member(int number, LoopOptions options, SplitMix64 random)
         {
             Number = number;
-            Room = number < setting.FirstHolders ? setting.FirstRoom : setting.Room;
-            KnownRoom = [.. Enumerable.Range(0, setting.Nodes).Select(n =>
-                SizeQuantiser.Quantise(n < setting.FirstHolders ? setting.FirstRoom : setting.Room))];
-            LastLetter = new long[setting.Nodes];
-            Dead = random.NextBelow(100) < setting.DeadPercent;
-            NextPlanMs = 1_000_000 + random.NextBelow(setting.PlanMs) + random.NextBelow(setting.SkewMs + 1);
-            Lacks = [.. Enumerable.Range(setting.FirstHolders, setting.Nodes - setting.FirstHolders)
-                .Where(_ => random.NextBelow(100) < setting.MissingPercent)];
+            FreeBytes = number < options.InitialHolders ? options.InitialHolderCapacityBytes : options.CapacityBytes;
+            KnownFreeBytes = [.. Enumerable.Range(0, options.Nodes).Select(n =>
+                SizeQuantiser.Quantise(
+                    n < options.InitialHolders ? options.InitialHolderCapacityBytes : options.CapacityBytes))];
+            LastDeliveryMs = new long[options.Nodes];
+            Dead = random.NextBelow(100) < options.DeadPercent;
+            NextPlanMs = 1_000_000 + random.NextBelow(options.PlanMs) + random.NextBelow(options.SkewMs + 1);
+            BelievedFull = [.. Enumerable.Range(options.InitialHolders, options.Nodes - options.InitialHolders)
+                .Where(_ => random.NextBelow(100) < options.MissingPercent)];
         }
 
         public int Number { get; }
         public Planner Planner { get; } = new();
         public bool Dead { get; set; }
-        public long Room { get; set; }
+        public long FreeBytes { get; set; }
         public long NextPlanMs { get; set; }
-        public SortedSet<int> Lacks { get; }
+        public SortedSet<int> BelievedFull { get; }
         public SortedSet<int> Held { get; } = [];
         public SortedDictionary<int, long> Fetching { get; } = [];
         public SortedSet<(int Node, int Slice)> KnownHeld { get; } = [];
         public SortedDictionary<(int Slice, int Node), SliceClaim> KnownClaims { get; } = [];
-        public long[] KnownRoom { get; }
+        public long[] KnownFreeBytes { get; }
         public ImmutableSortedDictionary<NodeId, NodeView>? Nodes { get; set; }
-        public long[] LastLetter { get; }
+        public long[] LastDeliveryMs { get; }
     }
 }

@@ -7,14 +7,14 @@ public sealed class OutageBreakerTests
 {
     private const long Hour = 3_600_000;
 
-    private static OutageBreaker Settled(int seen, Timings? timings = null)
+    private static OutageBreaker CreateSettled(int seen, Timings? timings = null)
     {
         var breaker = new OutageBreaker(timings ?? Timings.Real);
         for (var hour = 0; hour < 24; hour++) breaker.Observe(seen, 8, 8, SwarmFixture.Now.Plus(hour * Hour));
         return breaker;
     }
 
-    private static BreakerState After(OutageBreaker breaker, int seen, long hours = 24, int reached = 8) =>
+    private static BreakerState ObserveAt(OutageBreaker breaker, int seen, long hours = 24, int reached = 8) =>
         breaker.Observe(seen, reached, 8, SwarmFixture.Now.Plus(hours * Hour));
 
     [Theory]
@@ -27,31 +27,31 @@ public sealed class OutageBreakerTests
     [InlineData(10, 7, true)]
     [InlineData(100, 200, false)]
     public void Observe_NodesVanishTogether_OpensBelow85PercentAndThreeNodes(int before, int after, bool open) =>
-        Assert.Equal(open, After(Settled(before), after, hours: 23).Open);
+        Assert.Equal(open, ObserveAt(CreateSettled(before), after, hours: 23).Open);
 
     [Fact]
-    public void Observe_FirstReading_IsTheAverage() => Assert.False(After(new OutageBreaker(Timings.Real), 3).Open);
+    public void Observe_FirstReading_IsTheAverage() => Assert.False(ObserveAt(new OutageBreaker(Timings.Real), 3).Open);
 
     [Fact]
-    public void Observe_Open_SaysWhy() =>
+    public void Observe_Open_GivesTheReason() =>
         Assert.Equal("70 nodes seen recently, usually 99: many went offline together",
-            After(Settled(100), 70, hours: 24).Reason);
+            ObserveAt(CreateSettled(100), 70, hours: 24).Reason);
 
     [Fact]
-    public void Observe_LossThatLasts_ClosesWithinAWindow()
+    public void Observe_PermanentLoss_ClosesWithinAWindow()
     {
-        var breaker = Settled(100);
-        Assert.True(After(breaker, 70).Open);
+        var breaker = CreateSettled(100);
+        Assert.True(ObserveAt(breaker, 70).Open);
         var hour = 25;
-        while (After(breaker, 70, hour).Open) hour++;
+        while (ObserveAt(breaker, 70, hour).Open) hour++;
         // 70 is 85 % of the average once the average has fallen to 82.3: exp(-t / 3 d) = 0.41, t = 2.7 days.
         Assert.InRange(hour - 24, 60, 70);
     }
 
     [Fact]
-    public void Observe_ManyShortSteps_AverageAsOneLong()
+    public void Observe_ManyShortSteps_AverageLikeOneLongStep()
     {
-        var breaker = Settled(1000, Timings.Drill);
+        var breaker = CreateSettled(1000, Timings.Drill);
         var at = 24 * Hour;
         for (var second = 0; second < 60; second++)
             breaker.Observe(500, 8, 8, SwarmFixture.Now.Plus(at + second * 1000));
@@ -66,13 +66,13 @@ public sealed class OutageBreakerTests
     [InlineData(2, 4, false)]
     [InlineData(0, 2, false)]
     [InlineData(0, 0, false)]
-    public void Observe_FewOfTheWatchedReached_Opens(int reached, int watched, bool open) =>
-        Assert.Equal(open, new OutageBreaker(Timings.Real).Observe(50, reached, watched, SwarmFixture.Now).Open);
+    public void Observe_FewMonitoredNodesReachable_Opens(int reached, int monitored, bool open) =>
+        Assert.Equal(open, new OutageBreaker(Timings.Real).Observe(50, reached, monitored, SwarmFixture.Now).Open);
 
     [Fact]
-    public void SeenLately_SleepersOfLastNight_AreSeen()
+    public void CountRecentlySeen_IncludesBrieflyOfflineNodes()
     {
-        var view = new SwarmFixture().Wanting(3).Node(1, absentMs: 99_000).Node(2).Node(3, absentMs: 8_000)
+        var view = new SwarmFixture().WithCopies(3).Node(1, absentMs: 99_000).Node(2).Node(3, absentMs: 8_000)
             .Node(4, absentMs: 8_001).SeenBy(1);
         Assert.Equal(3, OutageBreaker.CountRecentlySeen(view, SwarmFixture.Now));
     }

@@ -15,12 +15,12 @@ public sealed class PlanValidityTests
     [InlineData(PlanAction.Wait, Urgency.U0, 90_000, 60_000)]
     [InlineData(PlanAction.Wait, Urgency.U2, 7_000, 60_000)]
     [InlineData(PlanAction.Blocked, Urgency.U0, 0, 60_000)]
-    public void NextPass_AfterOneStep_ComesWhenSomethingUrgentIsDue(
+    public void NextPass_IsScheduledForUrgentSteps(
         PlanAction action, Urgency urgency, long dueInMs, long expectedMs)
     {
         var step = new PlanStep(action, Hash256.Compute("model"u8), 0, urgency, 1, 1, dueInMs, "");
 
-        var view = new SwarmFixture().Wanting(3, timings: Timings.Real).SeenBy(9);
+        var view = new SwarmFixture().WithCopies(3, timings: Timings.Real).SeenBy(9);
 
         var next = PlanValidity.GetNextPassMs(view, new Plan(1, 0, [step]), SwarmFixture.Now);
 
@@ -32,9 +32,9 @@ public sealed class PlanValidityTests
     [InlineData(1_000, 5_000)]
     [InlineData(70_000, 60_000)]
     [InlineData(-1_000, 60_000)]
-    public void NextPass_WithAnAbsentNode_ComesWhenItsCopiesCeaseToBeRecent(long leftMs, long expectedMs)
+    public void NextPass_IsScheduledForWhenAnOfflineNodeStopsBeingRecent(long leftMs, long expectedMs)
     {
-        var view = new SwarmFixture().Wanting(3, timings: Timings.Real)
+        var view = new SwarmFixture().WithCopies(3, timings: Timings.Real)
             .Node(1, absentMs: Timings.Real.RecentMs - leftMs)
             .SeenBy(9);
 

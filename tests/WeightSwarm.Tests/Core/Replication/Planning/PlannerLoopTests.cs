@@ -7,13 +7,13 @@ namespace WeightSwarm.Tests.Core.Replication.Planning;
 public sealed class PlannerLoopTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Loop_AnyTargetAndSize_EndsWithExactlyTheCopiesThatArePossible()
+    public void Loop_AnyTargetAndSize_ConvergesOnTheAchievableCopies()
     {
         for (var copies = 1; copies <= 7; copies++)
             for (var nodes = 1; nodes <= 10; nodes++)
             {
                 var seed = (ulong)(copies * 100 + nodes);
-                var loop = new ClosedLoop(new LoopSetting { Seed = seed, Nodes = nodes, Copies = copies, Slices = 3 });
+                var loop = new ClosedLoop(new LoopOptions { Seed = seed, Nodes = nodes, Copies = copies, Slices = 3 });
                 loop.Run(30_000);
                 var made = loop.ClaimsMade;
                 Assert.True(loop.CopiesBySlice.All(c => c == Math.Min(copies, nodes)),
@@ -34,7 +34,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
         var last = new List<long>();
         for (ulong seed = 1; seed <= 24; seed++)
         {
-            var loop = new ClosedLoop(Blurred(seed, need, missing, dead));
+            var loop = new ClosedLoop(WithInconsistentViews(seed, need, missing, dead));
             while (loop.ElapsedMs < 400_000 && loop.CopiesBySlice[0] < 3 + need) loop.Run(1_000);
             loop.Run(30_000);
             var copies = loop.CopiesBySlice[0];
@@ -50,16 +50,16 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
     }
 
     /// <summary>One slice at class U2, with a step of 10 s and delays below 1 s.</summary>
-    private static LoopSetting Blurred(ulong seed, int need, int missing, int dead) => new()
+    private static LoopOptions WithInconsistentViews(ulong seed, int need, int missing, int dead) => new()
     {
         Seed = seed,
         Nodes = 80,
-        FirstHolders = 3,
+        InitialHolders = 3,
         Copies = 3 + need,
         MissingPercent = missing,
         DeadPercent = dead,
         Timings = Timings.Drill with { U2 = new AcquireDelays(1_000, 10_000, 600_000) },
-        LongestDelayMs = 900,
+        MaxDelayMs = 900,
         SkewMs = 5_000,
         TransferMs = 20_000,
         PlanMs = 1_000,
@@ -68,20 +68,20 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
     [Theory]
     [InlineData(2)]
     [InlineData(4)]
-    public void Loop_PartitionedNetwork_OverdoesItOncePerPartAtMost(int parts)
+    public void Loop_PartitionedNetwork_MakesAtMostOneCopyPerPartition(int partitions)
     {
         for (ulong seed = 1; seed <= 10; seed++)
         {
-            var loop = new ClosedLoop(new LoopSetting
+            var loop = new ClosedLoop(new LoopOptions
             {
                 Seed = seed,
                 Nodes = 40,
                 Copies = 5,
-                FirstHolders = 4,
-                Parts = parts,
+                InitialHolders = 4,
+                Partitions = partitions,
             });
             loop.Run(40_000);
-            Assert.InRange(loop.CopiesBySlice[0], 5, 4 + parts);
+            Assert.InRange(loop.CopiesBySlice[0], 5, 4 + partitions);
         }
     }
 
@@ -89,48 +89,49 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
     [Theory]
     [InlineData(600, 200, 3)]
     [InlineData(1_500, 1_000, 4)]
-    public void Loop_ShortOfRoom_GivesEverySliceItsSecondCopyBeforeAnyItsThird(
-        long longestDelayMs, long planMs, int most)
+    public void Loop_ScarceSpace_MakesAllSecondCopiesBeforeAnyThird(
+        long maxDelayMs, long planMs, int maxCopies)
     {
         var ends = new List<long>();
         for (ulong seed = 1; seed <= 40; seed++)
         {
             // One full seeder and five donations of 350 MB: space for 25 of the 32 copies needed.
-            var loop = new ClosedLoop(new LoopSetting
+            var loop = new ClosedLoop(new LoopOptions
             {
                 Seed = seed,
                 Nodes = 6,
                 Slices = 16,
                 Copies = 3,
-                Room = 350_000_000,
-                FirstRoom = 0,
-                LongestDelayMs = longestDelayMs,
+                CapacityBytes = 350_000_000,
+                InitialHolderCapacityBytes = 0,
+                MaxDelayMs = maxDelayMs,
                 PlanMs = planMs,
             });
             while (loop.CopiesBySlice.Sum() < 16 + 25 && loop.ElapsedMs < 120_000) loop.Run(50);
             ends.Add(loop.ElapsedMs);
             var copies = string.Join(' ', loop.CopiesBySlice);
             Assert.True(loop.CopiesBySlice.Sum() == 41, $"seed {seed}: space is left unused: {copies}");
-            Assert.True(loop.CopiesBySlice.Min() == 2 && loop.CopiesBySlice.Max() <= most, $"seed {seed}: {copies}");
+            Assert.True(
+                loop.CopiesBySlice.Min() == 2 && loop.CopiesBySlice.Max() <= maxCopies, $"seed {seed}: {copies}");
         }
         output.WriteLine($"full after {ends.Order().ElementAt(20)} ms (median), {ends.Max()} ms (max)");
     }
 
     [Fact]
-    public void Loop_AmpleRoom_FillsNodesEvenly()
+    public void Loop_AmpleSpace_FillsNodesEvenly()
     {
-        var loop = new ClosedLoop(new LoopSetting
+        var loop = new ClosedLoop(new LoopOptions
         {
             Seed = 5,
             Nodes = 8,
             Slices = 200,
             Copies = 3,
-            FirstRoom = 0,
-            Room = 100_000_000_000,
+            InitialHolderCapacityBytes = 0,
+            CapacityBytes = 100_000_000_000,
         });
         loop.Run(120_000);
         Assert.All(loop.CopiesBySlice, copies => Assert.Equal(3, copies));
-        var fill = Enumerable.Range(1, 7).Select(loop.HeldBy).ToList();
+        var fill = Enumerable.Range(1, 7).Select(loop.CountHeldBy).ToList();
         var byNode = string.Join(' ', fill);
         output.WriteLine($"{loop.ClaimsMade} claims, {loop.Cancelled} cancelled; slices by node: {byNode}");
         // 400 slices over seven nodes are 57 each, in groups of eight.

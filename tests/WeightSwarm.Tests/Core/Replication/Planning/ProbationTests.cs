@@ -23,43 +23,43 @@ public sealed class ProbationTests
     [InlineData(0, 40, 0, 5, 0)]
     [InlineData(0, 2, 0, 2, 3)]
     public void Count_WithYoungHolders_CountsAThirdUnlessOthersAreTooFew(
-        int old, int young, int takers, int counted, int need)
+        int established, int young, int candidates, int counted, int need)
     {
-        var swarm = Five();
-        for (var i = 0; i < old; i++) swarm.Node(1 + i, free: 0).Holds(1 + i, 0);
-        for (var i = 0; i < young; i++) swarm.Young(1000 + i).Holds(1000 + i, 0);
-        for (var i = 0; i < takers; i++) swarm.Node(2000 + i);
-        var count = CountOf(swarm);
+        var swarm = FiveCopySwarm();
+        for (var i = 0; i < established; i++) swarm.Node(1 + i, free: 0).Holds(1 + i, 0);
+        for (var i = 0; i < young; i++) swarm.OnProbation(1000 + i).Holds(1000 + i, 0);
+        for (var i = 0; i < candidates; i++) swarm.Node(2000 + i);
+        var count = CountCopies(swarm);
         Assert.Equal((counted, need), (count.Durable, count.Need));
     }
 
     /// <summary>Anyone can choose an id, so id order must not decide whose copy counts within a subnet.</summary>
     [Fact]
-    public void Count_OfAYoungAndAnEstablishedOfOneSubnet_CountsTheEstablished()
+    public void Count_YoungAndEstablishedInOneSubnet_CountsTheEstablished()
     {
-        var swarm = Five().Young(1, "v4:203.0.113.0/24").Holds(1, 0)
+        var swarm = FiveCopySwarm().OnProbation(1, "v4:203.0.113.0/24").Holds(1, 0)
             .Node(2, absentMs: 1_000, subnet: "v4:203.0.113.0/24").Holds(2, 0);
         var count = SliceCounter.Explain(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now);
         Assert.True(count.Copies.Single(c => c.Node == SwarmFixture.Id(2)).Counted);
-        var youngs = count.Copies.Single(c => c.Node == SwarmFixture.Id(1));
-        Assert.Contains("same subnet", youngs.Reason, StringComparison.Ordinal);
+        var youngCopy = count.Copies.Single(c => c.Node == SwarmFixture.Id(1));
+        Assert.Contains("same subnet", youngCopy.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Count_OfEstablishedTakersOfOneSubnet_ReliesOnOneOfThem()
+    public void Count_EstablishedCandidatesInOneSubnet_CountAsOne()
     {
-        var swarm = Five();
-        for (var i = 0; i < 9; i++) swarm.Young(1000 + i).Holds(1000 + i, 0);
+        var swarm = FiveCopySwarm();
+        for (var i = 0; i < 9; i++) swarm.OnProbation(1000 + i).Holds(1000 + i, 0);
         for (var i = 0; i < 9; i++) swarm.Node(1 + i, subnet: "v4:203.0.113.0/24");
-        Assert.Equal((4, 1), (CountOf(swarm).Durable, CountOf(swarm).Need));
+        Assert.Equal((4, 1), (CountCopies(swarm).Durable, CountCopies(swarm).Need));
     }
 
     [Fact]
-    public void Count_OfYoungClaims_StaysWithinTheSameBound()
+    public void Count_ClaimsByYoungNodes_HaveTheSameLimit()
     {
-        var swarm = Five().Node(1).Holds(1, 0);
+        var swarm = FiveCopySwarm().Node(1).Holds(1, 0);
         for (var i = 0; i < 9; i++) swarm.Node(2 + i);
-        for (var i = 0; i < 9; i++) swarm.Young(1000 + i).Claims(1000 + i, 0, score: 0);
+        for (var i = 0; i < 9; i++) swarm.OnProbation(1000 + i).Claims(1000 + i, 0, score: 0);
         swarm.Claims(2, 0, score: 7);
         var view = swarm.SeenBy(1);
         var count = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
@@ -69,10 +69,10 @@ public sealed class ProbationTests
     }
 
     [Fact]
-    public void Explain_OfAYoungCopyTooMany_SaysWhyAndForHowLong()
+    public void Explain_CopyOverTheProbationLimit_StatesTheLimit()
     {
-        var swarm = Five();
-        for (var i = 0; i < 5; i++) swarm.Node(1 + i).Young(1000 + i).Holds(1000 + i, 0);
+        var swarm = FiveCopySwarm();
+        for (var i = 0; i < 5; i++) swarm.Node(1 + i).OnProbation(1000 + i).Holds(1000 + i, 0);
         var view = swarm.SeenBy(1);
         var reasons = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now).Copies.Select(c => c.Reason)
             .ToList();
@@ -82,11 +82,12 @@ public sealed class ProbationTests
 
     /// <summary>A thousand nodes on probation delay nobody, however they rank.</summary>
     [Fact]
-    public void Plan_BesideAThousandYoungNodes_ActsInItsTurnAmongTheOthers()
+    public void Plan_DoesNotWaitForAThousandYoungNodes()
     {
-        var swarm = Five().Node(1).Node(2, free: 0).Holds(2, 0);
-        for (var i = 0; i < 1000; i++) swarm.Young(1000 + i);
-        var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), SwarmFixture.Own(), SwarmFixture.Now).Steps);
+        var swarm = FiveCopySwarm().Node(1).Node(2, free: 0).Holds(2, 0);
+        for (var i = 0; i < 1000; i++) swarm.OnProbation(1000 + i);
+        var step = Assert.Single(
+            new Planner().Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
         Assert.InRange(step.DueInMs, 0, Timings.Drill.U0.StepMs);
     }
 
@@ -94,11 +95,11 @@ public sealed class ProbationTests
     [InlineData(6, 0, 6)]
     [InlineData(3, 40, 4)]
     [InlineData(0, 40, 1)]
-    public void Release_OfASliceThatYoungNodesHold_ReliesOnAThirdOfThem(int old, int young, int relied)
+    public void Release_ReliesOnYoungNodesForAtMostAThirdOfTheTarget(int established, int young, int relied)
     {
         var holders = Enumerable.Range(0, young)
             .Select(i => new ReleaseHolder(SwarmFixture.Id(i), [], true, OnProbation: true))
-            .Concat(Enumerable.Range(100, old).Select(i => new ReleaseHolder(SwarmFixture.Id(i), [], true)));
+            .Concat(Enumerable.Range(100, established).Select(i => new ReleaseHolder(SwarmFixture.Id(i), [], true)));
         Assert.Equal(relied, ReleaseRule.CountSeen(new ReleaseFacts { Target = 5, Holders = [.. holders] }));
     }
 
@@ -106,39 +107,39 @@ public sealed class ProbationTests
     /// Checks ModelTally's guarantee on random networks: enough copies remain if all young nodes disappear.
     /// </summary>
     [Fact]
-    public void Count_WithoutNeed_LeavesWhatTheEstablishedCouldHave()
+    public void Count_WithNoNeed_SurvivesTheLossOfAllYoungNodes()
     {
         var random = new SplitMix64(20261121);
         for (var trial = 0; trial < 3_000; trial++)
         {
-            var (wanted, old, young, takers) = (1 + Draw(9), Draw(9), Draw(30), Draw(9));
-            var swarm = Five().Wanting(wanted, DomainRule.Subnet);
-            for (var i = 0; i < old; i++) swarm.Node(1 + i, free: 0, subnet: Net()).Holds(1 + i, 0);
-            for (var i = 0; i < young; i++) swarm.Young(1000 + i, Net()).Holds(1000 + i, 0);
-            for (var i = 0; i < takers; i++) swarm.Node(2000 + i, subnet: Net());
+            var (wanted, established, young, candidates) = (1 + Draw(9), Draw(9), Draw(30), Draw(9));
+            var swarm = FiveCopySwarm().WithCopies(wanted, DomainRule.Subnet);
+            for (var i = 0; i < established; i++) swarm.Node(1 + i, free: 0, subnet: DrawSubnet()).Holds(1 + i, 0);
+            for (var i = 0; i < young; i++) swarm.OnProbation(1000 + i, DrawSubnet()).Holds(1000 + i, 0);
+            for (var i = 0; i < candidates; i++) swarm.Node(2000 + i, subnet: DrawSubnet());
             var view = swarm.SeenBy(1);
             var count = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
             if (count.Need > 0) continue;
             var left = count.Copies.Count(c => c.Counted && !view.Nodes[c.Node].IsOnProbation(SwarmFixture.Now));
             var holding = count.Copies.Where(c => c.Counted).Select(c => c.Node).ToHashSet();
-            var could = left + view.Nodes.Values
+            var achievable = left + view.Nodes.Values
                 .Where(n => n.FreeBytes > 0 && !n.IsOnProbation(SwarmFixture.Now)).SelectMany(n => n.Subnets)
                 .Except(
                     holding.Where(h => !view.Nodes[h].IsOnProbation(SwarmFixture.Now))
                         .SelectMany(h => view.Nodes[h].Subnets))
                 .Distinct().Count();
-            Assert.True(left >= Math.Min(wanted - wanted / 3, could),
-                $"trial {trial}: {left} left of {wanted} wanted, {could} achievable");
+            Assert.True(left >= Math.Min(wanted - wanted / 3, achievable),
+                $"trial {trial}: {left} left of {wanted} wanted, {achievable} achievable");
         }
 
         int Draw(int below) => (int)random.NextBelow(below);
-        string Net() => $"v4:203.0.{Draw(40)}.0/24";
+        string DrawSubnet() => $"v4:203.0.{Draw(40)}.0/24";
     }
 
-    private static SwarmFixture Five() =>
-        new SwarmFixture().Wanting(5, DomainRule.Subnet).With(SwarmFixture.Model(0, 1));
+    private static SwarmFixture FiveCopySwarm() =>
+        new SwarmFixture().WithCopies(5, DomainRule.Subnet).With(SwarmFixture.Model(0, 1));
 
-    private static SliceCount CountOf(SwarmFixture swarm)
+    private static SliceCount CountCopies(SwarmFixture swarm)
     {
         var view = swarm.SeenBy(9_999);
         return SliceCounter.Count(view.Models[0], 0, view, SwarmFixture.Now);

@@ -53,7 +53,7 @@ internal sealed class SwarmFixture
         SliceLeaves = [.. Enumerable.Repeat((int)(sliceBytes >> 14), slices)],
     };
 
-    public SwarmFixture Wanting(int copies, DomainRule domains = DomainRule.Node, Timings? timings = null)
+    public SwarmFixture WithCopies(int copies, DomainRule domains = DomainRule.Node, Timings? timings = null)
     {
         _policy = _policy with { Copies = copies, Domains = domains, Timings = timings ?? Timings.Drill };
         return this;
@@ -85,14 +85,14 @@ internal sealed class SwarmFixture
     }
 
     /// <summary>Sets the location of an existing node.</summary>
-    public SwarmFixture In(int number, uint asn, string country = "")
+    public SwarmFixture LocatedIn(int number, uint asn, string country = "")
     {
         _nodes[Id(number)] = _nodes[Id(number)] with { Asn = asn, Country = country };
         return this;
     }
 
     /// <summary>Adds a node with three minutes of probation left.</summary>
-    public SwarmFixture Young(int number, string subnet = "")
+    public SwarmFixture OnProbation(int number, string subnet = "")
     {
         Node(number, subnet: subnet);
         _nodes[Id(number)] = _nodes[Id(number)] with { ProbationEndMs = NowMs + 180_000 };
@@ -158,16 +158,16 @@ internal sealed class SwarmFixture
             [.. _claims.Where(c => c.Model == at).Select(c => c.Claim).OrderBy(c => c.Slice).ThenBy(c => c.Node)]))],
     };
 
-    public static LocalSituation Own(
-        long room = 100 * Gigabyte, SliceSet? fetching = null, SliceSet? held = null) => new()
+    public static LocalSituation CreateSituation(
+        long freeBytes = 100 * Gigabyte, SliceSet? fetching = null, SliceSet? held = null) => new()
         {
-            FreeBytes = room,
+            FreeBytes = freeBytes,
             DonatedBytes = 200 * Gigabyte,
-            Fetching = OfFirstModel(fetching),
-            Held = OfFirstModel(held),
+            Fetching = ForFirstModel(fetching),
+            Held = ForFirstModel(held),
         };
 
-    private static ImmutableSortedDictionary<Hash256, SliceSet> OfFirstModel(SliceSet? slices)
+    private static ImmutableSortedDictionary<Hash256, SliceSet> ForFirstModel(SliceSet? slices)
     {
         var none = ImmutableSortedDictionary<Hash256, SliceSet>.Empty;
         return slices is null ? none : none.Add(Model(0, 1).ModelId, slices);

@@ -15,7 +15,7 @@ public sealed class NetworkChangeTests
     private readonly CatalogueBench _node = new();
 
     [Fact]
-    public void Successor_Of2000Models_KeepsDatesCopiesAndTheForceOfWithdrawals()
+    public void Successor_With2000Models_KeepsDatesCopiesAndWithdrawalAuthority()
     {
         var entries = Enumerable.Range(0, 2004).Select(CatalogueBench.CreateEntry).ToList();
         foreach (var entry in entries.Skip(4)) _node.Catalogue(TestRecords.Founder, entry);
@@ -39,10 +39,10 @@ public sealed class NetworkChangeTests
     public void ChangeToSubnetRule_PutsOnlyLaterMembersOnProbation()
     {
         var bench = _node.Bench;
-        bench.Handle(new CoreInput.Publish(bench.NodeRecord(2, 1, CoreBench.AddressOf(2))));
+        bench.Handle(new CoreInput.Publish(bench.NodeRecord(2, 1, CoreBench.GetPeerAddress(2))));
         _node.Advance(2 * Timings.Drill.SettleMs);
         _node.ChangeCharter(charter => charter with { Policy = charter.Policy with { Domains = DomainRule.Subnet } });
-        bench.Handle(new CoreInput.Publish(bench.NodeRecord(3, 1, CoreBench.AddressOf(3))));
+        bench.Handle(new CoreInput.Publish(bench.NodeRecord(3, 1, CoreBench.GetPeerAddress(3))));
 
         var nodes = _node.Core.View!.Nodes;
         Assert.False(nodes[new SimKey(7, 2).Id].IsOnProbation(bench.Now));

@@ -57,7 +57,7 @@ public sealed class OfferPlanTests
         _node.Advance(1);
         Assert.Empty(RunRound().Propose);
         var ping = new V1.Ping { UnixMs = (ulong)_node.Bench.Now.UnixMs };
-        _node.Bench.Frame(_node.Bench.Greeted(3), new V1.Frame { Ping = ping });
+        _node.Bench.Frame(_node.Bench.OpenEstablished(3), new V1.Frame { Ping = ping });
         Assert.Single(RunRound().Propose);
     }
 
@@ -106,7 +106,7 @@ public sealed class OfferPlanTests
     }
 
     [Fact]
-    public void OpenProposal_StaysOne_WhenItsAuthorBecomesACurator()
+    public void OpenProposal_StaysOpen_WhenItsAuthorBecomesACurator()
     {
         Enqueue(1);
         RunRound();

@@ -9,14 +9,14 @@ public sealed class FailureDomainNotesTests
     private const string Home = "v4:192.168.1.0/24", Elsewhere = "v4:203.0.113.0/24";
 
     [Fact]
-    public void Alone_InvitesOthers() => Assert.Contains(
+    public void SingleNode_SuggestsAnInvite() => Assert.Contains(
         "weightswarm invite", Assert.Single(FailureDomainNotes.Build(new SwarmFixture().Nodes(1, 1).SeenBy(1))),
         StringComparison.Ordinal);
 
     [Fact]
-    public void TwoInOneHome_AreOneCopy_AndHearHowToTryItOut()
+    public void NodesInOneSubnet_CountAsOneCopy_AndGetATestingHint()
     {
-        var swarm = new SwarmFixture().Wanting(2, DomainRule.Subnet).Node(1, subnet: Home).Node(2, subnet: Home);
+        var swarm = new SwarmFixture().WithCopies(2, DomainRule.Subnet).Node(1, subnet: Home).Node(2, subnet: Home);
         var notes = string.Join('\n', FailureDomainNotes.Build(swarm.SeenBy(1)));
         Assert.Contains("their copies of a model count as one", notes, StringComparison.Ordinal);
         Assert.Contains("weightswarm network set --domains node", notes, StringComparison.Ordinal);
@@ -26,11 +26,11 @@ public sealed class FailureDomainNotesTests
     }
 
     [Fact]
-    public void NothingToSay_WhereEachCountsByItself()
+    public void IndependentNodes_GetNoNotes()
     {
         Assert.Empty(FailureDomainNotes.Build(null));
-        Assert.Empty(FailureDomainNotes.Build(new SwarmFixture().Wanting(2, DomainRule.Node).Nodes(1, 2).SeenBy(1)));
-        Assert.Empty(FailureDomainNotes.Build(new SwarmFixture().Wanting(2, DomainRule.Subnet)
+        Assert.Empty(FailureDomainNotes.Build(new SwarmFixture().WithCopies(2, DomainRule.Node).Nodes(1, 2).SeenBy(1)));
+        Assert.Empty(FailureDomainNotes.Build(new SwarmFixture().WithCopies(2, DomainRule.Subnet)
             .Node(1, subnet: Home).Node(2, subnet: Elsewhere).SeenBy(1)));
     }
 }

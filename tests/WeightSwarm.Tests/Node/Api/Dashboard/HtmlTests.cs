@@ -11,7 +11,7 @@ public class HtmlTests
     [InlineData("a & b", "a &amp; b")]
     [InlineData("\u001b[31mred", "\ufffd[31mred")]
     [InlineData("Bär 模型", "Bär 模型")]
-    public void Text_OfOthers_StaysText(string text, string expected)
+    public void UntrustedText_IsEscaped(string text, string expected)
     {
         Assert.Equal($"<p>{expected}</p>", Html.Of($"<p>{text}</p>").ToString());
         Assert.Equal($"<p title=\"{expected}\"></p>", Html.Of($"<p title=\"{text}\"></p>").ToString());
@@ -25,11 +25,11 @@ public class HtmlTests
     }
 
     [Fact]
-    public void Value_WithoutQuotes_IsAFault() =>
+    public void UnquotedAttributeValue_Throws() =>
         Assert.Throws<InvalidOperationException>(() => Html.Of($"<p title={"a onload=b"}>"));
 
     [Fact]
-    public void Numbers_AreWritten_TheSameEverywhere() =>
+    public void Numbers_UseInvariantCulture() =>
         Assert.Equal("1234567 0.5 18446744073709551615", Html.Of($"{1234567} {0.5} {ulong.MaxValue}").ToString());
 
     [Fact]

@@ -13,12 +13,12 @@ public sealed class OwnerAuthenticatorTests : IDisposable
     private readonly TempFolder _folder = new();
     private readonly ManualTime _time = new(1_800_000_000_000);
     private readonly StateFolder _state;
-    private readonly OwnerAuthenticator _pass;
+    private readonly OwnerAuthenticator _authenticator;
 
     public OwnerAuthenticatorTests()
     {
         _state = StateFolder.Acquire(_folder.Root);
-        _pass = Pass();
+        _authenticator = CreateAuthenticator();
     }
 
     public void Dispose()
@@ -28,14 +28,14 @@ public sealed class OwnerAuthenticatorTests : IDisposable
     }
 
     [Fact]
-    public void Link_LetsIn_Once()
+    public void Link_SignsInOnlyOnce()
     {
-        var key = KeyOf(_pass.CreateLink());
-        var cookie = Enter(key);
+        var key = GetKey(_authenticator.CreateLink());
+        var cookie = SignIn(key);
         Assert.Contains("httponly", cookie, StringComparison.OrdinalIgnoreCase);
         Assert.Contains("samesite=strict", cookie, StringComparison.OrdinalIgnoreCase);
-        Assert.True(_pass.IsOwner(With(cookie)));
-        Assert.Equal("", Enter(key));
+        Assert.True(_authenticator.IsOwner(CreateRequest(cookie)));
+        Assert.Equal("", SignIn(key));
     }
 
     [Fact]
@@ -43,40 +43,40 @@ public sealed class OwnerAuthenticatorTests : IDisposable
     {
         var context = new DefaultHttpContext();
         context.Request.Headers["Sec-Fetch-Site"] = "none";
-        var scope = _pass.SignIn(context, KeyOf(_pass.CreateLink()));
+        var scope = _authenticator.SignIn(context, GetKey(_authenticator.CreateLink()));
         Assert.Matches("^/~[0-9a-f]{32}$", scope);
         Assert.Contains($"path={scope};", Assert.Single(context.Response.Headers.SetCookie), StringComparison.Ordinal);
-        Assert.NotEqual(scope, _pass.SignIn(new DefaultHttpContext(), KeyOf(LaterLink())));
+        Assert.NotEqual(scope, _authenticator.SignIn(new DefaultHttpContext(), GetKey(CreateLaterLink())));
 
         context.Request.Path = $"{scope}/do/pause";
         OwnerAuthenticator.SplitScope(context.Request);
         Assert.Equal((scope, "/do/pause"), (context.Request.PathBase.Value, context.Request.Path.Value));
 
-        string LaterLink()
+        string CreateLaterLink()
         {
             _time.UnixMs++;
-            return _pass.CreateLink();
+            return _authenticator.CreateLink();
         }
     }
 
     [Fact]
-    public void Link_IsVoid_AfterTenMinutes_AndAfterARestart()
+    public void Link_Expires_AfterTenMinutesOrARestart()
     {
-        var (late, earlier) = (KeyOf(_pass.CreateLink()), KeyOf(_pass.CreateLink()));
+        var (late, earlier) = (GetKey(_authenticator.CreateLink()), GetKey(_authenticator.CreateLink()));
         _time.UnixMs += 10 * Minute;
-        Assert.Equal("", Enter(late));
+        Assert.Equal("", SignIn(late));
         _time.UnixMs -= 5 * Minute;
-        Assert.Null(Pass().SignIn(new DefaultHttpContext(), earlier));
+        Assert.Null(CreateAuthenticator().SignIn(new DefaultHttpContext(), earlier));
     }
 
     [Fact]
-    public void Cookie_LastsHalfADay_AlsoOverARestart()
+    public void Cookie_LastsTwelveHours_AcrossRestarts()
     {
-        var request = With(Enter(KeyOf(_pass.CreateLink())));
+        var request = CreateRequest(SignIn(GetKey(_authenticator.CreateLink())));
         _time.UnixMs += 11 * 60 * Minute;
-        Assert.True(Pass().IsOwner(request));
+        Assert.True(CreateAuthenticator().IsOwner(request));
         _time.UnixMs += 61 * Minute;
-        Assert.False(_pass.IsOwner(request));
+        Assert.False(_authenticator.IsOwner(request));
     }
 
     [Theory]
@@ -85,43 +85,45 @@ public sealed class OwnerAuthenticatorTests : IDisposable
     [InlineData("1900000000000.")]
     [InlineData("1900000000000.0000000000000000000000000000000000000000000000000000000000000000")]
     [InlineData("x.y")]
-    public void MadeUpKey_LetsNobodyIn(string key)
+    public void ForgedKey_IsRejected(string key)
     {
-        Assert.Equal("", Enter(key));
-        Assert.False(_pass.IsOwner(With($"weightswarm-6892={key}")));
+        Assert.Equal("", SignIn(key));
+        Assert.False(_authenticator.IsOwner(CreateRequest($"weightswarm-6892={key}")));
         // A link's key is not valid as a cookie.
-        Assert.False(_pass.IsOwner(With($"weightswarm-6892={KeyOf(_pass.CreateLink())}")));
+        Assert.False(_authenticator.IsOwner(CreateRequest($"weightswarm-6892={GetKey(_authenticator.CreateLink())}")));
     }
 
     [Fact]
     public void CookieAndLink_IssuedWithTheClockAhead_AreRejected()
     {
-        var (request, key) = (With(Enter(KeyOf(_pass.CreateLink()))), KeyOf(_pass.CreateLink()));
+        var (request, key) =
+            (CreateRequest(SignIn(GetKey(_authenticator.CreateLink()))), GetKey(_authenticator.CreateLink()));
         _time.UnixMs -= 365 * 24 * 60 * Minute;
-        Assert.False(_pass.IsOwner(request));
-        Assert.Equal("", Enter(key));
+        Assert.False(_authenticator.IsOwner(request));
+        Assert.Equal("", SignIn(key));
     }
 
     [Fact]
-    public void Secret_IsReadable_ByItsOwnerAlone()
+    public void Secret_IsReadableOnlyByItsOwner()
     {
-        _pass.CreateLink();
+        _authenticator.CreateLink();
         Assert.Equal(
             UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_folder.At("web.key")));
     }
 
-    private OwnerAuthenticator Pass() => new(_state, new LocalWebPort { Number = 6892 }, new Clock(_time));
+    private OwnerAuthenticator CreateAuthenticator() =>
+        new(_state, new LocalWebPort { Number = 6892 }, new Clock(_time));
 
-    private static string KeyOf(string link) => link[(link.IndexOf("key=", StringComparison.Ordinal) + 4)..];
+    private static string GetKey(string link) => link[(link.IndexOf("key=", StringComparison.Ordinal) + 4)..];
 
     /// <summary>Exchanges a key for a cookie. Returns an empty string if the key is rejected.</summary>
-    private string Enter(string key)
+    private string SignIn(string key)
     {
         var context = new DefaultHttpContext();
-        return _pass.SignIn(context, key) is not null ? context.Response.Headers.SetCookie.ToString() : "";
+        return _authenticator.SignIn(context, key) is not null ? context.Response.Headers.SetCookie.ToString() : "";
     }
 
-    private static HttpRequest With(string cookie)
+    private static HttpRequest CreateRequest(string cookie)
     {
         var request = new DefaultHttpContext().Request;
         request.Headers.Cookie = cookie.Split(';')[0];

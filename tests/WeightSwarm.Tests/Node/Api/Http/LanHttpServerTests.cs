@@ -11,7 +11,7 @@ public class LanHttpServerTests
     [InlineData("nas.local")]
     [InlineData("NAS.home.arpa")]
     [InlineData("nas.physics.example.edu")]
-    public void Host_OfTheLocalNetwork_IsAnswered(string host) =>
+    public void LocalHostName_IsAccepted(string host) =>
         Assert.True(LanHttpServer.IsLocalHostName(host, "nas.physics.example.edu"));
 
     [Theory]
@@ -19,6 +19,6 @@ public class LanHttpServerTests
     [InlineData("example.com")]
     [InlineData("nas.example.com")]
     [InlineData("local.example.com")]
-    public void Host_ThatAPageOfTheInternetMayHave_IsNot(string host) =>
+    public void PublicHostName_IsRejected(string host) =>
         Assert.False(LanHttpServer.IsLocalHostName(host, "nas.physics.example.edu"));
 }

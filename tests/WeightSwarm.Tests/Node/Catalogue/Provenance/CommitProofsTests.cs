@@ -16,7 +16,7 @@ public sealed class CommitProofsTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("weightswarm-test-").FullName;
     private readonly TestRepository _repository =
-        new TestRepository().Small("config.json", "{}").Large("model.bin", 8_000_000_000);
+        new TestRepository().AddFile("config.json", "{}").AddLfsFile("model.bin", 8_000_000_000);
     private readonly ContentStore _store;
     private readonly CommitProofs _proofs;
 
@@ -30,59 +30,60 @@ public sealed class CommitProofsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Proof_ThatIsRight_BindsWhatIsHere()
+    public async Task ValidProof_IsComparedWithLocalFiles()
     {
-        var finding = await LookAsync(_repository.Proof().ToBytes(), "{}");
-        Assert.Equal(_repository.Revision, finding.Proof!.Chain.Id);
-        Assert.Equal((1, 2L), (finding.Compared.Files, finding.Compared.Bytes));
+        var result = await VerifyAsync(_repository.BuildProof().ToBytes(), "{}");
+        Assert.Equal(_repository.Revision, result.Proof!.Chain.Id);
+        Assert.Equal((1, 2L), (result.Compared.Files, result.Compared.Bytes));
     }
 
     [Fact]
-    public async Task File_ThatTheDiskHasSpoilt_IsNotCompared()
+    public async Task CorruptLocalFile_IsNotCompared()
     {
-        var finding = await LookAsync(_repository.Proof().ToBytes(), "[]");
-        Assert.NotNull(finding.Proof);
-        Assert.Equal(0, finding.Compared.Files);
+        var result = await VerifyAsync(_repository.BuildProof().ToBytes(), "[]");
+        Assert.NotNull(result.Proof);
+        Assert.Equal(0, result.Compared.Files);
     }
 
     [Fact]
     public async Task Model_WithoutAProof_HasNoProblem()
     {
-        var finding = await _proofs.VerifyAsync(Content(null), [], _ => null, isHashed: false, default);
-        Assert.Equal((null, "", false), (finding.Proof, finding.Problem, finding.IsRejected));
+        var result = await _proofs.VerifyAsync(CreateContent(null), [], _ => null, isHashed: false, default);
+        Assert.Equal((null, "", false), (result.Proof, result.Problem, result.IsRejected));
     }
 
     [Fact]
-    public async Task Proof_OfOtherFiles_IsRefused_AndTheModelIsNot()
+    public async Task MismatchedProof_IsRejectedForThatModelOnly()
     {
-        var other = new TestRepository().Small("config.json", "{}").Large("other.bin", 1);
-        var finding = await LookAsync(other.Proof().ToBytes(), "{}");
-        Assert.True(finding.IsRejected);
-        Assert.Contains(other.Revision, finding.Problem, StringComparison.Ordinal);
+        var other = new TestRepository().AddFile("config.json", "{}").AddLfsFile("other.bin", 1);
+        var result = await VerifyAsync(other.BuildProof().ToBytes(), "{}");
+        Assert.True(result.IsRejected);
+        Assert.Contains(other.Revision, result.Problem, StringComparison.Ordinal);
 
         // For a small file, the mismatch shows only in its content.
-        _repository.InModel("config.json", Hash256.Compute("[]"u8), 2);
-        finding = await LookAsync(_repository.Proof().ToBytes(), "[]");
-        Assert.True(finding.IsRejected);
-        Assert.Contains("'config.json' differs from the file in the commit", finding.Problem, StringComparison.Ordinal);
+        _repository.SetModelFile("config.json", Hash256.Compute("[]"u8), 2);
+        result = await VerifyAsync(_repository.BuildProof().ToBytes(), "[]");
+        Assert.True(result.IsRejected);
+        Assert.Contains("'config.json' differs from the file in the commit", result.Problem, StringComparison.Ordinal);
 
         // The same proof may be valid for another model.
-        _repository.InModel("config.json", Hash256.Compute("{}"u8), 2);
-        Assert.NotNull((await LookAsync(_repository.Proof().ToBytes(), "{}", model: "another")).Proof);
+        _repository.SetModelFile("config.json", Hash256.Compute("{}"u8), 2);
+        Assert.NotNull((await VerifyAsync(_repository.BuildProof().ToBytes(), "{}", model: "another")).Proof);
     }
 
-    private async Task<CommitProofResult> LookAsync(byte[] proof, string config, string model = "model")
+    private async Task<CommitProofResult> VerifyAsync(byte[] proof, string config, string model = "model")
     {
         var path = Path.Combine(_folder, "config.json");
         await File.WriteAllTextAsync(path, config);
         return await _proofs.VerifyAsync(
-            Content(_store.Put(proof), model), [], file => file.Path == "config.json" ? path : null, isHashed: false,
+            CreateContent(_store.Put(proof), model), [], file => file.Path == "config.json"
+                ? path : null, isHashed: false,
             default);
     }
 
-    private ModelContent Content(Hash256? proof, string model = "model")
+    private ModelContent CreateContent(Hash256? proof, string model = "model")
     {
-        var manifest = _repository.Manifest();
+        var manifest = _repository.BuildManifest();
         var entry = new Entry
         {
             ModelId = Hash256.Compute(System.Text.Encoding.UTF8.GetBytes(model)),

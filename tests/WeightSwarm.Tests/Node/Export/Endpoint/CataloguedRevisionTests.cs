@@ -12,13 +12,13 @@ public class CataloguedRevisionTests
 
     private readonly ImmutableArray<ModelView> _catalogue =
     [
-        View("org/Model", _old, id: 1, addedMs: 10), View("org/Model", _new, id: 2, addedMs: 30),
-        View("org/Model", $"{_old}+q4", id: 3, addedMs: 20), View("org/Model", "v1.0", id: 4, addedMs: 0),
-        View("other/twin", "r", id: 5, addedMs: 1), View("third/twin", "r", id: 6, addedMs: 1),
+        CreateView("org/Model", _old, id: 1, addedMs: 10), CreateView("org/Model", _new, id: 2, addedMs: 30),
+        CreateView("org/Model", $"{_old}+q4", id: 3, addedMs: 20), CreateView("org/Model", "v1.0", id: 4, addedMs: 0),
+        CreateView("other/twin", "r", id: 5, addedMs: 1), CreateView("third/twin", "r", id: 6, addedMs: 1),
     ];
 
     [Fact]
-    public void Revisions_OfAModel_AreOnePerCommit_TheNewestFirst()
+    public void FindAll_ReturnsOneRevisionPerCommit_NewestFirst()
     {
         var revisions = CataloguedRevision.FindAll("org/Model", _catalogue);
         Assert.Equal([_new, _old, string.Concat(Enumerable.Repeat("04", 20))], revisions.Select(r => r.Commit));
@@ -34,10 +34,10 @@ public class CataloguedRevisionTests
     [InlineData("0404040404040404040404040404040404040404", 2)]
     [InlineData("aaaa", null)]
     [InlineData("v2", null)]
-    public void Revision_IsFound_ByWhatToolsCallIt(string name, int? place)
+    public void Find_AcceptsTheRevisionNamesThatToolsUse(string name, int? index)
     {
         var revisions = CataloguedRevision.FindAll("org/Model", _catalogue);
-        Assert.Same(place is { } at ? revisions[at] : null, CataloguedRevision.Find(revisions, name));
+        Assert.Same(index is { } at ? revisions[at] : null, CataloguedRevision.Find(revisions, name));
     }
 
     [Theory]
@@ -45,10 +45,10 @@ public class CataloguedRevisionTests
     [InlineData("model", 3)]
     [InlineData("twin", 0)]
     [InlineData("org/none", 0)]
-    public void Model_IsMeant_ByANameThatOnlyItHas(string name, int revisions) =>
+    public void FindAll_MatchesOnlyUnambiguousNames(string name, int revisions) =>
         Assert.Equal(revisions, CataloguedRevision.FindAll(name, _catalogue).Count);
 
-    private static ModelView View(string model, string revision, byte id, long addedMs) => new(
+    private static ModelView CreateView(string model, string revision, byte id, long addedMs) => new(
         new Entry
         {
             ModelId = new Hash256([.. Enumerable.Repeat(id, 32)]),

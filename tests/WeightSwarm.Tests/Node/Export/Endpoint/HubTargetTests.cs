@@ -12,8 +12,9 @@ public class HubTargetTests
     [InlineData("/api/models/org/tree/tree/main/a%2Fb", "tree", "org/tree", "main", "a/b")]
     [InlineData("/api/models/org/model/refs?include_prs=1", "refs", "org/model", "", "")]
     [InlineData("/api/models/gpt2/revision/main", "revision", "gpt2", "main", "")]
-    public void Target_OfAModel_IsRead(string target, string verb, string model, string revision, string path) =>
-        Assert.Equal(new HubTarget(verb, model, revision, path), HubTarget.Parse(target));
+    public void Parse_ModelUrl_ReturnsItsFields(
+        string target, string operation, string model, string revision, string path) =>
+        Assert.Equal(new HubTarget(operation, model, revision, path), HubTarget.Parse(target));
 
     [Theory]
     [InlineData("/")]
@@ -23,5 +24,5 @@ public class HubTargetTests
     [InlineData("/api/models/")]
     [InlineData("/api/datasets/org/data")]
     [InlineData("/datasets/org/data/resolve/main/x")]
-    public void Target_OfNoModel_IsNull(string target) => Assert.Null(HubTarget.Parse(target));
+    public void Parse_OtherUrl_ReturnsNull(string target) => Assert.Null(HubTarget.Parse(target));
 }

@@ -9,14 +9,14 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Tests.Node.Export.Restore;
 
 /// <summary>Uses real torrent engines, because their peer bans are under test.</summary>
-public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
+public sealed class RestoreFetchTests : EngineContract<LibtorrentTestFactory>
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
 
-    private readonly ModelContent _content = ScrubbedModel.At("/").Content;
+    private readonly ModelContent _content = ScrubbedModel.CreateHeld("/").Content;
 
     [Fact]
-    public async Task OnlyHolderSentAWrongPiece_AndRepairsIt_TheRestoreEnds()
+    public async Task Restore_OnlyHolderRepairsCorruptPiece_Completes()
     {
         var held = Path.Combine(Folder.Make("holder"), _content.Metainfo.Name);
         ScrubbedModel.Write(held);
@@ -27,11 +27,11 @@ public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
             SaveFolder = Folder.Make("holder"),
             ReadOnly = true,
         });
-        var right = ScrubbedModel.Files[0].Content[0];
-        PutFirstByte(held, (byte)~right);
+        var original = ScrubbedModel.Files[0].Content[0];
+        WriteFirstByte(held, (byte)~original);
         // As if behind NAT: a holder that could connect back would bypass its ban.
         await using var engine = await LibtorrentEngine.CreateAsync(
-            LibtorrentMaker.Options with { Settings = ["enable_incoming_tcp=0"] });
+            LibtorrentTestFactory.Options with { Settings = ["enable_incoming_tcp=0"] });
         using var staging = RestoreStaging.Open(_content.Entry, Folder.Make("target"));
         var fetch = new RestoreFetch(
             engine, RestoreSelection.Create(_content, []), staging, new Clock(TimeProvider.System), _ => { });
@@ -39,7 +39,7 @@ public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
         var running = fetch.RunAsync(
             _ => Task.FromResult(new RestoreSources([holder.Address], NeedsOrigin: false)), _timeout, default);
         await Eventually.True(() => fetch.ReceivedCorruptPiece, _timeout, () => "no corrupt piece arrived");
-        PutFirstByte(held, right);
+        WriteFirstByte(held, original);
 
         Assert.True(await running);
         Assert.False(fetch.ReceivedCorruptPiece, "the restore finished without lifting a ban");
@@ -47,7 +47,7 @@ public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
             file.Content, File.ReadAllBytes(Path.Combine(staging.Files, _content.Metainfo.Name, file.Path))));
     }
 
-    private static void PutFirstByte(string folder, byte value)
+    private static void WriteFirstByte(string folder, byte value)
     {
         using var file = File.OpenWrite(Path.Combine(folder, ScrubbedModel.Files[0].Path));
         file.WriteByte(value);

@@ -7,12 +7,12 @@ namespace WeightSwarm.Tests.Node.Import.Add;
 public sealed class FolderChangeCheckTests : IDisposable
 {
     private readonly TempFolder _folder = new();
-    private readonly FolderChangeCheck _rest = new(new Clock(TimeProvider.System));
+    private readonly FolderChangeCheck _check = new(new Clock(TimeProvider.System));
 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Check_AFolderAtRest_IsRight()
+    public async Task Check_UnchangedFolder_Passes()
     {
         _folder.Write("w", [1]);
         var scan = FolderScan.Run(_folder.Root);
@@ -21,41 +21,41 @@ public sealed class FolderChangeCheckTests : IDisposable
     }
 
     [Fact]
-    public void CheckWriters_AFileThatIsOpenForWriting_IsRefusedByName()
+    public void CheckWriters_FileOpenForWriting_IsRejectedByName()
     {
         var path = _folder.Write("w", [1]);
         var scan = FolderScan.Run(_folder.Root);
         using (File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite))
             FolderChangeCheck.CheckWriters(scan);
         using var writer = File.Open(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
-        var refusal = Assert.Throws<ControlException>(() => FolderChangeCheck.CheckWriters(scan));
-        Assert.Equal(ControlExit.VerificationFailed, refusal.Exit);
-        Assert.Contains($"'{path}' is being written", refusal.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<ControlException>(() => FolderChangeCheck.CheckWriters(scan));
+        Assert.Equal(ControlExit.VerificationFailed, error.Exit);
+        Assert.Contains($"'{path}' is being written", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("w", "changed")]
     [InlineData("new", "appeared")]
-    public async Task Check_AFileThatChangedOrCame_IsRefusedByName(string name, string what)
+    public async Task Check_ChangedOrNewFile_IsRejectedByName(string name, string change)
     {
         _folder.Write("w", [1]);
         var scan = FolderScan.Run(_folder.Root);
         var path = _folder.Write(name, [1, 2]);
-        var refusal = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
-        Assert.Contains($"'{path}' {what}", refusal.Message, StringComparison.Ordinal);
+        var error = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
+        Assert.Contains($"'{path}' {change}", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Check_AFileThatWent_IsRefusedByName()
+    public async Task Check_DeletedFile_IsRejectedByName()
     {
         var path = _folder.Write("w", [1]);
         _folder.Write("other", [1]);
         var scan = FolderScan.Run(_folder.Root);
         File.Delete(path);
-        var refusal = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
-        Assert.Contains($"'{path}' disappeared", refusal.Message, StringComparison.Ordinal);
+        var error = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
+        Assert.Contains($"'{path}' disappeared", error.Message, StringComparison.Ordinal);
     }
 
     private Task CheckAsync(FolderScanResult scan) =>
-        _rest.CheckAsync(scan, () => FolderScan.Run(_folder.Root), CancellationToken.None);
+        _check.CheckAsync(scan, () => FolderScan.Run(_folder.Root), CancellationToken.None);
 }

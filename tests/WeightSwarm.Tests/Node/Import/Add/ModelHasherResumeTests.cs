@@ -19,8 +19,8 @@ public sealed class ModelHasherResumeTests : IDisposable
     public ModelHasherResumeTests()
     {
         _store = NodeStore.Open(_state.Root, TimeProvider.System);
-        _a = _folder.Write("a", NaiveTorrent.Content(1, (5 * K) + 3));
-        _b = _folder.Write("b", NaiveTorrent.Content(2, 40 * K));
+        _a = _folder.Write("a", NaiveTorrent.CreateContent(1, (5 * K) + 3));
+        _b = _folder.Write("b", NaiveTorrent.CreateContent(2, 40 * K));
         _folder.Write("c", []);
     }
 
@@ -34,9 +34,9 @@ public sealed class ModelHasherResumeTests : IDisposable
     [Fact]
     public async Task Hash_AfterACancelledRun_ReadsOnlyTheRest()
     {
-        await CutShort();
+        await HashAndCancelAsync();
         // If the file were read again, its real hash would replace the forged one.
-        var forged = Kept(_a) with { Sha256 = Hash256.Compute("forged"u8) };
+        var forged = GetSavedFile(_a) with { Sha256 = Hash256.Compute("forged"u8) };
         _store.Ingest.Save(new IngestKey("n", 2 * K, true), [forged]);
         var model = await Hash("n");
         Assert.Equal(forged.Sha256, model.Manifest.Files[0].Sha256);
@@ -46,8 +46,8 @@ public sealed class ModelHasherResumeTests : IDisposable
     [Fact]
     public async Task Hash_AfterACancelledRun_GivesTheSameTorrent()
     {
-        var expected = await Hash("n", keep: false);
-        await CutShort();
+        var expected = await Hash("n", useStore: false);
+        await HashAndCancelAsync();
         var resumed = await Hash("n");
         Assert.True(resumed.ReusedBytes > 0);
         Assert.Equal(expected.MetainfoBytes.ToArray(), resumed.MetainfoBytes.ToArray());
@@ -55,7 +55,7 @@ public sealed class ModelHasherResumeTests : IDisposable
     }
 
     [Fact]
-    public async Task Hash_OfEverythingKept_ReadsNothing()
+    public async Task Hash_AllHashesSaved_ReadsNothing()
     {
         var first = await Hash("n");
         var second = await Hash("n");
@@ -68,15 +68,15 @@ public sealed class ModelHasherResumeTests : IDisposable
     [InlineData("touch")]
     [InlineData("replace")]
     [InlineData("same time")]
-    public async Task Hash_OfAFileThatChangedSince_ReadsItAgain(string how)
+    public async Task Hash_ChangedFile_IsReadAgain(string how)
     {
-        await CutShort();
+        await HashAndCancelAsync();
         var stamp = File.GetLastWriteTimeUtc(_a);
         if (how == "touch") File.SetLastWriteTimeUtc(_a, stamp.AddSeconds(1));
         else if (how == "replace") Replace(_a);
-        else File.WriteAllBytes(_a, NaiveTorrent.Content(3, (5 * K) + 3));
+        else File.WriteAllBytes(_a, NaiveTorrent.CreateContent(3, (5 * K) + 3));
         if (how == "same time") File.SetLastWriteTimeUtc(_a, stamp);
-        var expected = await Hash("n", keep: false);
+        var expected = await Hash("n", useStore: false);
         var resumed = await Hash("n");
         Assert.Equal(expected.MetainfoBytes.ToArray(), resumed.MetainfoBytes.ToArray());
         Assert.Equal(0, resumed.ReusedBytes);
@@ -85,15 +85,15 @@ public sealed class ModelHasherResumeTests : IDisposable
     [Fact]
     public async Task Hash_UnderAnotherName_ReadsEverything()
     {
-        await CutShort();
+        await HashAndCancelAsync();
         Assert.Equal(0, (await Hash("other")).ReusedBytes);
     }
 
     [Fact]
-    public async Task Hash_WithKeptHashesOfAnotherSize_ReadsTheFile()
+    public async Task Hash_SavedLayerOfWrongSize_ReadsTheFile()
     {
         var expected = await Hash("n");
-        _store.Ingest.Save(new IngestKey("n", 2 * K, true), [Kept(_a) with { Layer = new byte[32] }]);
+        _store.Ingest.Save(new IngestKey("n", 2 * K, true), [GetSavedFile(_a) with { Layer = new byte[32] }]);
         var again = await Hash("n");
         Assert.Equal(expected.MetainfoBytes.ToArray(), again.MetainfoBytes.ToArray());
         Assert.Equal(40 * K, again.ReusedBytes);
@@ -102,7 +102,7 @@ public sealed class ModelHasherResumeTests : IDisposable
     /// <summary>
     /// Cancels a run midway. A single thread hashes the files in order, so a is finished when b is half done.
     /// </summary>
-    private async Task CutShort()
+    private async Task HashAndCancelAsync()
     {
         using var cancellation = new CancellationTokenSource();
         var sink = new Sink(progress =>
@@ -114,13 +114,13 @@ public sealed class ModelHasherResumeTests : IDisposable
         Assert.DoesNotContain(_store.Ingest.Load(new IngestKey("n", 2 * K, true)), file => file.Path == _b);
     }
 
-    private IngestedFile Kept(string path) =>
+    private IngestedFile GetSavedFile(string path) =>
         _store.Ingest.Load(new IngestKey("n", 2 * K, true)).Single(file => file.Path == path);
 
-    private async Task<HashedModel> Hash(string name, bool keep = true)
+    private async Task<HashedModel> Hash(string name, bool useStore = true)
     {
         var result = await new ModelHasher(2).HashAsync(
-            FolderScan.Run(_folder.Root), name, null, 2 * K, keep ? _store.Ingest : null);
+            FolderScan.Run(_folder.Root), name, null, 2 * K, useStore ? _store.Ingest : null);
         return result.Model ?? throw new InvalidOperationException(result.Reason);
     }
 

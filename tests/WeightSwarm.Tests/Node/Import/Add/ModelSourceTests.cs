@@ -19,9 +19,9 @@ public sealed class ModelSourceTests : IDisposable
     [InlineData("models--org--m/snapshots/" + Commit)]
     [InlineData("models--org--m/blobs")]
     [InlineData("")]
-    public void At_AnyPlaceOfAHubCache_IsItsSnapshot(string path)
+    public void FindAll_AnyPathInAHubCache_ReturnsTheSnapshot(string path)
     {
-        Snapshot("models--org--m", Commit);
+        WriteSnapshot("models--org--m", Commit);
         var source = Assert.Single(ModelSource.FindAll(_folder.Path(path), ""));
         Assert.Equal(
             (_folder.Path($"models--org--m/snapshots/{Commit}"), "org/m", Commit),
@@ -31,32 +31,32 @@ public sealed class ModelSourceTests : IDisposable
     }
 
     [Fact]
-    public void At_OneFileOfASnapshot_KeepsItsNameAndCommit()
+    public void FindAll_FileInASnapshot_KeepsNameAndCommit()
     {
-        Snapshot("models--org--m", Commit);
+        WriteSnapshot("models--org--m", Commit);
         var path = _folder.Path($"models--org--m/snapshots/{Commit}/w.bin");
         Assert.Equal(new ModelSource(path, "org/m", Commit), Assert.Single(ModelSource.FindAll(path, "")));
     }
 
     [Fact]
-    public void At_SeveralSnapshots_TakesMainOrTheOneThatIsAskedFor()
+    public void FindAll_SeveralSnapshots_PicksMainOrTheRequestedOne()
     {
-        Snapshot("models--org--m", Commit);
-        Snapshot("models--org--m", Later);
+        WriteSnapshot("models--org--m", Commit);
+        WriteSnapshot("models--org--m", Later);
         var repository = _folder.Path("models--org--m");
         Assert.Equal(Later, ModelSource.FindAll(repository, "")[0].Commit);
         Assert.Equal(Commit, ModelSource.FindAll(repository, Commit[..7])[0].Commit);
         File.Delete(_folder.Path("models--org--m/refs/main"));
-        var refusal = Assert.Throws<ControlException>(() => ModelSource.FindAll(repository, ""));
-        Assert.Contains(Commit, refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("--revision", refusal.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<ControlException>(() => ModelSource.FindAll(repository, ""));
+        Assert.Contains(Commit, error.Message, StringComparison.Ordinal);
+        Assert.Contains("--revision", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void At_WholeCache_IsEveryModelInIt()
+    public void FindAll_CacheRoot_ReturnsEveryModel()
     {
-        Snapshot("hub/models--org--m", Commit);
-        Snapshot("hub/models--org--other", Later);
+        WriteSnapshot("hub/models--org--m", Commit);
+        WriteSnapshot("hub/models--org--other", Later);
         _folder.Write("hub/datasets--org--d/snapshots/x/data", [1]);
         foreach (var path in new[] { "hub", "" })
             Assert.Equal(
@@ -64,28 +64,28 @@ public sealed class ModelSourceTests : IDisposable
     }
 
     [Fact]
-    public void CheckWhole_SnapshotOfADownloadThatDidNotEnd_IsRefused()
+    public void CheckComplete_UnfinishedDownload_IsRejected()
     {
-        Snapshot("models--org--m", Commit);
+        WriteSnapshot("models--org--m", Commit);
         var snapshot = _folder.Path($"models--org--m/snapshots/{Commit}");
         _folder.Write($"models--org--m/blobs/{Commit[..8]}.incomplete", [1]);
         HubCache.CheckComplete(snapshot);
         var unfinished = _folder.Write("models--org--m/blobs/abcd.incomplete", [1]);
-        var refusal = Assert.Throws<ControlException>(() => HubCache.CheckComplete(snapshot));
-        Assert.Contains(unfinished, refusal.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<ControlException>(() => HubCache.CheckComplete(snapshot));
+        Assert.Contains(unfinished, error.Message, StringComparison.Ordinal);
         HubCache.CheckComplete(Path.Combine(snapshot, "w.bin"));
     }
 
     [Fact]
-    public void At_LinkToAFolder_IsTheFolder()
+    public void FindAll_LinkToAFolder_IsResolved()
     {
-        Snapshot("models--org--m", Commit);
+        WriteSnapshot("models--org--m", Commit);
         File.CreateSymbolicLink(_folder.Path("mine"), _folder.Path($"models--org--m/snapshots/{Commit}"));
         Assert.Equal("org/m", Assert.Single(ModelSource.FindAll(_folder.Path("mine/"), "")).Name);
     }
 
     [Fact]
-    public void At_LinkToAFolderWithoutAName_HasThatOfTheLink()
+    public void FindAll_LinkToAnUnnamedModel_UsesTheLinkName()
     {
         _folder.Write("plain/w.bin", [1]);
         File.CreateSymbolicLink(_folder.Path("org--m"), _folder.Path("plain"));
@@ -94,26 +94,26 @@ public sealed class ModelSourceTests : IDisposable
     }
 
     [Fact]
-    public void At_Clone_HasTheNameOfItsRemote_AndItsCommitWhileUnchanged()
+    public void Clone_IsNamedByItsRemote_AndHasACommitWhileUnchanged()
     {
         var file = _folder.Write("clone/w.bin", [1, 2, 3]);
-        Git("init", "-q");
-        Git("remote", "add", "origin", "https://huggingface.co/org/Cloned.git");
-        Git("add", ".");
-        Git("-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-qm", "first");
+        RunGit("init", "-q");
+        RunGit("remote", "add", "origin", "https://huggingface.co/org/Cloned.git");
+        RunGit("add", ".");
+        RunGit("-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-qm", "first");
         Assert.Equal("org/Cloned", ModelSource.FindAll(_folder.Path("clone"), "")[0].Name);
         Assert.Equal(40, GitClone.FindCommit(FolderScan.Run(_folder.Path("clone")))?.Length);
-        Git("worktree", "add", "-q", _folder.Path("second"), "HEAD");
+        RunGit("worktree", "add", "-q", _folder.Path("second"), "HEAD");
         Assert.Equal("org/Cloned", ModelSource.FindAll(_folder.Path("second"), "")[0].Name);
         Assert.Equal(40, GitClone.FindCommit(FolderScan.Run(_folder.Path("second")))?.Length);
-        Git("remote", "set-url", "origin", "file:///srv/git/m.git");
+        RunGit("remote", "set-url", "origin", "file:///srv/git/m.git");
         Assert.Equal("", ModelSource.FindAll(_folder.Path("clone"), "")[0].Name);
         File.WriteAllBytes(file, [1, 2, 3, 4]);
         Assert.Null(GitClone.FindCommit(FolderScan.Run(_folder.Path("clone"))));
     }
 
     [Fact]
-    public void At_Download_HasTheNameOfItsFolders_AndItsCommitWhileUnchanged()
+    public void Download_IsNamedByItsFolders_AndHasACommitWhileUnchanged()
     {
         var file = _folder.Write("org/m/w.bin", [1, 2, 3]);
         _folder.Write("org/m/.cache/huggingface/download/w.bin.metadata", [.. System.Text.Encoding.ASCII.GetBytes(
@@ -130,14 +130,14 @@ public sealed class ModelSourceTests : IDisposable
     [InlineData("anywhere/Tiny-8B", "acme/Tiny-8B-GGUF and other/Small", "")]
     [InlineData("anywhere/Tiny-8B", "acme/Tiny-8B or mirror/Tiny-8B", "")]
     [InlineData("org/m", "", "")]
-    public void At_OrdinaryFolder_HasANameOnlyWhereItSaysOne(string path, string card, string name)
+    public void FindAll_OrdinaryFolder_InfersOnlyAnUnambiguousName(string path, string card, string name)
     {
         _folder.Write($"{path}/w.bin", [1]);
         _folder.Write($"{path}/README.md", System.Text.Encoding.UTF8.GetBytes(card));
         Assert.Equal(name, ModelSource.FindAll(_folder.Path(path), "")[0].Name);
     }
 
-    private void Snapshot(string repository, string commit)
+    private void WriteSnapshot(string repository, string commit)
     {
         _folder.Write($"{repository}/blobs/{commit[..8]}", [1, 2, 3]);
         _folder.Write($"{repository}/refs/main", System.Text.Encoding.ASCII.GetBytes(commit));
@@ -146,7 +146,7 @@ public sealed class ModelSourceTests : IDisposable
             _folder.Path($"{repository}/snapshots/{commit}/w.bin"), $"../../blobs/{commit[..8]}");
     }
 
-    private void Git(params string[] arguments)
+    private void RunGit(params string[] arguments)
     {
         using var git = System.Diagnostics.Process.Start("git", ["-C", _folder.Path("clone"), .. arguments]);
         git.WaitForExit();

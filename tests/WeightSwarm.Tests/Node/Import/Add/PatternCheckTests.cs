@@ -17,10 +17,10 @@ public sealed class PatternCheckTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Run_PatternsThatDoWhatTheySay_SaysNothing() => Assert.Empty(Run([".env"], ["*.bin", "b.gguf"]));
+    public void Run_EffectivePatterns_GiveNoWarning() => Assert.Empty(Run([".env"], ["*.bin", "b.gguf"]));
 
     [Fact]
-    public void Run_PatternsThatNameNothing_WarnsOfEach()
+    public void Run_UnmatchedPatterns_GiveAWarningEach()
     {
         var notes = Run([".netrc"], ["*.safetensor"]);
         Assert.Equal(2, notes.Length);
@@ -29,15 +29,15 @@ public sealed class PatternCheckTests : IDisposable
     }
 
     [Fact]
-    public void Run_InclusionMeantToLeaveOthersOut_IsRefused()
+    public void Run_IncludeUsedAsAnAllowList_IsRejected()
     {
-        var refusal = Assert.Throws<ControlException>(() => Run(["*.gguf"], []));
-        Assert.Contains("--exclude GLOB", refusal.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<ControlException>(() => Run(["*.gguf"], []));
+        Assert.Contains("--exclude GLOB", error.Message, StringComparison.Ordinal);
     }
 
     private string[] Run(string[] include, string[] exclude)
     {
-        var order = new AddModelRequest(_folder.Root, "", "", "", 0) { Include = include, Exclude = exclude };
-        return [.. PatternCheck.Run(order, FolderScan.Run(_folder.Root, new ModelFileFilter(include, exclude)))];
+        var request = new AddModelRequest(_folder.Root, "", "", "", 0) { Include = include, Exclude = exclude };
+        return [.. PatternCheck.Run(request, FolderScan.Run(_folder.Root, new ModelFileFilter(include, exclude)))];
     }
 }

@@ -14,8 +14,8 @@ public sealed class ReleasedIdentityTests : IDisposable
 
     public ReleasedIdentityTests()
     {
-        _folder.Write("model.safetensors", Weights(3_000_000, 7));
-        _folder.Write("sub/other.safetensors", Weights(5000, 3));
+        _folder.Write("model.safetensors", CreateWeights(3_000_000, 7));
+        _folder.Write("sub/other.safetensors", CreateWeights(5000, 3));
         _folder.Write(".gitattributes", "*.safetensors filter=lfs diff=lfs merge=lfs -text\n"u8.ToArray());
         _folder.Write("config.json", "{\"model_type\": \"tiny\"}\n"u8.ToArray());
         _folder.Write("README.md", "---\nlicense: mit\n---\n# Tiny\n"u8.ToArray());
@@ -29,14 +29,14 @@ public sealed class ReleasedIdentityTests : IDisposable
     [InlineData("", "org--tiny", "5be852231e8313d11cd1798054f88469fa9cd4bd8c65acdb3ee4b1da438309b5")]
     [InlineData(
         "model.safetensors", "org--single", "e27aa571d2efa0c541521f7d6eb6057e0180324452ee04719d32c7ff706f2c87")]
-    public async Task Hash_FolderWithoutLitter_HasTheInfoHashOfTheFirstRelease(string path, string name, string hash)
+    public async Task Hash_FolderWithoutJunk_MatchesTheFirstRelease(string path, string name, string hash)
     {
         var hashed = await new ModelHasher().HashAsync(FolderScan.Run(_folder.Path(path)), name);
         Assert.Equal(hash, hashed.Model!.Metainfo.InfoHashV2.ToString());
     }
 
     [Fact]
-    public async Task Hash_FolderWithLitter_HasTheSameInfoHash()
+    public async Task Hash_FolderWithJunk_HasTheSameInfoHash()
     {
         _folder.Write(".DS_Store", [1]);
         _folder.Write("sub/Thumbs.db", [1]);
@@ -47,7 +47,7 @@ public sealed class ReleasedIdentityTests : IDisposable
             hashed.Model!.Metainfo.InfoHashV2.ToString());
     }
 
-    private static byte[] Weights(int count, int step)
+    private static byte[] CreateWeights(int count, int step)
     {
         var header = $"{{\"w\":{{\"dtype\":\"U8\",\"shape\":[{count}],\"data_offsets\":[0,{count}]}}}}";
         header = header.PadRight((header.Length + 7) / 8 * 8);

@@ -16,12 +16,13 @@ public sealed class RestoreTests : IDisposable
     private readonly Manifest _manifest;
     private readonly (string Path, byte[] Content)[] _files =
     [
-        ("a.bin", NaiveTorrent.Content(1, (3 * K) + 1)), ("d/e/f.json", NaiveTorrent.Content(2, 100)), ("d/empty", []),
+        ("a.bin", NaiveTorrent.CreateContent(1, (3 * K) + 1)), ("d/e/f.json", NaiveTorrent.CreateContent(2, 100)),
+        ("d/empty", []),
     ];
 
     public RestoreTests()
     {
-        var metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", K, _files));
+        var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", K, _files));
         var sha256 = metainfo.Files.Select(f => Hash256.Compute(_files.Single(g => g.Path == f.Path).Content));
         _manifest = Manifest.Create(metainfo, [.. sha256]);
         foreach (var (path, content) in _files) _folder.Write($"stage/{path}", content);
@@ -33,7 +34,7 @@ public sealed class RestoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Verify_IntactFolder_SaysSoAndReportsEveryByte()
+    public async Task Verify_IntactFolder_PassesAndReportsFullProgress()
     {
         var last = new WeightProgress(0, 0, "");
         var verdicts = await FileVerifier.VerifyAsync(Staging, _manifest.Files, new Sink(p => last = p));
@@ -43,7 +44,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_DamagedFolder_NamesEveryDamage()
+    public async Task Verify_DamagedFolder_NamesEveryBadFile()
     {
         var flipped = File.ReadAllBytes(_folder.Path("stage/a.bin"));
         flipped[^1] ^= 1;
@@ -76,10 +77,10 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Publish_StagedFiles_StandUnderTheirNames()
+    public async Task Publish_StagedFiles_AreMovedToTheTarget()
     {
         File.Delete(_folder.Path("stage/d/empty"));
-        Complete(RestorePublisher.Publish(Staging, Target, _manifest.Files));
+        AssertComplete(RestorePublisher.Publish(Staging, Target, _manifest.Files));
         var verdicts = await FileVerifier.VerifyAsync(Target, _manifest.Files);
         Assert.All(verdicts, v => Assert.Equal(VerifyOutcome.Intact, v.Outcome));
         Assert.Empty(Directory.EnumerateFiles(Staging, "*", SearchOption.AllDirectories));
@@ -89,7 +90,7 @@ public sealed class RestoreTests : IDisposable
     public void Publish_IntoAFolderWithOtherFiles_LeavesThemAlone()
     {
         var other = _folder.Write("out/model/d/mine", [9]);
-        Complete(RestorePublisher.Publish(Staging, Target, _manifest.Files));
+        AssertComplete(RestorePublisher.Publish(Staging, Target, _manifest.Files));
         Assert.Equal([9], File.ReadAllBytes(other));
     }
 
@@ -100,7 +101,7 @@ public sealed class RestoreTests : IDisposable
     public void Publish_WhereANameIsTaken_ChangesNothing(string taken)
     {
         var path = _folder.Write($"out/model/{taken}", [9]);
-        Refused(PublishOutcome.Collision, path);
+        AssertRejected(PublishOutcome.Collision, path);
         Assert.Equal([9], File.ReadAllBytes(path));
         Assert.Equal([path], Directory.EnumerateFiles(Target, "*", SearchOption.AllDirectories));
     }
@@ -110,17 +111,17 @@ public sealed class RestoreTests : IDisposable
     {
         Directory.CreateDirectory(Target);
         File.CreateSymbolicLink(Path.Combine(Target, "a.bin"), "/nowhere/at/all");
-        Refused(PublishOutcome.Collision, "a.bin");
+        AssertRejected(PublishOutcome.Collision, "a.bin");
     }
 
     [Fact]
-    public void Publish_IntoAHubSnapshotThatLacksABlob_KeepsTheLinkAndBringsTheBlob()
+    public void Publish_IntoAHubSnapshotWithMissingBlob_KeepsLinkAndRestoresBlob()
     {
         var snapshot = _folder.Path("models--o--m/snapshots/c");
         Directory.CreateDirectory(snapshot);
         Directory.CreateDirectory(_folder.Path("models--o--m/blobs"));
         File.CreateSymbolicLink(Path.Combine(snapshot, "a.bin"), "../../blobs/1234");
-        Complete(RestorePublisher.Publish(Staging, snapshot, _manifest.Files));
+        AssertComplete(RestorePublisher.Publish(Staging, snapshot, _manifest.Files));
         Assert.Equal("../../blobs/1234", new FileInfo(Path.Combine(snapshot, "a.bin")).LinkTarget);
         var content = _files.Single(f => f.Path == "a.bin").Content;
         Assert.Equal(content, File.ReadAllBytes(_folder.Path("models--o--m/blobs/1234")));
@@ -130,13 +131,13 @@ public sealed class RestoreTests : IDisposable
     [InlineData("out")]
     [InlineData("out/model")]
     [InlineData("out/model/d")]
-    public void Publish_WhereAFileStandsInPlaceOfAFolder_ChangesNothing(string file)
+    public void Publish_FileInPlaceOfAFolder_ChangesNothing(string file)
     {
         _folder.Write(file, [9]);
         var result = RestorePublisher.Publish(Staging, Target, _manifest.Files);
         Assert.True(result.Outcome is PublishOutcome.Collision or PublishOutcome.Failed, result.Reason);
         Assert.Equal([9], File.ReadAllBytes(_folder.Path(file)));
-        StagingIsWhole();
+        AssertStagingIntact();
     }
 
     [Fact]
@@ -145,7 +146,7 @@ public sealed class RestoreTests : IDisposable
         Directory.CreateDirectory(Target);
         Directory.CreateDirectory(_folder.Path("elsewhere"));
         Directory.CreateSymbolicLink(Path.Combine(Target, "d"), _folder.Path("elsewhere"));
-        Refused(PublishOutcome.Collision, "/d'");
+        AssertRejected(PublishOutcome.Collision, "/d'");
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path("elsewhere")));
     }
 
@@ -171,7 +172,7 @@ public sealed class RestoreTests : IDisposable
         var result = RestorePublisher.Publish(Staging, elsewhere, _manifest.Files);
         Assert.Equal(PublishOutcome.OtherVolume, result.Outcome);
         Assert.False(Directory.Exists(elsewhere));
-        StagingIsWhole();
+        AssertStagingIntact();
     }
 
     [Fact]
@@ -183,18 +184,18 @@ public sealed class RestoreTests : IDisposable
         Durable.FlushFile(_folder.Path("stage/a.bin"));
     }
 
-    private void Refused(PublishOutcome outcome, string names)
+    private void AssertRejected(PublishOutcome outcome, string expected)
     {
         var result = RestorePublisher.Publish(Staging, Target, _manifest.Files);
         Assert.Equal(outcome, result.Outcome);
-        Assert.Contains(names, result.Reason, StringComparison.Ordinal);
-        StagingIsWhole();
+        Assert.Contains(expected, result.Reason, StringComparison.Ordinal);
+        AssertStagingIntact();
     }
 
-    private void StagingIsWhole() =>
+    private void AssertStagingIntact() =>
         Assert.All(_files, f => Assert.Equal(f.Content, File.ReadAllBytes(_folder.Path($"stage/{f.Path}"))));
 
-    private static void Complete(PublishResult result) =>
+    private static void AssertComplete(PublishResult result) =>
         Assert.Equal(("", PublishOutcome.Complete), (result.Reason, result.Outcome));
 
     private sealed class Sink(Action<WeightProgress> report) : IProgress<WeightProgress>

@@ -11,20 +11,21 @@ public sealed class UnchangedNotesTests
     [InlineData(0, 0, "", "")]
     [InlineData(0, 5, "", "")]
     [InlineData(3, 3, Url, Url)]
-    public void Of_WishesThatTheEntryFulfils_SaysNothing(int copies, int ordered, string origin, string wanted) =>
+    public void Format_RequestMatchesTheEntry_GivesNoNotes(int copies, int requested, string origin, string wanted) =>
         Assert.Empty(UnchangedNotes.Format(
-            TestRecords.EntryValue("a/b") with { Copies = copies, Origin = origin }, 5, ordered, wanted));
+            TestRecords.EntryValue("a/b") with { Copies = copies, Origin = origin }, 5, requested, wanted));
 
     [Theory]
     [InlineData(0, 2, "the target is still 5 copies, not 2")]
     [InlineData(3, 5, "the target is still 3 copies, not 5")]
-    public void Of_OtherCopies_SaysHowManyAreWantedStill(int copies, int ordered, string note) => Assert.Contains(
+    public void Format_DifferentCopies_ReportsTheUnchangedTarget(int copies, int requested, string note) =>
+        Assert.Contains(
         note, Assert.Single(
-            UnchangedNotes.Format(TestRecords.EntryValue("a/b") with { Copies = copies }, 5, ordered, "")),
+            UnchangedNotes.Format(TestRecords.EntryValue("a/b") with { Copies = copies }, 5, requested, "")),
         StringComparison.Ordinal);
 
     [Fact]
-    public void Of_AnotherLicence_NamesBoth()
+    public void Format_DifferentLicence_NamesBoth()
     {
         var entry = TestRecords.EntryValue("a/b") with { Licence = "GPL-3.0-only" };
         Assert.Empty(UnchangedNotes.Format(entry, 5, 0, "", "GPL-3.0"));
@@ -36,7 +37,7 @@ public sealed class UnchangedNotesTests
     [Theory]
     [InlineData("", "without an origin")]
     [InlineData("https://example.org/b/", "with the origin https://example.org/b/")]
-    public void Of_AnotherOrigin_SaysWhichIsRecorded(string recorded, string note) => Assert.EndsWith(
+    public void Format_DifferentOrigin_NamesTheRecordedOne(string recorded, string note) => Assert.EndsWith(
         note, Assert.Single(UnchangedNotes.Format(TestRecords.EntryValue("a/b") with { Origin = recorded }, 5, 0, Url)),
         StringComparison.Ordinal);
 }

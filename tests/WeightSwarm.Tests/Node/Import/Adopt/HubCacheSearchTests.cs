@@ -34,7 +34,7 @@ public sealed class HubCacheSearchTests : IDisposable
     }
 
     [Fact]
-    public void Run_PartOfACommit_IsTheRevisionThatTheHubWouldGiveIt()
+    public void Run_PartialCommit_GetsTheSameRevisionAsAHubDownload()
     {
         ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights)], "README.md", ".gitattributes");
         var model = Assert.Single(Run().Models);
@@ -43,7 +43,7 @@ public sealed class HubCacheSearchTests : IDisposable
     }
 
     [Fact]
-    public void Run_SeveralRevisionsWithOneBlob_AreAModelEach_MainFirst()
+    public void Run_RevisionsSharingABlob_AreSeparateModels_MainFirst()
     {
         ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights), _card]);
         ToolStores.Hub(Cache, "org/m", Later, [("w.safetensors", _weights)]);
@@ -51,7 +51,7 @@ public sealed class HubCacheSearchTests : IDisposable
     }
 
     [Fact]
-    public void Run_BlobOfTheStoreThatAllRepositoriesShare_IsFollowed()
+    public void Run_LinkToSharedBlobStore_IsFollowed()
     {
         var snapshot = ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights)]);
         var blob = Path.Combine(snapshot, "../../blobs", ToolStores.Hash(_weights));
@@ -70,7 +70,7 @@ public sealed class HubCacheSearchTests : IDisposable
     }
 
     [Fact]
-    public void Run_DownloadThatDidNotEnd_IsNamedByTheFileThatItIsOf()
+    public void Run_UnfinishedDownload_IsReportedByFileName()
     {
         ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights)], "v.safetensors");
         var blob = ToolStores.Hash(Encoding.UTF8.GetBytes("v.safetensors"));
@@ -83,7 +83,7 @@ public sealed class HubCacheSearchTests : IDisposable
     }
 
     [Fact]
-    public void Run_BlobThatWasDeleted_IsNamedByItsLink()
+    public void Run_DeletedBlob_IsReportedByLinkName()
     {
         var snapshot = ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights), _card]);
         File.Delete(Path.Combine(snapshot, "../../blobs", ToolStores.Hash(_weights)));
@@ -99,7 +99,7 @@ public sealed class HubCacheSearchTests : IDisposable
     }
 
     [Fact]
-    public void Run_NamesWithSpacesAndOtherLetters_AreTakenAsTheyAre()
+    public void Run_NamesWithSpacesAndNonAscii_ArePreserved()
     {
         ToolStores.Hub(_folder.Path("мои модели/hub"), "org/m", Commit, [("模型 1.safetensors", _weights)]);
         var found = MachineSearch.Run([new ModelStore("x", _folder.Path("мои модели"))]);
@@ -107,7 +107,7 @@ public sealed class HubCacheSearchTests : IDisposable
     }
 
     [Fact]
-    public void Run_Nothing_SaysWhereItLooked()
+    public void Run_NoModels_ReturnsTheSearchedFolders()
     {
         var found = Run();
         Assert.Empty(found.Models);

@@ -18,7 +18,7 @@ public sealed class OtherStoresTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Run_ModelOfOllama_HasItsLayersUnderNamesOfTheirOwn()
+    public void Run_OllamaModel_MapsLayersToFileNames()
     {
         ToolStores.Ollama(
             _folder.Root, "registry.ollama.ai/library/tiny/1b", ("model", _weights), ("license", _apache),
@@ -38,7 +38,7 @@ public sealed class OtherStoresTests : IDisposable
     }
 
     [Fact]
-    public void Run_ModelThatOllamaFetchedFromAHub_HasTheNameThatItHasThere()
+    public void Run_OllamaModelFromAHub_KeepsItsHubName()
     {
         ToolStores.Ollama(
             _folder.Root, "hf.co/org/Tiny-GGUF/Q4_K_M", ("model", _weights), ("params", "{}"u8.ToArray()));
@@ -50,7 +50,7 @@ public sealed class OtherStoresTests : IDisposable
     }
 
     [Fact]
-    public void Run_CacheOfLlamaCpp_TellsOrganisationModelAndFileApart()
+    public void Run_LlamaCppCache_ParsesOrganisationModelAndFile()
     {
         _folder.Write("org_my_model-GGUF_q4-00001-of-00002.gguf", _weights);
         _folder.Write("org_my_model-GGUF_q4-00001-of-00002.gguf.etag", Encoding.ASCII.GetBytes(
@@ -71,7 +71,7 @@ public sealed class OtherStoresTests : IDisposable
     }
 
     [Fact]
-    public void Run_ModelsOfLmStudio_HaveTheNamesOfTheirFolders()
+    public void Run_LmStudioModels_AreNamedByTheirFolders()
     {
         var weights = new GgufWriter(3, false).Start(1, 1).Text("general.license").U32(8).Text("apache-2.0")
             .Text("norm").U32(1).Size(1).U32(0).U64(0).Data(32, 4);
@@ -82,7 +82,7 @@ public sealed class OtherStoresTests : IDisposable
     }
 
     [Fact]
-    public void Run_FolderOfSomebody_HasAModelInEachFolder_AndInEachFileThatLiesLoose()
+    public void Run_OrdinaryFolder_FindsModelFoldersAndLooseFiles()
     {
         _folder.Write("a.gguf", _weights);
         _folder.Write("b.gguf", _weights);
@@ -97,7 +97,7 @@ public sealed class OtherStoresTests : IDisposable
     }
 
     [Fact]
-    public void Run_OneFolderByTwoWays_IsSearchedOnce()
+    public void Run_FolderWithTwoPaths_IsSearchedOnce()
     {
         _folder.Write("models/a.gguf", _weights);
         Directory.CreateSymbolicLink(_folder.Path("link"), _folder.Path("models"));
@@ -107,22 +107,22 @@ public sealed class OtherStoresTests : IDisposable
     }
 
     [Fact]
-    public void InUse_IsWhatAVariableNames_ElseWhatIsThere_ElseWhatWouldBeMade()
+    public void FindActive_PrefersVariable_ThenExistingFolder_ThenDefault()
     {
         var variables = new Dictionary<string, string>();
-        string? InUse(string tool) => KnownStores.FindActive(tool, variables.GetValueOrDefault, _folder.Root);
-        Assert.Equal(_folder.Path(".lmstudio/models"), InUse("LM Studio"));
+        string? FindActive(string tool) => KnownStores.FindActive(tool, variables.GetValueOrDefault, _folder.Root);
+        Assert.Equal(_folder.Path(".lmstudio/models"), FindActive("LM Studio"));
         Directory.CreateDirectory(_folder.Path(".cache/lm-studio/models"));
-        Assert.Equal(_folder.Path(".cache/lm-studio/models"), InUse("LM Studio"));
+        Assert.Equal(_folder.Path(".cache/lm-studio/models"), FindActive("LM Studio"));
         variables["TRANSFORMERS_CACHE"] = "/old";
-        Assert.Equal(_folder.Path(".cache/huggingface/hub"), InUse("Hugging Face"));
+        Assert.Equal(_folder.Path(".cache/huggingface/hub"), FindActive("Hugging Face"));
         variables["HF_HOME"] = "/data/hf";
-        Assert.Equal("/data/hf/hub", InUse("Hugging Face"));
+        Assert.Equal("/data/hf/hub", FindActive("Hugging Face"));
         Assert.Null(KnownStores.FindActive("LM Studio", _ => null, ""));
     }
 
     [Fact]
-    public void Of_Variables_GoBeforeTheUsualPlaces_WhichAreLookedAtAllTheSame()
+    public void List_IncludesConfiguredAndDefaultFolders()
     {
         var variables = new Dictionary<string, string> { ["HF_HOME"] = "/data/hf", ["OLLAMA_MODELS"] = "~/ollama/" };
         var paths = KnownStores.List(variables.GetValueOrDefault, "/home/ann").Select(store => store.Path).ToList();

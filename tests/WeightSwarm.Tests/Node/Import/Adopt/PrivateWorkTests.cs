@@ -55,10 +55,10 @@ public sealed class PrivateWorkTests : IDisposable
         AssertReason("added or changed");
     }
 
-    private void AssertReason(string words)
+    private void AssertReason(string expected)
     {
         var reason = Assert.Single(MachineSearch.Run([new ModelStore("folder", _folder.Root)]).Models).PrivateReason;
-        Assert.Equal(words.Length > 0, reason.Length > 0);
-        Assert.Contains(words, reason, StringComparison.Ordinal);
+        Assert.Equal(expected.Length > 0, reason.Length > 0);
+        Assert.Contains(expected, reason, StringComparison.Ordinal);
     }
 }

@@ -18,7 +18,7 @@ public sealed class DiskRestoreTests : IDisposable
     public void Dispose() => _temp.Dispose();
 
     [Fact]
-    public async Task Restore_CombinesSparseCutOldAndDamagedDisks()
+    public async Task Restore_CombinesSparseSplitOldAndDamagedDisks()
     {
         var damaged = Write(_temp.At("a", "weightswarm"), ..4);
         Damage(damaged, 3);
@@ -48,7 +48,7 @@ public sealed class DiskRestoreTests : IDisposable
         var disk = Write(_temp.At("a"), ..);
         using (var file = File.OpenWrite(Path.Combine(disk, "recovery", name))) file.SetLength(1L << 40);
         Assert.Equal(code, (await Assert.ThrowsAsync<ControlException>(() => RestoreAsync(disk))).Code);
-        Assert.Null(List(verify: false, disk).PresentBytes);
+        Assert.Null(ListDisk(verify: false, disk).PresentBytes);
         Assert.Empty(await RestoreAsync(disk, Write(_temp.At("b"), ..1)));
         AssertRestored(Target);
     }
@@ -76,12 +76,12 @@ public sealed class DiskRestoreTests : IDisposable
     {
         var disk = Write(_temp.At("a"), ..7);
         Damage(disk, 2);
-        Assert.Equal(100 + 6 * Piece, List(verify: false, disk).PresentBytes);
-        Assert.Equal(100 + 5 * Piece, List(verify: true, disk).PresentBytes);
+        Assert.Equal(100 + 6 * Piece, ListDisk(verify: false, disk).PresentBytes);
+        Assert.Equal(100 + 5 * Piece, ListDisk(verify: true, disk).PresentBytes);
     }
 
     [Fact]
-    public async Task ShellStepsInTheReadme_CombineSparseAndCutDisks()
+    public async Task ShellStepsInTheReadme_CombineSparseAndSplitDisks()
     {
         Assert.Equal(1, await RunReadmeAsync(Write(_temp.At("a"), 3..9, cut: 3)));
         Assert.Equal(1, await RunReadmeAsync(Write(_temp.At("b"), 9..)));
@@ -104,7 +104,7 @@ public sealed class DiskRestoreTests : IDisposable
         return shell.ExitCode;
     }
 
-    private DiskListing List(bool verify, string disk) =>
+    private DiskListing ListDisk(bool verify, string disk) =>
         Assert.Single(DiskListing.List([disk], verify, _ => { }, _warnings.Add, default));
 
     private async Task<IReadOnlyList<MissingRange>> RestoreAsync(params string[] disks) =>

@@ -129,14 +129,14 @@ public sealed class DonationRecoveryTests : IDisposable
     {
         var folder = Write(Donation, ..6, cut: 3);
         if (marker is not null) File.WriteAllText(DonationMarker.GetPath(Donation), marker);
-        var refusal = _ledger.Donate(Quota, Donation).Message;
-        Assert.Contains($"donate 10MB {Donation} --take-over", refusal);
-        Assert.DoesNotContain("delete", refusal);
+        var error = _ledger.Donate(Quota, Donation).Message;
+        Assert.Contains($"donate 10MB {Donation} --take-over", error);
+        Assert.DoesNotContain("delete", error);
         Assert.Equal(DonateOutcome.SmallerThanContents, TakeOver(Piece).Outcome);
 
         Assert.Empty(new MetadataImporter(_store).Import(Donation, default));
         Assert.True(_ledger.UsesSliceFiles(TakeOver(Quota).Donation!.Id));
-        Assert.Equal(3, DiskFiles.Open(Content, areCut: true, folder).SlicePieces);
+        Assert.Equal(3, DiskFiles.Open(Content, perSlice: true, folder).SlicePieces);
     }
 
     [Fact]

@@ -63,9 +63,9 @@ internal static class TestDisks
 
     private static ModelContent CreateContent(int slicePieces)
     {
-        var metainfo = MetainfoTests.Good(NaiveTorrent.Build(TorrentName, Piece, Files));
+        var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build(TorrentName, Piece, Files));
         var manifest = Manifest.Create(metainfo, [.. Files.Select(file => Hash256.Compute(file.Content))]);
-        var entry = ScrubbedModel.At("").Content.Entry with
+        var entry = ScrubbedModel.CreateHeld("").Content.Entry with
         {
             ModelId = metainfo.InfoHashV2,
             InfoHashV1 = metainfo.InfoHashV1,

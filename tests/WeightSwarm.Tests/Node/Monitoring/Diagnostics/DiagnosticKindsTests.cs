@@ -15,18 +15,18 @@ public sealed class DiagnosticKindsTests
         .OrderByDescending(kind => kind.Severity)];
 
     [Fact]
-    public void Names_AreDifferent_AndInKebabCase()
+    public void Names_AreUniqueAndKebabCase()
     {
         Assert.Equal(_all.Length, _all.Select(kind => kind.Name).Distinct().Count());
         Assert.All(_all, kind => Assert.Matches("^[a-z]+(-[a-z]+)*$", kind.Name));
     }
 
     [Fact]
-    public void Table_OfTheManual_HasARowForEach()
+    public void ManualTable_HasARowForEachKind()
     {
         var expected = _all.SelectMany(kind => new[]
         {
-            $"| `{kind.Name}`{Mark(kind.Severity)} | {kind.Meaning} |", $"| | {kind.Remedy} |",
+            $"| `{kind.Name}`{GetMarker(kind.Severity)} | {kind.Meaning} |", $"| | {kind.Remedy} |",
         });
         var actual = RepositoryFiles.Lines(Page).Where(line => Regex.IsMatch(line, "^\\| (`[a-z-]+`[!?]? )?\\| "));
         Assert.True(
@@ -34,7 +34,7 @@ public sealed class DiagnosticKindsTests
     }
 
     /// <summary>Returns the severity marker used in the manual.</summary>
-    private static string Mark(Severity severity) => severity switch
+    private static string GetMarker(Severity severity) => severity switch
     {
         Severity.Danger => "!",
         Severity.Note => "?",

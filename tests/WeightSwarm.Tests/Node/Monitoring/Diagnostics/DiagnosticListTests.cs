@@ -7,56 +7,56 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 public sealed class DiagnosticListTests
 {
     private readonly JumpingTime _time = new(1_800_000_000_000);
-    private readonly Source _source = new();
+    private readonly FakeSource _source = new();
     private readonly DiagnosticList _list;
 
     public DiagnosticListTests() => _list = new DiagnosticList([_source], new Clock(_time));
 
     [Fact]
-    public async Task Look_KeepsSinceWhen_UntilTheCauseIsGone()
+    public async Task Check_KeepsStartTime_UntilResolved()
     {
-        var began = _time.UnixMs;
-        _source.Now = [About("/a")];
-        Assert.Equal(began, Assert.Single(await LookAsync()).SinceMs);
-        _time.Take(3_600_000);
-        _source.Now = [About("/a") with { Text = "In other words" }, About("/b")];
+        var startedMs = _time.UnixMs;
+        _source.Current = [CreateDiagnostic("/a")];
+        Assert.Equal(startedMs, Assert.Single(await CheckAsync()).SinceMs);
+        _time.Advance(3_600_000);
+        _source.Current = [CreateDiagnostic("/a") with { Text = "In other words" }, CreateDiagnostic("/b")];
         var later = _time.UnixMs;
-        Assert.Equal([("/a", began), ("/b", later)], (await LookAsync()).Select(t => (t.About, t.SinceMs)));
+        Assert.Equal([("/a", startedMs), ("/b", later)], (await CheckAsync()).Select(t => (t.About, t.SinceMs)));
 
-        _source.Now = [];
-        Assert.Empty(await LookAsync());
-        _source.Now = [About("/a")];
-        Assert.Equal(later, Assert.Single(await LookAsync()).SinceMs);
+        _source.Current = [];
+        Assert.Empty(await CheckAsync());
+        _source.Current = [CreateDiagnostic("/a")];
+        Assert.Equal(later, Assert.Single(await CheckAsync()).SinceMs);
     }
 
     [Fact]
-    public async Task Look_GravestFirst_AndOneOfEachMatter()
+    public async Task Check_SortsBySeverity_AndRemovesDuplicates()
     {
-        _source.Now =
+        _source.Current =
         [
-            new Diagnostic(DiagnosticKinds.Draining, "", "Note", ""), About("/a"), About("/a"),
+            new Diagnostic(DiagnosticKinds.Draining, "", "Note", ""), CreateDiagnostic("/a"), CreateDiagnostic("/a"),
             new Diagnostic(DiagnosticKinds.KeyShared, "", "Danger", ""),
         ];
-        Assert.Equal(["Danger", "Away", "Note"], (await LookAsync()).Select(t => t.Text));
+        Assert.Equal(["Danger", "Away", "Note"], (await CheckAsync()).Select(t => t.Text));
     }
 
     [Fact]
-    public void Command_IsTheFirstOfTheRemedy()
+    public void Command_IsFirstCommandInRemedy()
     {
-        Assert.Equal("sudo dmesg", About("/a").Command);
-        Assert.Equal("", (About("/a") with { Remedy = "Wait" }).Command);
+        Assert.Equal("sudo dmesg", CreateDiagnostic("/a").Command);
+        Assert.Equal("", (CreateDiagnostic("/a") with { Remedy = "Wait" }).Command);
     }
 
-    private static Diagnostic About(string folder) =>
+    private static Diagnostic CreateDiagnostic(string folder) =>
         new(DiagnosticKinds.DonationUnavailable, folder, "Away", "Look at `sudo dmesg`, and at `df`");
 
-    private Task<IReadOnlyList<Diagnostic>> LookAsync() => _list.CheckAsync(CancellationToken.None);
+    private Task<IReadOnlyList<Diagnostic>> CheckAsync() => _list.CheckAsync(CancellationToken.None);
 
-    private sealed class Source : IDiagnosticSource
+    private sealed class FakeSource : IDiagnosticSource
     {
-        public Diagnostic[] Now { get; set; } = [];
+        public Diagnostic[] Current { get; set; } = [];
 
         public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-            Task.FromResult<IEnumerable<Diagnostic>>(Now);
+            Task.FromResult<IEnumerable<Diagnostic>>(Current);
     }
 }

@@ -35,28 +35,28 @@ public sealed class DonationDiagnosticsTests : IDisposable
     }
 
     [Fact]
-    public async Task Folder_ThatIsGone_IsAway_UntilItIsBack()
+    public async Task MissingFolder_IsReported_UntilItReturns()
     {
-        await SeesAsync();
+        await AssertDiagnosticsAsync();
         Directory.Move(_disk.At("a"), _disk.At("elsewhere"));
-        await SeesAsync("donation-away");
+        await AssertDiagnosticsAsync("donation-away");
         Directory.Move(_disk.At("elsewhere"), _disk.At("a"));
-        await SeesAsync();
+        await AssertDiagnosticsAsync();
     }
 
     [Fact]
-    public async Task Volume_ReadOnly_NotPermitted_OrFull_EachHasItsName()
+    public async Task ReadOnlyForbiddenAndFullVolumes_HaveDistinctDiagnostics()
     {
         _volumes.Change(1, v => v with { NotWritableReason = "Read-only file system", IsReadOnly = true });
-        await SeesAsync("disk-read-only");
+        await AssertDiagnosticsAsync("disk-read-only");
         _volumes.Change(1, v => v with { NotWritableReason = "Permission denied", IsReadOnly = false });
-        await SeesAsync("wrong-owner");
+        await AssertDiagnosticsAsync("wrong-owner");
         _volumes.Change(1, v => v with { NotWritableReason = null, FreeBytes = Giga });
-        await SeesAsync("disk-full");
+        await AssertDiagnosticsAsync("disk-full");
         _volumes.Change(1, v => v with { FreeBytes = 50 * Giga });
-        await SeesAsync();
+        await AssertDiagnosticsAsync();
     }
 
-    private async Task SeesAsync(params string[] names) =>
+    private async Task AssertDiagnosticsAsync(params string[] names) =>
         Assert.Equal(names, (await _diagnostics.CheckAsync(CancellationToken.None)).Select(t => t.Kind.Name));
 }

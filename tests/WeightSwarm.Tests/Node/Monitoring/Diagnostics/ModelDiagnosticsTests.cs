@@ -7,18 +7,18 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 public sealed class ModelDiagnosticsTests
 {
     [Fact]
-    public void LastCopy_IsTold_UntilThereIsAnother()
+    public void LastCopy_IsReported_UntilSecondCopyExists()
     {
-        var swarm = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 3).Holds(1, 0);
+        var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 3).Holds(1, 0);
         var diagnostic = Assert.Single(ModelDiagnostics.CheckModels(swarm.SeenBy(1), SwarmFixture.Now));
         Assert.Equal(("model-at-risk", "weightswarm why org/model-0"), (diagnostic.Kind.Name, diagnostic.Command));
         Assert.Empty(ModelDiagnostics.CheckModels(swarm.Holds(2, 0).SeenBy(1), SwarmFixture.Now));
     }
 
     [Fact]
-    public void LastCopy_OfANodeThatIsAlone_IsRepairedAsThatIs()
+    public void LastCopy_OnLoneNode_UsesMembershipRemedy()
     {
-        var view = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 1).Holds(1, 0)
+        var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 1).Holds(1, 0)
             .SeenBy(1);
         var diagnostic = Assert.Single(ModelDiagnostics.CheckModels(view, SwarmFixture.Now));
         Assert.Contains("org/model-0 is down to its last copy", diagnostic.Text, StringComparison.Ordinal);
@@ -26,31 +26,31 @@ public sealed class ModelDiagnosticsTests
     }
 
     [Fact]
-    public void LastCopy_OfAModelThatWasJustAdded_IsNoDiagnostic_WhileOthersMayTakeIt()
+    public void LastCopy_OfNewlyAddedModel_IsNotReported()
     {
-        var view = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 3).Holds(1, 0)
+        var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 3).Holds(1, 0)
             .SeenBy(1);
         view = view with { Models = [view.Models[0] with { AddedMs = SwarmFixture.Now.UnixMs - 100 }] };
         Assert.Empty(ModelDiagnostics.CheckModels(view, SwarmFixture.Now));
     }
 
     [Fact]
-    public void Files_ThatLack_AreTheOwnersMatter_UntilAWholeModelIsAdded()
+    public void MissingFiles_AreReportedToOwner_UntilCompleteModelIsAdded()
     {
-        var whole = SwarmFixture.Model(0, slices: 1, copies: 1) with { Model = "org/model" };
-        var cut = SwarmFixture.Model(1, slices: 1, copies: 1) with
+        var complete = SwarmFixture.Model(0, slices: 1, copies: 1) with { Model = "org/model" };
+        var incomplete = SwarmFixture.Model(1, slices: 1, copies: 1) with
         {
             Model = "org/model",
             Facts = new WeightFacts { ShardsPresent = 1, ShardsExpected = 2 },
         };
-        var view = new SwarmFixture().With(cut).Nodes(1, 3).Holds(1, 0).SeenBy(1);
+        var view = new SwarmFixture().With(incomplete).Nodes(1, 3).Holds(1, 0).SeenBy(1);
         Assert.Empty(ModelDiagnostics.CheckModels(view, SwarmFixture.Now));
 
         var own = view.Models[0] with { Holders = [view.Models[0].Holders[0] with { InPlace = true }] };
         var diagnostic = Assert.Single(ModelDiagnostics.CheckModels(view with { Models = [own] }, SwarmFixture.Now));
         Assert.Equal(("model-incomplete", "weightswarm show org/model"), (diagnostic.Kind.Name, diagnostic.Command));
 
-        var both = view with { Models = [own, own with { Entry = whole }] };
+        var both = view with { Models = [own, own with { Entry = complete }] };
         Assert.Empty(ModelDiagnostics.CheckModels(both, SwarmFixture.Now));
     }
 }

@@ -18,12 +18,12 @@ public sealed class ScrubDiagnosticsTests
     [InlineData(400, 20L, false)]
     [InlineData(400, 60L, true)]
     [InlineData(-400, 60L, true)]
-    public void Part_ThatIsADayLate_IsNamed(long verifiedDays, long? readDays, bool isNamed)
+    public void Slice_OverdueByADay_IsReported(long verifiedDays, long? readDays, bool isReported)
     {
         var read = new SliceReadTime(_key, 0, Now - verifiedDays * Day, readDays is { } days ? Now - days * Day : null);
         var found = ScrubDiagnostics.FindOverdue([read], _ => "org/model", Timings.Real.ScrubMs, Now).ToList();
-        Assert.Equal(isNamed ? 1 : 0, found.Count);
-        if (isNamed)
+        Assert.Equal(isReported ? 1 : 0, found.Count);
+        if (isReported)
             Assert.Contains($"org/model was last read {readDays ?? verifiedDays} days ago", found[0].Text,
                 StringComparison.Ordinal);
     }

@@ -6,14 +6,14 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
 public sealed class StateFolderCheckTests : IDisposable
 {
-    private const UnixFileMode Closed = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     private readonly TempFolder _state = new();
 
     public StateFolderCheckTests()
     {
         File.WriteAllText(_state.At("node.key"), "secret");
-        File.SetUnixFileMode(_state.At("node.key"), Closed);
+        File.SetUnixFileMode(_state.At("node.key"), OwnerOnly);
         File.WriteAllText(_state.At("weightswarm.db"), "");
     }
 
@@ -23,17 +23,17 @@ public sealed class StateFolderCheckTests : IDisposable
         StateFolderCheck.FindProblems(_state.Root).Select(diagnostic => diagnostic.Kind.Name);
 
     [Fact]
-    public void Key_ThatOthersCanRead_IsTold_UntilItIsClosed()
+    public void WorldReadableKey_IsReported_UntilModeIsFixed()
     {
         Assert.Empty(Names);
-        File.SetUnixFileMode(_state.At("node.key"), Closed | UnixFileMode.OtherRead);
+        File.SetUnixFileMode(_state.At("node.key"), OwnerOnly | UnixFileMode.OtherRead);
         Assert.Equal(["key-readable"], Names);
-        File.SetUnixFileMode(_state.At("node.key"), Closed);
+        File.SetUnixFileMode(_state.At("node.key"), OwnerOnly);
         Assert.Empty(Names);
     }
 
     [Fact]
-    public void Database_OfAnotherUser_IsTold_WithTheCommandThatGivesItBack()
+    public void Database_OwnedByAnotherUser_IsReportedWithChownCommand()
     {
         // Only root can change a file's owner.
         if (!Environment.IsPrivilegedProcess) return;

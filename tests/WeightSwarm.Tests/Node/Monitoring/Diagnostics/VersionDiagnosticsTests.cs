@@ -7,16 +7,16 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 public sealed class VersionDiagnosticsTests
 {
     [Fact]
-    public void Leaks_NamesTheNodes_WhoseDaemonsDoNotKnowTheRule()
+    public void CheckPrivateLeaks_ListsNodesWithoutPrivateModelSupport()
     {
         NodeId older = new SimKey(7, 1).Id, newer = new SimKey(7, 2).Id;
-        KeyValuePair<NodeId, V1.Node> follows = new(newer, new V1.Node { KeepsPrivate = true });
+        KeyValuePair<NodeId, V1.Node> compliant = new(newer, new V1.Node { KeepsPrivate = true });
 
-        var diagnostic = VersionDiagnostics.CheckPrivateLeaks([new(older, new V1.Node()), follows]);
+        var diagnostic = VersionDiagnostics.CheckPrivateLeaks([new(older, new V1.Node()), compliant]);
 
         Assert.Contains(older.ShortId, diagnostic?.Text, StringComparison.Ordinal);
         Assert.DoesNotContain(newer.ShortId, diagnostic?.Text, StringComparison.Ordinal);
-        Assert.Null(VersionDiagnostics.CheckPrivateLeaks([follows]));
+        Assert.Null(VersionDiagnostics.CheckPrivateLeaks([compliant]));
     }
 
     [Theory]

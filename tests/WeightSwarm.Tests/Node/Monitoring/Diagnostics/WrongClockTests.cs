@@ -15,61 +15,61 @@ public sealed class WrongClockTests
 
     private readonly CoreBench _bench = new();
     private readonly List<SessionId> _peers = [];
-    private long _wrongByMs;
+    private long _skewMs;
 
     [Theory]
     [InlineData(3 * TestRecords.Day)]
     [InlineData(-3 * TestRecords.Day)]
-    public void Clock_ThatMostPeersContradict_IsNamed_AndMakesNothingOld(long byMs)
+    public void Clock_ContradictedByMostPeers_IsReported_AndExpiresNothing(long skewMs)
     {
-        Meet(3);
-        SetClock(byMs);
-        Hear(liars: 1);
-        Tell();
+        ConnectPeers(3);
+        SetClock(skewMs);
+        ReceivePings(liars: 1);
+        PushNewcomerRecord();
         // If the clock is behind, other nodes' records appear to come from the future.
-        Assert.Equal(byMs > 0, _bench.Core.Nodes.ContainsKey(new SimKey(7, Newcomer).Id));
-        Assert.Equal(-byMs, _bench.Core.PeersAheadMs);
+        Assert.Equal(skewMs > 0, _bench.Core.Nodes.ContainsKey(new SimKey(7, Newcomer).Id));
+        Assert.Equal(-skewMs, _bench.Core.PeersAheadMs);
         var diagnostic =
             Assert.Single(SelfDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
-        Assert.Contains($"3 days {(byMs > 0 ? "ahead of" : "behind")}", diagnostic.Text, StringComparison.Ordinal);
+        Assert.Contains($"3 days {(skewMs > 0 ? "ahead of" : "behind")}", diagnostic.Text, StringComparison.Ordinal);
 
         SetClock(0);
-        Hear(liars: 0);
+        ReceivePings(liars: 0);
         Assert.DoesNotContain(SelfDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
     }
 
     [Fact]
-    public void Clock_OfAFewPeers_DecidesNothing()
+    public void ClockOffset_IgnoresMinorityOfPeers()
     {
-        Meet(3);
-        Hear(liars: 1);
+        ConnectPeers(3);
+        ReceivePings(liars: 1);
         Assert.Equal(0, _bench.Core.PeersAheadMs);
         SetClock(3 * TestRecords.Day);
         Assert.Equal(0, _bench.Core.PeersAheadMs);
-        Hear(liars: 0);
+        ReceivePings(liars: 0);
         foreach (var peer in _peers) _bench.Handle(new CoreInput.SessionClosed(peer));
         _bench.Ticks(3 * Timings.Drill.ProbeMs);
         Assert.Equal(-3 * TestRecords.Day, _bench.Core.PeersAheadMs);
     }
 
-    private void Meet(int peers)
+    private void ConnectPeers(int peers)
     {
         // Node 1 is the local node.
-        for (var peer = 2; peer <= peers + 1; peer++) _peers.Add(_bench.Linked(peer));
-        Hear(liars: 0);
+        for (var peer = 2; peer <= peers + 1; peer++) _peers.Add(_bench.OpenLink(peer));
+        ReceivePings(liars: 0);
     }
 
-    private void SetClock(long wrongByMs)
+    private void SetClock(long skewMs)
     {
-        _bench.SetClock(TrueMs + wrongByMs);
-        _wrongByMs = wrongByMs;
+        _bench.SetClock(TrueMs + skewMs);
+        _skewMs = skewMs;
         _bench.Handle(new CoreInput.Tick());
     }
 
-    private long TrueMs => _bench.Now.UnixMs - _wrongByMs;
+    private long TrueMs => _bench.Now.UnixMs - _skewMs;
 
     /// <summary>Delivers three rounds of pings carrying the peers' clocks.</summary>
-    private void Hear(int liars)
+    private void ReceivePings(int liars)
     {
         for (var n = 0; n < 3; n++)
         {
@@ -83,6 +83,6 @@ public sealed class WrongClockTests
     }
 
     /// <summary>Delivers the record of an unknown node through a peer.</summary>
-    private void Tell() => _bench.Frame(_peers[0], CoreBench.Push(EnvelopeCodec.Write(
+    private void PushNewcomerRecord() => _bench.Frame(_peers[0], CoreBench.Push(EnvelopeCodec.Write(
         new SimKey(7, Newcomer), TestRecords.Network, RecordKind.Node, [], new V1.Node(), 1, TrueMs, 30_000)));
 }

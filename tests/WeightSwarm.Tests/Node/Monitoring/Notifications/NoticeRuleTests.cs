@@ -11,36 +11,38 @@ public sealed class NoticeRuleTests
     private const long Minute = 60_000, Hour = 60 * Minute;
 
     private readonly NoticeTimes _times = NoticeTimes.FromTimings(Timings.Real);
-    private AlertTracker _seen = new();
-    private NotificationHistory _told = NotificationHistory.Empty;
+    private AlertTracker _tracker = new();
+    private NotificationHistory _history = NotificationHistory.Empty;
     private long _nowMs = 1_800_000_000_000;
     private long _monotonicMs = 86_400_000;
     private bool _isReachable = true;
 
     [Fact]
-    public void Diagnostic_IsToldOnce_AndOnceThatItIsOver()
+    public void Diagnostic_NotifiesOnceWhenRaised_AndOnceWhenResolved()
     {
-        var away = Away("/a");
+        var away = Unavailable("/a");
         Assert.Equal(["+donation-away"], Run(24 * Hour, _ => [away]));
         Assert.Equal(["-donation-away"], Run(24 * Hour, _ => []));
         Assert.Equal(["+donation-away"], Run(24 * Hour, _ => [away]));
     }
 
     [Fact]
-    public void Diagnostic_OfAMoment_IsNotTold() => Assert.Empty(Run(Hour, minute => minute < 3 ? [Away("/a")] : []));
+    public void TransientDiagnostic_DoesNotNotify() =>
+        Assert.Empty(Run(Hour, minute => minute < 3 ? [Unavailable("/a")] : []));
 
     [Fact]
-    public void Storm_IsOneMessage()
+    public void SimultaneousDiagnostics_ProduceOneMessage()
     {
-        var storm = Enumerable.Range(0, 50).Select(disk => Away($"/{disk}")).ToArray();
+        var storm = Enumerable.Range(0, 50).Select(disk => Unavailable($"/{disk}")).ToArray();
         Assert.Equal([string.Concat(Enumerable.Repeat("+donation-away", 50))], Run(Hour, _ => storm));
     }
 
     [Fact]
-    public void NewOnesAllTheTime_RingLessAndLess()
+    public void ContinuousNewDiagnostics_NotifyWithBackoff()
     {
         // Another disk fails every minute for eight hours.
-        var messages = Run(8 * Hour, minute => [.. Enumerable.Range(0, (int)minute).Select(disk => Away($"/{disk}"))]);
+        var messages = Run(
+            8 * Hour, minute => [.. Enumerable.Range(0, (int)minute).Select(disk => Unavailable($"/{disk}"))]);
         Assert.InRange(messages.Count, 4, 7);
     }
 
@@ -49,9 +51,9 @@ public sealed class NoticeRuleTests
     [InlineData(7)]
     [InlineData(40)]
     [InlineData(100)]
-    public void Flapping_DoesNotRingAllNight(int minutes)
+    public void FlappingDiagnostic_NotifiesAFewTimesADay(int minutes)
     {
-        var messages = Run(24 * Hour, minute => minute / minutes % 2 == 0 ? [Away("/a")] : []);
+        var messages = Run(24 * Hour, minute => minute / minutes % 2 == 0 ? [Unavailable("/a")] : []);
         Assert.InRange(messages.Count, 1, 6);
         Assert.StartsWith("+", messages[0], StringComparison.Ordinal);
     }
@@ -59,38 +61,39 @@ public sealed class NoticeRuleTests
     [Fact]
     public void Restart_RepeatsNothing()
     {
-        Assert.Single(Run(Hour, _ => [Away("/a")]));
-        _seen = new AlertTracker();
+        Assert.Single(Run(Hour, _ => [Unavailable("/a")]));
+        _tracker = new AlertTracker();
         // A daemon that has just started misses some problems in its first checks.
-        Assert.Empty(Run(Hour, minute => minute < 5 ? [] : [Away("/a")]));
+        Assert.Empty(Run(Hour, minute => minute < 5 ? [] : [Unavailable("/a")]));
     }
 
     [Fact]
-    public void Undelivered_IsInTheNextTry_UnlessItIsOver()
+    public void UndeliveredAlert_IsRetried_UnlessResolved()
     {
         _isReachable = false;
-        Run(Hour, _ => [Away("/a"), Away("/b")]);
-        Run(Hour, _ => [Away("/b")]);
+        Run(Hour, _ => [Unavailable("/a"), Unavailable("/b")]);
+        Run(Hour, _ => [Unavailable("/b")]);
         _isReachable = true;
-        Assert.Equal(["+donation-away"], Run(Hour, _ => [Away("/b")]));
+        Assert.Equal(["+donation-away"], Run(Hour, _ => [Unavailable("/b")]));
     }
 
     [Fact]
-    public void AnotherModelAtRisk_IsNews_ThoughTheDiagnosticIsTheSame()
+    public void AdditionalModelAtRisk_NotifiesAgain()
     {
         Run(Hour, _ => [AtRisk("org/a")]);
         var message = Assert.Single(Run(Hour, _ => [AtRisk("org/a", "org/b")]));
         Assert.Equal("+model-at-risk", message);
-        Assert.Equal("org/b", _told.Diagnostics.Single(diagnostic => diagnostic.NotifiedMs == _told.SentMs).About);
+        Assert.Equal(
+            "org/b", _history.Diagnostics.Single(diagnostic => diagnostic.NotifiedMs == _history.SentMs).About);
     }
 
     [Fact]
-    public void Danger_IsToldAgainEachWeek_AndOtherThingsAreNot() => Assert.Equal(
+    public void OnlyDanger_IsRepeatedWeekly() => Assert.Equal(
         ["+model-at-risk+donation-away", "+model-at-risk", "+model-at-risk"],
-        Run(15 * 24 * Hour, _ => [AtRisk("org/a"), Away("/a")]));
+        Run(15 * 24 * Hour, _ => [AtRisk("org/a"), Unavailable("/a")]));
 
     [Fact]
-    public void Notes_AreNeverTold() => Assert.Empty(Run(
+    public void Notes_NeverNotify() => Assert.Empty(Run(
         24 * Hour, _ => [new Diagnostic(DiagnosticKinds.PortsClosed, "", "Closed", "Open them")]));
 
     [Fact]
@@ -112,11 +115,11 @@ public sealed class NoticeRuleTests
     }
 
     [Fact]
-    public void Clock_ThatIsPutBack_DoesNotSilenceIt()
+    public void ClockSetBack_DoesNotSuppressNotifications()
     {
-        Run(Hour, _ => [Away("/a")]);
+        Run(Hour, _ => [Unavailable("/a")]);
         _nowMs -= 300 * 24 * Hour;
-        Assert.Single(Run(Hour, _ => [Away("/a"), Away("/b")]));
+        Assert.Single(Run(Hour, _ => [Unavailable("/a"), Unavailable("/b")]));
     }
 
     /// <summary>Checks once a minute and returns the messages, with + for raised and - for resolved problems.</summary>
@@ -127,19 +130,20 @@ public sealed class NoticeRuleTests
         {
             _nowMs += Minute;
             _monotonicMs += Minute;
-            var matters = Alert.FromDiagnostics(present(minute));
-            _seen.Record(matters, _monotonicMs, _times.GapMs);
-            if (NoticeRule.GetDueChanges(_told, matters, _seen, _times, _monotonicMs, _nowMs) is not { } news
+            var alerts = Alert.FromDiagnostics(present(minute));
+            _tracker.Record(alerts, _monotonicMs, _times.GapMs);
+            if (NoticeRule.GetDueChanges(_history, alerts, _tracker, _times, _monotonicMs, _nowMs) is not { } changes
                 || !_isReachable)
                 continue;
-            _told = NoticeRule.RecordDelivery(_told, news, _times, _nowMs);
+            _history = NoticeRule.RecordDelivery(_history, changes, _times, _nowMs);
             messages.Add(string.Concat(
-                news.Raised.Select(m => $"+{m.Diagnostic.Kind.Name}").Concat(news.Resolved.Select(t => $"-{t.Name}"))));
+                changes.Raised.Select(m => $"+{m.Diagnostic.Kind.Name}")
+                    .Concat(changes.Resolved.Select(t => $"-{t.Name}"))));
         }
         return messages;
     }
 
-    private static Diagnostic Away(string path) =>
+    private static Diagnostic Unavailable(string path) =>
         new(DiagnosticKinds.DonationUnavailable, path, $"The donation {path} is away", "Mount it: `sudo mount -a`");
 
     private static Diagnostic AtRisk(params string[] models) =>

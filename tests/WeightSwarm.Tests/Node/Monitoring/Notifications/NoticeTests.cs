@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
 /// <summary>Tests the text and JSON forms of notifications.</summary>
 public sealed class NoticeTests
 {
-    private static readonly Diagnostic _away = new(
+    private static readonly Diagnostic _unavailable = new(
         DiagnosticKinds.DonationUnavailable, "/mnt/usb", "The donation /mnt/usb is away: there is no such folder",
         "Mount it: `sudo mount -a`")
     {
@@ -17,9 +17,9 @@ public sealed class NoticeTests
     };
 
     [Fact]
-    public void OneDiagnostic_SaysWhatWhichAndHow()
+    public void SingleDiagnostic_HasTitleTextAndRemedy()
     {
-        var notice = Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics([_away])], [], 0), "nas");
+        var notice = Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics([_unavailable])], [], 0), "nas");
         Assert.Equal("""
             WeightSwarm on nas: donation away
 
@@ -28,7 +28,7 @@ public sealed class NoticeTests
     }
 
     [Fact]
-    public void Several_ComeTogether_WithWhatIsOver_AndWhatElseThereIs()
+    public void RaisedResolvedAndOtherProblems_ShareOneMessage()
     {
         var risk = new Diagnostic(
             DiagnosticKinds.ModelAtRisk, "", "2 models with one copy or none: org/a, org/b",
@@ -36,8 +36,8 @@ public sealed class NoticeTests
         {
             Items = ["org/a", "org/b"],
         };
-        var news = new AlertChanges(
-            [Alert.FromDiagnostics([risk])[1], .. Alert.FromDiagnostics([_away])],
+        var changes = new AlertChanges(
+            [Alert.FromDiagnostics([risk])[1], .. Alert.FromDiagnostics([_unavailable])],
             [new NotifiedProblem("disk-full", "/srv", "The donation /srv takes nothing new", 1, 1, 0)], 1);
         Assert.Equal("""
             WeightSwarm on nas: model at risk, donation away; disk full: resolved
@@ -49,39 +49,39 @@ public sealed class NoticeTests
             Resolved: The donation /srv takes nothing new.
 
             1 other problem may need your attention: `weightswarm status`.
-            """, Notice.FromChanges(news, "nas").Text);
+            """, Notice.FromChanges(changes, "nas").Text);
     }
 
     [Fact]
-    public void LastOneOver_MeansAllIsWell() => Assert.StartsWith(
+    public void LastProblemResolved_ReportsAllResolved() => Assert.StartsWith(
         "WeightSwarm on nas: all problems resolved\n",
         Notice.FromChanges(new AlertChanges([], [new NotifiedProblem("disk-full", "/srv", "Full", 1, 1, 0)], 0), "nas")
             .Text,
         StringComparison.Ordinal);
 
     [Fact]
-    public void Storm_StaysShort()
+    public void ManyAlerts_AreTruncated()
     {
-        var storm = Enumerable.Range(0, 500).Select(disk => _away with { About = $"/{disk}" });
+        var storm = Enumerable.Range(0, 500).Select(disk => _unavailable with { About = $"/{disk}" });
         var notice = Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics(storm)], [], 0), "nas");
         Assert.InRange(notice.Text.Length, 100, 2000);
         Assert.Contains("490 other problems", notice.Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void ManyThatAreOver_AreOneLine()
+    public void ManyResolvedProblems_ShareOneLine()
     {
-        var over = Enumerable.Range(0, 5)
+        var resolved = Enumerable.Range(0, 5)
             .Select(n => new NotifiedProblem("model-at-risk", $"org/{n}", "At risk", 1, 1, 0));
         Assert.EndsWith(
             "\n\nResolved for org/0, org/1, org/2 and 2 more: model at risk.",
-            Notice.FromChanges(new AlertChanges([], [.. over], 0), "nas").Text, StringComparison.Ordinal);
+            Notice.FromChanges(new AlertChanges([], [.. resolved], 0), "nas").Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void TextOfOthers_StaysText()
+    public void UntrustedText_IsSanitised()
     {
-        var hostile = _away with
+        var hostile = _unavailable with
         {
             Text = "The hub says\r\nBcc: all@example.org\r\n\r\n<!channel> @everyone \u202Eevil",
         };
@@ -91,15 +91,16 @@ public sealed class NoticeTests
         Assert.DoesNotContain('\n', notice.Title);
         Assert.Equal(3, notice.Text.Split('\n').Length);
         Assert.DoesNotContain('\u202E', notice.Text);
-        var text = Json(notice).GetProperty("text").GetString()!;
+        var text = ToJson(notice).GetProperty("text").GetString()!;
         Assert.DoesNotContain("<!channel>", text, StringComparison.Ordinal);
         Assert.DoesNotContain("@everyone", text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Json_HasTheTextOfChatTools_AndTheDiagnosticsOfDoctor()
+    public void Json_HasChatTextAndDoctorDiagnostics()
     {
-        var json = Json(Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics([_away])], [], 0), "nas"));
+        var json = ToJson(
+            Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics([_unavailable])], [], 0), "nas"));
         Assert.Equal("weightswarm.notice/1", json.GetProperty("schema").GetString());
         Assert.Equal("attention", json.GetProperty("gravity").GetString());
         Assert.StartsWith("WeightSwarm on nas: ", json.GetProperty("text").GetString(), StringComparison.Ordinal);
@@ -111,6 +112,6 @@ public sealed class NoticeTests
         Assert.Equal("2024-05-06T07:08:09.010Z", diagnostic.GetProperty("since").GetString());
     }
 
-    private static JsonElement Json(Notice notice) =>
+    private static JsonElement ToJson(Notice notice) =>
         JsonDocument.Parse(Encoding.UTF8.GetString(NoticeJson.Serialize(notice, "node", 1))).RootElement;
 }

@@ -15,7 +15,7 @@ public sealed class ReceiverTests : IDisposable
     [InlineData("root@localhost", ReceiverKind.Mail)]
     [InlineData("https://chat.example.org/hooks/abc?x=1", ReceiverKind.Webhook)]
     [InlineData("/usr/local/bin/tell-me", ReceiverKind.Command)]
-    public void Address_SaysHow(string address, ReceiverKind kind) =>
+    public void Parse_InfersKindFromAddress(string address, ReceiverKind kind) =>
         Assert.Equal(kind, Receiver.Parse(address)?.Kind);
 
     [Theory]
@@ -29,48 +29,48 @@ public sealed class ReceiverTests : IDisposable
     [InlineData("Anna <anna@example.org>")]
     [InlineData("anna@example.org\r\nBcc: eve@example.org")]
     [InlineData("anna@example.org, eve@example.org")]
-    public void Address_OfNobody_IsRefused(string address) => Assert.Null(Receiver.Parse(address));
+    public void Parse_InvalidAddress_ReturnsNull(string address) => Assert.Null(Receiver.Parse(address));
 
     [Fact]
-    public void Name_OfAWebhook_KeepsItsSecret() => Assert.Equal(
+    public void WebhookName_HidesSecret() => Assert.Equal(
         "https://chat.example.org/…", Receiver.Parse("https://me:secret@chat.example.org/hooks/abc")?.Name);
 
     [Fact]
-    public void Store_KeepsWhoWasToldWhat_AndForgetsItWithTheReceiver()
+    public void Store_KeepsHistory_UntilReceiverIsRemoved()
     {
-        var told = new NotificationHistory(5, 7, [new NotifiedProblem("disk-full", "/srv", "Full", 5, 2, 0)]);
+        var history = new NotificationHistory(5, 7, [new NotifiedProblem("disk-full", "/srv", "Full", 5, 2, 0)]);
         using (var store = StoreFiles.Open(_folder))
         {
             store.Notices.Add(new Receiver("a@example.org"));
             store.Notices.Add(new Receiver("https://example.org/", IsHeartbeat: true));
-            store.Notices.Save("a@example.org", told);
+            store.Notices.Save("a@example.org", history);
         }
-        using var again = StoreFiles.Open(_folder);
+        using var reopened = StoreFiles.Open(_folder);
         Assert.Equal(
             [new Receiver("a@example.org"), new Receiver("https://example.org/", IsHeartbeat: true)],
-            again.Notices.ListReceivers());
-        var read = again.Notices.GetHistory("a@example.org");
-        Assert.Equal((told.SentMs, told.GapMs), (read.SentMs, read.GapMs));
-        Assert.Equal(told.Diagnostics.AsEnumerable(), read.Diagnostics);
-        again.Notices.Remove("a@example.org");
-        Assert.Single(again.Notices.ListReceivers());
-        Assert.Empty(again.Notices.GetHistory("a@example.org").Diagnostics);
+            reopened.Notices.ListReceivers());
+        var read = reopened.Notices.GetHistory("a@example.org");
+        Assert.Equal((history.SentMs, history.GapMs), (read.SentMs, read.GapMs));
+        Assert.Equal(history.Diagnostics.AsEnumerable(), read.Diagnostics);
+        reopened.Notices.Remove("a@example.org");
+        Assert.Single(reopened.Notices.ListReceivers());
+        Assert.Empty(reopened.Notices.GetHistory("a@example.org").Diagnostics);
     }
 
     [Fact]
-    public void Shell_IsNoReceiver() =>
+    public void Shell_IsRejectedAsReceiver() =>
         Assert.Contains("run the message as commands", CommandRunner.GetFault("/bin/sh"), StringComparison.Ordinal);
 
     [Fact]
-    public async Task Program_GetsTheMessage_AsItIs()
+    public async Task Program_ReceivesMessageVerbatim()
     {
-        var (program, got) = (_folder.At("tell"), _folder.At("got"));
+        var (program, outputPath) = (_folder.At("tell"), _folder.At("got"));
         File.WriteAllText(
-            program, $"#!/bin/sh\n{{ cat; echo \"$#\"; echo \"$WEIGHTSWARM_TITLE\"; }} >'{got}'\necho thanks\n");
+            program, $"#!/bin/sh\n{{ cat; echo \"$#\"; echo \"$WEIGHTSWARM_TITLE\"; }} >'{outputPath}'\necho thanks\n");
         File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var notice = new Notice("$(touch /x) `id`", "a;b & \"c\" 'd'", new AlertChanges([], [], 0));
         var delivery = await CommandRunner.RunAsync(program, notice, CancellationToken.None);
         Assert.Equal(new Delivery(true, "exited with 0: thanks"), delivery);
-        Assert.Equal($"{notice.Text}\n0\n{notice.Title}\n", File.ReadAllText(got));
+        Assert.Equal($"{notice.Text}\n0\n{notice.Title}\n", File.ReadAllText(outputPath));
     }
 }

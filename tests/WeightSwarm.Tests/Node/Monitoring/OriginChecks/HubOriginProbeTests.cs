@@ -9,35 +9,35 @@ public sealed class HubOriginProbeTests
 {
     private static readonly HubFile _weights = new("w.gguf", 1 << 30, Hash256.Compute("w"u8).ToString(), "");
     private static readonly HubFile _card = new("README.md", 4000, "", "");
-    private static readonly HubModel _then = new("org/m", "1", ["apache-2.0"], "", IsGated: false, [_weights, _card]);
+    private static readonly HubModel _pinned = new("org/m", "1", ["apache-2.0"], "", IsGated: false, [_weights, _card]);
 
     [Fact]
-    public void NewCard_RenamedWeights_OrSquashedHistory_AreNoChange()
+    public void NewCardRenamedWeightsOrSquashedHistory_CountAsUnchanged()
     {
-        var today = _then with { Files = [_weights with { Path = "q4/w.gguf" }, _card with { Bytes = 5000 }] };
-        Assert.Equal(new(OriginState.There), Compare(_then, today));
-        Assert.Equal(new(OriginState.There), Compare(then: null, today));
+        var current = _pinned with { Files = [_weights with { Path = "q4/w.gguf" }, _card with { Bytes = 5000 }] };
+        Assert.Equal(new(OriginState.There), Compare(_pinned, current));
+        Assert.Equal(new(OriginState.There), Compare(pinned: null, current));
     }
 
     [Fact]
-    public void Weights_ThatTheMainBranchLacks_AreReplaced_AndGoneWithTheirCommit()
+    public void WeightsMissingFromMain_AreReplaced_OrGoneIfCommitIsMissing()
     {
-        var today = _then with { Files = [_card] };
-        Assert.Equal(new(OriginState.Replaced, "w.gguf"), Compare(_then, today));
-        Assert.Equal(new(OriginState.Gone), Compare(then: null, today));
+        var current = _pinned with { Files = [_card] };
+        Assert.Equal(new(OriginState.Replaced, "w.gguf"), Compare(_pinned, current));
+        Assert.Equal(new(OriginState.Gone), Compare(pinned: null, current));
     }
 
     [Fact]
-    public void Licence_IsComparedWithTheHubsOwnWord_WhileThatIsThere()
+    public void Licence_IsComparedWithPinnedCommit_IfAvailable()
     {
-        var mit = _then with { Licences = ["mit"] };
+        var mit = _pinned with { Licences = ["mit"] };
         Assert.Equal(new(OriginState.There), Compare(mit, mit));
-        Assert.Equal(new(OriginState.LicenceChanged, "MIT"), Compare(then: null, mit));
-        Assert.Equal(new(OriginState.LicenceChanged), Compare(_then, _then with { Licences = [] }));
+        Assert.Equal(new(OriginState.LicenceChanged, "MIT"), Compare(pinned: null, mit));
+        Assert.Equal(new(OriginState.LicenceChanged), Compare(_pinned, _pinned with { Licences = [] }));
     }
 
-    private static OriginProbeResult Compare(HubModel? then, HubModel today) => HubOriginProbe.Compare(
+    private static OriginProbeResult Compare(HubModel? pinned, HubModel current) => HubOriginProbe.Compare(
         "org/m", "Apache-2.0",
         [new(_card.Path, _card.Bytes, default, default), new(_weights.Path, 1 << 30, Hash256.Compute("w"u8), default)],
-        then, today);
+        pinned, current);
 }

@@ -23,13 +23,13 @@ public sealed class GossipGateTests : IDisposable
 
     public void Dispose() => _gate.Dispose();
 
-    private Ban Ban(IPAddress remote) =>
+    private Ban CreateBan(IPAddress remote) =>
         new(NodeId.FromPublicKey("peer"u8), remote, _clock.Now.MonotonicMs + 60_000, 1, "why");
 
     [Fact]
-    public void TryEnter_OfABannedAddress_IsRefused_AndItsNeighboursAreNot()
+    public void TryEnter_RejectsOnlyBannedAddress()
     {
-        _gate.AddBan(Ban(_public));
+        _gate.AddBan(CreateBan(_public));
         Assert.False(_gate.TryEnter(_public));
         Assert.True(_gate.IsBanned(_public));
         Assert.True(_gate.IsBanned(NodeId.FromPublicKey("peer"u8)));
@@ -37,15 +37,15 @@ public sealed class GossipGateTests : IDisposable
     }
 
     [Fact]
-    public void TryEnter_OnLoopback_IsOpenToOthersWhenOneIsBanned()
+    public void TryEnter_OnLoopback_IgnoresAddressBan()
     {
-        _gate.AddBan(Ban(IPAddress.Loopback));
+        _gate.AddBan(CreateBan(IPAddress.Loopback));
         Assert.True(_gate.TryEnter(IPAddress.Loopback));
         Assert.True(_gate.IsBanned(NodeId.FromPublicKey("peer"u8)));
     }
 
     [Fact]
-    public void TryEnter_TooOftenFromOneAddress_IsRefused()
+    public void TryEnter_IsRateLimitedPerAddress()
     {
         var entered = 0;
         for (; _gate.TryEnter(_public); entered++) _gate.Leave(_public);
@@ -54,7 +54,7 @@ public sealed class GossipGateTests : IDisposable
     }
 
     [Fact]
-    public void TryEnter_OfManyAtOnce_HoldsOneHostAndAllTogether()
+    public void TryEnter_LimitsConcurrencyPerHostAndInTotal()
     {
         Assert.Equal(16, Enumerable.Range(0, 20).Count(_ => _gate.TryEnter(_public)));
         var hosts = Enumerable.Range(0, 1_000).Select(i => new IPAddress([198, 51, (byte)(i >> 8), (byte)i]))
@@ -65,7 +65,7 @@ public sealed class GossipGateTests : IDisposable
     }
 
     [Fact]
-    public void KeyOf_TakesAllAddressesOfAnIPv6HostForOne()
+    public void GetHostKey_GroupsAddressesOfOneIPv6Host()
     {
         Assert.Equal(
             GossipGate.GetHostKey(IPAddress.Parse("2001:db8::1")),

@@ -18,9 +18,9 @@ public sealed class GossipStreamTests
 
     /// <summary>A slow reply may find its stream closed, which must not crash the daemon.</summary>
     [Fact]
-    public void Send_AfterTheEnd_DoesNothing()
+    public void Send_AfterDispose_DoesNothing()
     {
-        var stream = Stream(null!, null!);
+        var stream = CreateStream(null!, null!);
         stream.Dispose();
         var thrown = Record.Exception(() =>
         {
@@ -31,20 +31,20 @@ public sealed class GossipStreamTests
     }
 
     [Fact]
-    public async Task RunAsync_OfAPeerThatDoesNotRead_EndsAndSaysSo()
+    public async Task RunAsync_PeerDoesNotRead_EndsWithViolation()
     {
-        using var stream = Stream(new Reader(_incoming), new Writer(stuck: true), TimeSpan.FromMilliseconds(50));
-        var running = stream.RunAsync(Sink(), CancellationToken.None);
+        using var stream = CreateStream(new Reader(_incoming), new Writer(stuck: true), TimeSpan.FromMilliseconds(50));
+        var running = stream.RunAsync(CreateSink(), CancellationToken.None);
         stream.Send(new Frame { Ping = new Ping() });
         await running.WaitAsync(_timeout);
         Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Violation);
     }
 
     [Fact]
-    public async Task RunAsync_OfAPeerThatAsksForMoreThanItTakes_EndsBeforeTheQueueGrows()
+    public async Task RunAsync_SendQueueOverflows_EndsWithViolation()
     {
-        using var stream = Stream(new Reader(_incoming), new Writer(stuck: true));
-        var running = stream.RunAsync(Sink(), CancellationToken.None);
+        using var stream = CreateStream(new Reader(_incoming), new Writer(stuck: true));
+        var running = stream.RunAsync(CreateSink(), CancellationToken.None);
         var part = new Frame
         {
             ContentPart = new ContentPart { Data = Google.Protobuf.ByteString.CopyFrom(new byte[128 * 1024]) },
@@ -55,13 +55,13 @@ public sealed class GossipStreamTests
     }
 
     [Fact]
-    public async Task RunAsync_WhileTheCoreIsBusy_ReadsNoFurtherThanItsWindow()
+    public async Task RunAsync_WhileCoreIsBusy_ReadsOnlyOneWindow()
     {
-        using var stream = Stream(new Reader(_incoming), new Writer());
+        using var stream = CreateStream(new Reader(_incoming), new Writer());
         using var stop = new CancellationTokenSource();
         var frame = new Frame { Close = new Close { Reason = new string('x', 10_000) } };
         for (var i = 0; i < 100; i++) _incoming.Writer.TryWrite(frame);
-        var running = stream.RunAsync(Sink(), stop.Token);
+        var running = stream.RunAsync(CreateSink(), stop.Token);
         // Reads complete synchronously until the window is full, so the pump is already blocked here.
         Assert.Equal(14, _waiting.Count);
         Assert.Equal(85, _incoming.Reader.Count);
@@ -75,11 +75,11 @@ public sealed class GossipStreamTests
     }
 
     [Fact]
-    public async Task Close_SendsTheReason_AndReadsNoMore()
+    public async Task Close_SendsReason_AndStopsReading()
     {
         var writer = new Writer();
-        using var stream = Stream(new Reader(_incoming), writer);
-        var running = stream.RunAsync(Sink(), CancellationToken.None);
+        using var stream = CreateStream(new Reader(_incoming), writer);
+        var running = stream.RunAsync(CreateSink(), CancellationToken.None);
         stream.Close("banned");
         for (var i = 0; i < 100; i++) _incoming.Writer.TryWrite(new Frame());
         await running.WaitAsync(_timeout);
@@ -87,15 +87,15 @@ public sealed class GossipStreamTests
         Assert.Empty(_waiting);
     }
 
-    private static GossipStream Stream(
+    private static GossipStream CreateStream(
         IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer, TimeSpan? timeout = null) =>
         new(new SessionId(1), NodeId.FromPublicKey("peer"u8), new IPEndPoint(IPAddress.Loopback, 1), reader,
             writer)
         {
-            Patience = timeout ?? TimeSpan.FromSeconds(10),
+            SendTimeout = timeout ?? TimeSpan.FromSeconds(10),
         };
 
-    private StreamSink Sink() =>
+    private StreamSink CreateSink() =>
         new((_, handled) => _waiting.Enqueue(handled), (violation, what) => _violations.Add((violation, what)));
 
     private sealed class Reader(Channel<Frame> frames) : IAsyncStreamReader<Frame>

@@ -15,7 +15,7 @@ public sealed class SelfSignedCertificateTests
     private static readonly ManualTime _time = new(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 
     [Fact]
-    public void Create_Key_HasItsIdAndItsYears()
+    public void Create_SetsNodeIdAndValidityPeriod()
     {
         using var key = NodeKey.Generate();
         using var certificate = SelfSignedCertificate.Create(key, _time);
@@ -28,7 +28,7 @@ public sealed class SelfSignedCertificateTests
     }
 
     [Fact]
-    public async Task Create_TwoKeys_MeetOverMutualTls13()
+    public async Task Create_CertificatesSupportMutualTls13()
     {
         using var serverKey = NodeKey.Generate();
         using var clientKey = NodeKey.Generate();
@@ -50,26 +50,26 @@ public sealed class SelfSignedCertificateTests
             ServerCertificate = serverCertificate,
             ClientCertificateRequired = true,
             EnabledSslProtocols = SslProtocols.Tls13,
-            RemoteCertificateValidationCallback = (_, c, _, _) => See(c, out seenByServer),
+            RemoteCertificateValidationCallback = (_, c, _, _) => TryGetNodeId(c, out seenByServer),
         });
         await clientTls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = $"{serverKey.Id}",
             ClientCertificates = [clientCertificate],
             EnabledSslProtocols = SslProtocols.Tls13,
-            RemoteCertificateValidationCallback = (_, c, _, _) => See(c, out seenByClient),
+            RemoteCertificateValidationCallback = (_, c, _, _) => TryGetNodeId(c, out seenByClient),
         });
         await serverSide;
         await serverTls.WriteAsync("hello"u8.ToArray());
-        var got = new byte[5];
-        await clientTls.ReadExactlyAsync(got);
+        var received = new byte[5];
+        await clientTls.ReadExactlyAsync(received);
 
-        Assert.Equal("hello"u8.ToArray(), got);
+        Assert.Equal("hello"u8.ToArray(), received);
         Assert.Equal(SslProtocols.Tls13, clientTls.SslProtocol);
         Assert.Equal((serverKey.Id, clientKey.Id), (seenByClient, seenByServer));
     }
 
-    private static bool See(X509Certificate? certificate, out NodeId? id)
+    private static bool TryGetNodeId(X509Certificate? certificate, out NodeId? id)
     {
         id = certificate is X509Certificate2 c ? NodeId.FromPublicKey(c.PublicKey.ExportSubjectPublicKeyInfo()) : null;
         return id is not null;

@@ -23,8 +23,8 @@ public sealed class StreamErrorsTests
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>A five-byte header followed by a ping.</summary>
-    private static readonly byte[] _whole = [0, 0, 0, 0, 2, 0x32, 0];
-    private static readonly byte[] _cut = [0, 0, 0, 0, 200, 0x32, 0];
+    private static readonly byte[] _completeFrame = [0, 0, 0, 0, 2, 0x32, 0];
+    private static readonly byte[] _truncatedFrame = [0, 0, 0, 0, 200, 0x32, 0];
 
     /// <summary>Ways in which the server ends the stream, and whether each counts as malformed.</summary>
     public static TheoryData<string, bool> Ends => new()
@@ -38,16 +38,16 @@ public sealed class StreamErrorsTests
 
     [Theory]
     [MemberData(nameof(Ends))]
-    public async Task Dialler_TellsGarbageFromAnEnd(string end, bool garbage)
+    public async Task Dialler_DistinguishesMalformedDataFromStreamEnd(string end, bool isMalformed)
     {
         await using var host = await GrpcTestHost.StartAsync(
-            map: app => app.MapPost(Path, http => AnswerAsync(http, end)));
+            map: app => app.MapPost(Path, http => RespondAsync(http, end)));
         using var call = new V1.Gossip.GossipClient(host.Channel(new GrpcChannelOptions
         {
             MaxReceiveMessageSize = GossipLimits.FrameBytes,
             CompressionProviders = [],
         })).Session();
-        AssertScored(garbage, await RunAsync(call.ResponseStream, call.RequestStream));
+        AssertScored(isMalformed, await RunAsync(call.ResponseStream, call.RequestStream));
     }
 
     /// <summary>Ways in which the client ends the stream, and whether each counts as malformed.</summary>
@@ -60,7 +60,7 @@ public sealed class StreamErrorsTests
 
     [Theory]
     [MemberData(nameof(ClientEnds))]
-    public async Task Acceptor_TellsGarbageFromAnEnd(string end, bool garbage)
+    public async Task Acceptor_DistinguishesMalformedDataFromStreamEnd(string end, bool isMalformed)
     {
         var service = new Acceptor();
         await using var host = await GrpcTestHost.StartAsync(
@@ -72,19 +72,19 @@ public sealed class StreamErrorsTests
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = new Body(end, stop, service.Heard.Task),
+            Content = new Body(end, stop, service.Received.Task),
         })
         {
             request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/grpc");
             await Record.ExceptionAsync(() => http.SendAsync(request, stop.Token).WaitAsync(_timeout));
         }
-        AssertScored(garbage, await service.Ended.Task.WaitAsync(_timeout));
+        AssertScored(isMalformed, await service.Ended.Task.WaitAsync(_timeout));
     }
 
-    private static void AssertScored(bool garbage, IReadOnlyList<Violation> violations) =>
-        Assert.Equal(garbage ? [Violation.Malformed] : [], violations);
+    private static void AssertScored(bool isMalformed, IReadOnlyList<Violation> violations) =>
+        Assert.Equal(isMalformed ? [Violation.Malformed] : [], violations);
 
-    private static byte[] Bytes(string end) => end switch
+    private static byte[] GetTrailingBytes(string end) => end switch
     {
         "flag" => [7, 0, 0, 0, 0],
         "huge" => [0, 0xFF, 0, 0, 0],
@@ -92,16 +92,16 @@ public sealed class StreamErrorsTests
         "over" => [0, 0, 4, 0, 1],
         "compressed" => [1, 0, 0, 0, 1, 0],
         "unparsable" => [0, 0, 0, 0, 2, 0x32, 0x7F],
-        "cut" or "cut-abort" => _cut,
+        "cut" or "cut-abort" => _truncatedFrame,
         "cut-head" => [0, 0],
         _ => [],
     };
 
-    private static async Task AnswerAsync(HttpContext http, string end)
+    private static async Task RespondAsync(HttpContext http, string end)
     {
         http.Response.ContentType = "application/grpc";
-        await http.Response.Body.WriteAsync(_whole);
-        await http.Response.Body.WriteAsync(Bytes(end));
+        await http.Response.Body.WriteAsync(_completeFrame);
+        await http.Response.Body.WriteAsync(GetTrailingBytes(end));
         await http.Response.Body.FlushAsync();
         if (end.StartsWith("status-", StringComparison.Ordinal)) http.Response.AppendTrailer("grpc-status", end[7..]);
         if (end == "echo")
@@ -118,38 +118,38 @@ public sealed class StreamErrorsTests
     }
 
     private static async Task<IReadOnlyList<Violation>> RunAsync(
-        IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer, Action? heard = null)
+        IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer, Action? received = null)
     {
         List<Violation> violations = [];
         var remote = new IPEndPoint(IPAddress.Loopback, 1);
         using var stream =
             new GossipStream(new SessionId(1), NodeId.FromPublicKey("peer"u8), remote, reader, writer);
         var sink = new StreamSink(
-            (_, handled) => { handled(); heard?.Invoke(); }, (violation, _) => violations.Add(violation));
+            (_, handled) => { handled(); received?.Invoke(); }, (violation, _) => violations.Add(violation));
         await stream.RunAsync(sink, CancellationToken.None).WaitAsync(_timeout);
         return violations;
     }
 
     private sealed class Acceptor : V1.Gossip.GossipBase
     {
-        public TaskCompletionSource Heard { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Received { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
         public TaskCompletionSource<IReadOnlyList<Violation>> Ended { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public override async Task Session(
             IAsyncStreamReader<Frame> requestStream, IServerStreamWriter<Frame> responseStream,
             ServerCallContext context) =>
-            Ended.SetResult(await RunAsync(requestStream, responseStream, () => Heard.TrySetResult()));
+            Ended.SetResult(await RunAsync(requestStream, responseStream, () => Received.TrySetResult()));
     }
 
-    private sealed class Body(string end, CancellationTokenSource stop, Task heard) : HttpContent
+    private sealed class Body(string end, CancellationTokenSource stop, Task received) : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         {
-            await stream.WriteAsync(_whole);
-            await stream.WriteAsync(Bytes(end));
+            await stream.WriteAsync(_completeFrame);
+            await stream.WriteAsync(GetTrailingBytes(end));
             await stream.FlushAsync();
-            await heard.WaitAsync(_timeout);
+            await received.WaitAsync(_timeout);
             if (end == "throws") throw new IOException("the sender fails");
             if (end.EndsWith("abort", StringComparison.Ordinal)) await stop.CancelAsync();
         }

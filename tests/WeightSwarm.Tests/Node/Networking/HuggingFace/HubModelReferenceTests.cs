@@ -22,10 +22,11 @@ public class HubModelReferenceTests
     [InlineData("org/m", "https://hub.example/sub", "http://mirror.example", "https://hub.example/sub", "")]
     [InlineData("org/m", "", "http://127.0.0.1:6892", "https://huggingface.co", "")]
     [InlineData("org/m", "", "http://localhost:6892/", "https://huggingface.co", "")]
-    public void Hub_IsTheOneThatIsMeant(string model, string given, string endpoint, string hub, string revision)
+    public void Parse_SelectsHubAndRevision(
+        string model, string hubOption, string endpoint, string hub, string revision)
     {
-        var choice = HubModelReference.Parse(model, given, endpoint, _anywhere, OwnPort);
-        Assert.Equal((hub, "org/m", revision), (choice.Hub.ToString(), choice.Model, choice.Revision));
+        var reference = HubModelReference.Parse(model, hubOption, endpoint, _anywhere, OwnPort);
+        Assert.Equal((hub, "org/m", revision), (reference.Hub.ToString(), reference.Model, reference.Revision));
     }
 
     [Theory]
@@ -39,9 +40,10 @@ public class HubModelReferenceTests
     [InlineData("https://mirror.example:8443/org/m", "", "https://mirror.example", false)]
     [InlineData("http://127.0.0.1:81/org/m", "", "", false)]
     [InlineData("org/m", "", "http://mirror.example", false)]
-    public void Token_GoesOnlyToAHubThatTheUserConfigured(string model, string given, string endpoint, bool isSent) =>
+    public void Token_IsSentOnlyToConfiguredHub(string model, string hubOption, string endpoint, bool isSent) =>
         Assert.Equal(
-            isSent ? "t" : "", HubModelReference.Parse(model, given, endpoint, _anywhere, OwnPort).FilterToken("t"));
+            isSent ? "t" : "",
+            HubModelReference.Parse(model, hubOption, endpoint, _anywhere, OwnPort).FilterToken("t"));
 
     [Theory]
     [InlineData("https://huggingface.co/org/m/blob/main/w.gguf", "main", "w.gguf")]
@@ -53,10 +55,10 @@ public class HubModelReferenceTests
     [InlineData("hf://org/m@v1/q4/w.gguf", "v1", "q4/w.gguf")]
     [InlineData("https://hf.co/org/m/tree/main", "main", "")]
     [InlineData("https://hf.co/org/m/discussions/3", "", "")]
-    public void Url_OfAFileOrFolder_SelectsIt(string url, string revision, string path)
+    public void FileOrFolderUrl_SelectsThatPath(string url, string revision, string path)
     {
-        var choice = HubModelReference.Parse(url, "", "", _anywhere, OwnPort);
-        Assert.Equal(("org/m", revision, path), (choice.Model, choice.Revision, choice.Path));
+        var reference = HubModelReference.Parse(url, "", "", _anywhere, OwnPort);
+        Assert.Equal(("org/m", revision, path), (reference.Model, reference.Revision, reference.Path));
     }
 
     [Theory]
@@ -65,11 +67,11 @@ public class HubModelReferenceTests
     [InlineData("http://[fe80::1]:80")]
     [InlineData("http://127.0.0.1.example")]
     [InlineData("http://localhost.example")]
-    public void Hub_OfADaemonOnLoopback_IsOnLoopback(string hub)
+    public void LoopbackDaemon_AcceptsOnlyLoopbackHub(string hub)
     {
-        var refusal = Assert.Throws<ControlException>(
+        var error = Assert.Throws<ControlException>(
             () => HubModelReference.Parse("org/m", hub, "", _loopback, OwnPort));
-        Assert.Equal((ControlExit.Refused, "stays-on-loopback"), (refusal.Exit, refusal.Code));
+        Assert.Equal((ControlExit.Refused, "stays-on-loopback"), (error.Exit, error.Code));
         const string local = "http://127.0.0.1:81";
         Assert.Equal(local, HubModelReference.Parse("org/m", local, "", _loopback, OwnPort).Hub.ToString());
     }
@@ -81,6 +83,6 @@ public class HubModelReferenceTests
     [InlineData("org/m/x", "", "bad-name")]
     [InlineData("org/..", "", "bad-name")]
     [InlineData("spaces/org/m", "", "no-model")]
-    public void Order_ThatIsWrong_IsRefused(string model, string hub, string code) => Assert.Equal(
+    public void InvalidReference_IsRejected(string model, string hub, string code) => Assert.Equal(
         code, Assert.Throws<ControlException>(() => HubModelReference.Parse(model, hub, "", _anywhere, OwnPort)).Code);
 }

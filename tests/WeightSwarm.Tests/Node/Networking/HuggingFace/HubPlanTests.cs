@@ -11,36 +11,36 @@ public class HubPlanTests
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
 
     [Fact]
-    public void Commit_IsTakenAsAFolderWouldBe()
+    public void Commit_IsFilteredLikeAFolder()
     {
-        var plan = PlanOf([]);
+        var plan = CreatePlan([]);
         Assert.Equal(Commit, plan.Revision);
-        Assert.Equal([".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf"], Paths(plan));
+        Assert.Equal([".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf"], GetPaths(plan));
         Assert.Contains(plan.Notes, note => note.Contains(".env", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void Choice_OfTheSameFiles_HasTheSameRevision()
+    public void SameFileSelection_HasSameRevision()
     {
-        var one = PlanOf(["*Q4*"]);
-        Assert.Equal(["a/m-Q4.gguf"], Paths(one));
+        var one = CreatePlan(["*Q4*"]);
+        Assert.Equal(["a/m-Q4.gguf"], GetPaths(one));
         Assert.StartsWith(Commit + "+", one.Revision, StringComparison.Ordinal);
-        Assert.Equal(one.Revision, PlanOf(["a/*Q4.gguf"]).Revision);
-        Assert.NotEqual(one.Revision, PlanOf(["*Q8*"]).Revision);
-        Assert.Equal(Commit, PlanOf(["**"]).Revision);
+        Assert.Equal(one.Revision, CreatePlan(["a/*Q4.gguf"]).Revision);
+        Assert.NotEqual(one.Revision, CreatePlan(["*Q8*"]).Revision);
+        Assert.Equal(Commit, CreatePlan(["**"]).Revision);
     }
 
     [Fact]
-    public void Pattern_ThatNamesNothing_IsRefused() =>
-        Assert.Equal("no-such-file", Assert.Throws<ControlException>(() => PlanOf(["*Q4*", "*Q5*"])).Code);
+    public void PatternWithoutMatch_IsRejected() =>
+        Assert.Equal("no-such-file", Assert.Throws<ControlException>(() => CreatePlan(["*Q4*", "*Q5*"])).Code);
 
     [Fact]
-    public void Names_ThatManyDisksTakeForOne_AreRefused() => Assert.Equal(
-        "unsuitable", Assert.Throws<ControlException>(() => PlanOf([], "a/M-q4.gguf")).Code);
+    public void NamesDifferingOnlyInCase_AreRejected() => Assert.Equal(
+        "unsuitable", Assert.Throws<ControlException>(() => CreatePlan([], "a/M-q4.gguf")).Code);
 
-    private static IEnumerable<string> Paths(HubPlan plan) => plan.Model.Files.Select(file => file.Path);
+    private static IEnumerable<string> GetPaths(HubPlan plan) => plan.Model.Files.Select(file => file.Path);
 
-    private static HubPlan PlanOf(string[] files, params string[] more)
+    private static HubPlan CreatePlan(string[] files, params string[] more)
     {
         string[] paths = [".env", ".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf", .. more];
         ImmutableArray<HubFile> all = [.. paths.Select(path => new HubFile(path, 10, "", ""))];

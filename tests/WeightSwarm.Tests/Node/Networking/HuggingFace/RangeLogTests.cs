@@ -11,7 +11,7 @@ public sealed class RangeLogTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Log_KeepsWhatWasWritten_AndNothingThatWasCutOffOrForgotten()
+    public void Reopen_KeepsEntries_ExceptTruncatedOrForgottenOnes()
     {
         var path = _folder.At("ranges");
         using (var log = new RangeLog(path))

@@ -18,30 +18,30 @@ public sealed class DiskFilesTests : IDisposable
 
     private ModelContent Content => new(_model.Entry, _model.Manifest, _model.Metainfo);
 
-    private DiskFiles Cut => DiskFiles.CreateCut(_model.Metainfo, _model.Entry);
+    private DiskFiles Cut => DiskFiles.CreatePerSlice(_model.Metainfo, _model.Entry);
 
-    private string PathOf(DiskFile file) => Path.Combine(_folder.Root, "save", _model.Metainfo.Name, file.Path);
+    private string GetPath(DiskFile file) => Path.Combine(_folder.Root, "save", _model.Metainfo.Name, file.Path);
 
-    private byte[] BytesOf(DiskFile file)
+    private byte[] GetBytes(DiskFile file)
     {
         var index = file.Pieces == 0
             ? Enumerable.Range(0, _model.Metainfo.Files.Length).First(i => _model.Metainfo.Files[i].Path == file.Path)
             : _model.Metainfo.GetFileIndex(file.FirstPiece);
         var start = (file.FirstPiece - _model.Metainfo.Files[index].FirstPiece) * _model.Metainfo.PieceLength;
-        return _model.ContentOf(index).Slice((int)start, (int)file.Bytes).ToArray();
+        return _model.GetContent(index).Slice((int)start, (int)file.Bytes).ToArray();
     }
 
     private void WriteAll()
     {
         foreach (var file in Cut.All)
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(PathOf(file))!);
-            File.WriteAllBytes(PathOf(file), BytesOf(file));
+            Directory.CreateDirectory(Path.GetDirectoryName(GetPath(file))!);
+            File.WriteAllBytes(GetPath(file), GetBytes(file));
         }
     }
 
     [Fact]
-    public void Whole_IsAsTheTorrent() => Assert.Equal(
+    public void Uncut_MatchesTorrentLayout() => Assert.Equal(
         _model.Metainfo.Files.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)),
         DiskFiles.CreateUncut(_model.Metainfo).All.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)));
 
@@ -64,19 +64,19 @@ public sealed class DiskFilesTests : IDisposable
     }
 
     [Fact]
-    public void ArrivedFiles_AreCutWhereSlicesEnd_AndOthersAreDeleted()
+    public void ArrivedFiles_AreCutAtSliceBoundaries_AndExtraFilesAreDeleted()
     {
         foreach (var file in DiskFiles.CreateUncut(_model.Metainfo).All)
         {
             var path = _folder.At("new", file.Path);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            File.WriteAllBytes(path, BytesOf(file));
+            File.WriteAllBytes(path, GetBytes(file));
         }
         File.WriteAllText(_folder.At("new", "secret.key"), "none of the model's");
 
         ArrivedFiles.Place(_folder.At("new"), _folder.At("save"), _model.Metainfo, Cut);
 
-        Assert.All(Cut.All, file => Assert.Equal(BytesOf(file), File.ReadAllBytes(PathOf(file))));
+        Assert.All(Cut.All, file => Assert.Equal(GetBytes(file), File.ReadAllBytes(GetPath(file))));
         Assert.False(Directory.Exists(_folder.At("new")));
         Assert.True(SliceEraser.EraseAll(Content, Cut, _folder.At("save")));
     }
@@ -89,13 +89,13 @@ public sealed class DiskFilesTests : IDisposable
         {
             WriteAll();
             var all = Enumerable.Range(0, _model.Entry.Slices).ToList();
-            var gone = SliceSet.Create(all.Where(_ => random.NextBelow(2) == 0));
-            var kept = SliceSet.Create(all.Except(gone.Slices));
-            Assert.Equal(0, SliceEraser.Erase(Content, Cut, _folder.At("save"), gone, kept));
+            var erased = SliceSet.Create(all.Where(_ => random.NextBelow(2) == 0));
+            var kept = SliceSet.Create(all.Except(erased.Slices));
+            Assert.Equal(0, SliceEraser.Erase(Content, Cut, _folder.At("save"), erased, kept));
             foreach (var file in Cut.All.Where(file => file.Pieces > 0))
                 if (kept.Contains(_model.Entry.GetSliceIndex(file.FirstPiece)))
-                    Assert.Equal(BytesOf(file), File.ReadAllBytes(PathOf(file)));
-                else Assert.False(File.Exists(PathOf(file)), $"{file.Path} is still there (round {round})");
+                    Assert.Equal(GetBytes(file), File.ReadAllBytes(GetPath(file)));
+                else Assert.False(File.Exists(GetPath(file)), $"{file.Path} is still there (round {round})");
         }
         Assert.True(SliceEraser.EraseAll(Content, Cut, _folder.At("save")));
         Assert.False(Directory.Exists(_folder.At("save")));

@@ -13,7 +13,7 @@ public sealed class ByteRangeTests
     [InlineData("bytes=90-", 90, 99)]
     [InlineData("bytes=-10", 90, 99)]
     [InlineData("bytes=-1000", 0, 99)]
-    public void Asked_OfAHundredBytes_IsCutToThem(string? header, long first, long last) =>
+    public void Parse_ClampsRangeToFileLength(string? header, long first, long last) =>
         Assert.Equal(new ByteRange(first, last), ByteRange.Parse(header, 100));
 
     [Theory]
@@ -26,8 +26,9 @@ public sealed class ByteRangeTests
     [InlineData("bytes=+0-1")]
     [InlineData("bytes=99999999999999999999-")]
     [InlineData("pieces=0-1")]
-    public void Asked_WhatCannotBeAnswered_IsNull(string header) => Assert.Null(ByteRange.Parse(header, 100));
+    public void Parse_InvalidOrUnsatisfiableRange_ReturnsNull(string header) =>
+        Assert.Null(ByteRange.Parse(header, 100));
 
     [Fact]
-    public void Asked_OfAnEmptyFile_IsNull() => Assert.Null(ByteRange.Parse(null, 0));
+    public void Parse_EmptyFile_ReturnsNull() => Assert.Null(ByteRange.Parse(null, 0));
 }

@@ -18,50 +18,52 @@ public sealed class OriginHealthTests
     [InlineData(OriginFault.Refused, 2, 0, 3_600_000)]
     [InlineData(OriginFault.WrongContent, 30, 0, Day)]
     [InlineData(OriginFault.WrongBytes, 0, 0, Day)]
-    public void WaitFor_EachFault_DoublesWithinItsBounds(object fault, int before, long asked, long wait) =>
+    public void Backoff_DoublesWithinBoundsForEachFault(
+        object fault, int priorFailures, long retryAfterMs, long backoffMs) =>
         Assert.Equal(
-            wait, OriginHealth.ComputeBackoffMs(new OriginDiagnostic((OriginFault)fault, "x", asked), before, _real));
+            backoffMs, OriginHealth.ComputeBackoffMs(
+                new OriginError((OriginFault)fault, "x", retryAfterMs), priorFailures, _real));
 
     [Fact]
-    public void Failed_ThenSucceeded_StartsFromTheBeginning()
+    public void RecordSuccess_ResetsBackoff()
     {
         var health = new OriginHealth();
-        health.RecordFailure(Diagnostic(OriginFault.Failing), _real, Now, 0);
-        health.RecordFailure(Diagnostic(OriginFault.Failing), _real, Now + 1_000, 0);
+        health.RecordFailure(CreateDiagnostic(OriginFault.Failing), _real, Now, 0);
+        health.RecordFailure(CreateDiagnostic(OriginFault.Failing), _real, Now + 1_000, 0);
         Assert.Equal(2_000, health.GetRemainingBackoffMs(Now + 1_000));
         health.RecordSuccess(Now + 3_000);
         Assert.Null(health.Diagnostic);
-        health.RecordFailure(Diagnostic(OriginFault.Failing), _real, Now + 3_000, 0);
+        health.RecordFailure(CreateDiagnostic(OriginFault.Failing), _real, Now + 3_000, 0);
         Assert.Equal(1_000, health.GetRemainingBackoffMs(Now + 3_000));
     }
 
     [Fact]
-    public void Succeeded_BeforeTheWaitIsOver_ChangesNothing()
+    public void RecordSuccess_DuringBackoff_ChangesNothing()
     {
         var health = new OriginHealth();
-        health.RecordFailure(Diagnostic(OriginFault.WrongBytes), _real, Now, 0);
+        health.RecordFailure(CreateDiagnostic(OriginFault.WrongBytes), _real, Now, 0);
         health.RecordSuccess(Now + 1);
         Assert.Equal(Day - 1, health.GetRemainingBackoffMs(Now + 1));
         Assert.Equal(OriginFault.WrongBytes, health.Diagnostic!.Fault);
     }
 
     [Fact]
-    public void Failed_WithALesserFault_DoesNotShortenTheWait()
+    public void RecordFailure_WithLesserFault_DoesNotShortenBackoff()
     {
         var health = new OriginHealth();
-        health.RecordFailure(Diagnostic(OriginFault.WrongBytes), _real, Now, 0);
-        health.RecordFailure(Diagnostic(OriginFault.Gone), _real, Now, 0);
+        health.RecordFailure(CreateDiagnostic(OriginFault.WrongBytes), _real, Now, 0);
+        health.RecordFailure(CreateDiagnostic(OriginFault.Gone), _real, Now, 0);
         Assert.Equal(OriginFault.WrongBytes, health.Diagnostic!.Fault);
         Assert.Equal(Day, health.GetRemainingBackoffMs(Now));
     }
 
     [Fact]
-    public void Failed_WithJitter_WaitsUpToAQuarterLonger()
+    public void RecordFailure_AddsUpToAQuarterOfJitter()
     {
         var health = new OriginHealth();
-        health.RecordFailure(Diagnostic(OriginFault.Busy), _real, Now, 999);
+        health.RecordFailure(CreateDiagnostic(OriginFault.Busy), _real, Now, 999);
         Assert.Equal(1_249, health.GetRemainingBackoffMs(Now));
     }
 
-    private static OriginDiagnostic Diagnostic(OriginFault fault) => new(fault, "x");
+    private static OriginError CreateDiagnostic(OriginFault fault) => new(fault, "x");
 }

@@ -10,31 +10,31 @@ public sealed class RangeResponseValidatorTests
     private static readonly ByteRange _range = new(100, 199);
 
     [Fact]
-    public void Judge_TheRangeThatWasAskedFor_IsGood()
+    public void RequestedRange_IsAccepted()
     {
-        using var part = Part(100, 199);
-        Assert.Null(Judge(part));
+        using var part = CreatePartialResponse(100, 199);
+        Assert.Null(Validate(part));
         Assert.Equal(0, RangeResponseValidator.GetBytesToSkip(part, _range));
-        using var unknownLength = Part(100, 199, total: null);
-        Assert.Null(Judge(unknownLength));
+        using var unknownLength = CreatePartialResponse(100, 199, total: null);
+        Assert.Null(Validate(unknownLength));
     }
 
     [Fact]
-    public void Judge_TheWholeFile_IsSliced()
+    public void FullFile_IsTrimmedToRange()
     {
-        using var whole = Whole(FileBytes);
-        Assert.Null(Judge(whole));
-        Assert.Equal(100, RangeResponseValidator.GetBytesToSkip(whole, _range));
+        using var full = CreateFullResponse(FileBytes);
+        Assert.Null(Validate(full));
+        Assert.Equal(100, RangeResponseValidator.GetBytesToSkip(full, _range));
     }
 
     [Fact]
-    public void Judge_TheBeginningOfTheRange_IsGood()
+    public void PrefixOfRange_IsAccepted()
     {
-        using var part = Part(100, 150);
-        Assert.Null(Judge(part));
+        using var part = CreatePartialResponse(100, 150);
+        Assert.Null(Validate(part));
         Assert.Equal(150, RangeResponseValidator.GetLastOffset(part, _range));
-        using var whole = Whole(FileBytes);
-        Assert.Equal(_range.Last, RangeResponseValidator.GetLastOffset(whole, _range));
+        using var full = CreateFullResponse(FileBytes);
+        Assert.Equal(_range.Last, RangeResponseValidator.GetLastOffset(full, _range));
     }
 
     [Theory]
@@ -42,46 +42,46 @@ public sealed class RangeResponseValidatorTests
     [InlineData(100, 200, 1000L)]
     [InlineData(101, 199, 1000L)]
     [InlineData(100, 199, 1001L)]
-    public void Judge_AnotherRange_IsNotTheFile(long from, long to, long total)
+    public void DifferentRange_IsWrongContent(long from, long to, long total)
     {
-        using var part = Part(from, to, total);
-        Assert.Equal(OriginFault.WrongContent, Judge(part)!.Fault);
+        using var part = CreatePartialResponse(from, to, total);
+        Assert.Equal(OriginFault.WrongContent, Validate(part)!.Fault);
     }
 
     [Fact]
-    public void Judge_APartWithoutSayingWhich_IsNotTheFile()
+    public void MissingContentRange_IsWrongContent()
     {
-        using var part = Of(HttpStatusCode.PartialContent, 100);
-        Assert.Equal(OriginFault.WrongContent, Judge(part)!.Fault);
+        using var part = CreateResponse(HttpStatusCode.PartialContent, 100);
+        Assert.Equal(OriginFault.WrongContent, Validate(part)!.Fault);
     }
 
     [Fact]
-    public void Judge_ABodyOfAnotherLength_IsNotTheFile()
+    public void WrongContentLength_IsWrongContent()
     {
-        using var part = Part(100, 199);
+        using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentLength = 99;
-        using var whole = Whole(FileBytes - 1);
-        Assert.Equal(OriginFault.WrongContent, Judge(part)!.Fault);
-        Assert.Equal(OriginFault.WrongContent, Judge(whole)!.Fault);
+        using var full = CreateFullResponse(FileBytes - 1);
+        Assert.Equal(OriginFault.WrongContent, Validate(part)!.Fault);
+        Assert.Equal(OriginFault.WrongContent, Validate(full)!.Fault);
     }
 
     [Fact]
-    public void Judge_AnEncodedBody_IsNotTheFile()
+    public void EncodedBody_IsWrongContent()
     {
-        using var part = Part(100, 199);
+        using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentEncoding.Add("gzip");
-        Assert.Equal(OriginFault.WrongContent, Judge(part)!.Fault);
+        Assert.Equal(OriginFault.WrongContent, Validate(part)!.Fault);
         part.Content.Headers.ContentEncoding.Clear();
         part.Content.Headers.ContentEncoding.Add("identity");
-        Assert.Null(Judge(part));
+        Assert.Null(Validate(part));
     }
 
     [Fact]
-    public void Judge_APage_IsTheFileOnlyWhereTheFileIsOne()
+    public void HtmlResponse_IsAcceptedOnlyForHtmlFile()
     {
-        using var part = Part(100, 199);
+        using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentType = MediaTypeHeaderValue.Parse("text/html; charset=utf-8");
-        Assert.Equal(OriginFault.WrongContent, Judge(part)!.Fault);
+        Assert.Equal(OriginFault.WrongContent, Validate(part)!.Fault);
         Assert.Null(RangeResponseValidator.Validate(part, _range, "docs/index.HTML", FileBytes, default));
     }
 
@@ -98,27 +98,27 @@ public sealed class RangeResponseValidatorTests
     [InlineData(599, OriginFault.Failing)]
     [InlineData(204, OriginFault.WrongContent)]
     [InlineData(418, OriginFault.WrongContent)]
-    public void Judge_AStatus_IsItsFault(int status, object fault)
+    public void StatusCode_MapsToFault(int status, object fault)
     {
-        using var response = Of((HttpStatusCode)status, 0);
-        Assert.Equal((OriginFault)fault, Judge(response)!.Fault);
+        using var response = CreateResponse((HttpStatusCode)status, 0);
+        Assert.Equal((OriginFault)fault, Validate(response)!.Fault);
     }
 
-    private static OriginDiagnostic? Judge(HttpResponseMessage response) =>
+    private static OriginError? Validate(HttpResponseMessage response) =>
         RangeResponseValidator.Validate(response, _range, "w.bin", FileBytes, default);
 
-    private static HttpResponseMessage Part(long from, long to, long? total = FileBytes)
+    private static HttpResponseMessage CreatePartialResponse(long from, long to, long? total = FileBytes)
     {
-        var part = Of(HttpStatusCode.PartialContent, to - from + 1);
+        var part = CreateResponse(HttpStatusCode.PartialContent, to - from + 1);
         part.Content.Headers.ContentRange = total is { } length
             ? new ContentRangeHeaderValue(from, to, length)
             : new ContentRangeHeaderValue(from, to);
         return part;
     }
 
-    private static HttpResponseMessage Whole(long bytes) => Of(HttpStatusCode.OK, bytes);
+    private static HttpResponseMessage CreateFullResponse(long bytes) => CreateResponse(HttpStatusCode.OK, bytes);
 
-    private static HttpResponseMessage Of(HttpStatusCode status, long bytes)
+    private static HttpResponseMessage CreateResponse(HttpStatusCode status, long bytes)
     {
         var response = new HttpResponseMessage(status) { Content = new ByteArrayContent([]) };
         response.Content.Headers.ContentLength = bytes;

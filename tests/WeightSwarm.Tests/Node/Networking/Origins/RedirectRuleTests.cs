@@ -12,7 +12,7 @@ public sealed class RedirectRuleTests
     [InlineData("https://cdn.example/x?sig=1", "https://cdn.example/x?sig=1")]
     [InlineData("/api/resolve-cache/a", "https://hub.example/api/resolve-cache/a")]
     [InlineData("b.bin", "https://hub.example/org/m/resolve/1/b.bin")]
-    public void Next_GoodLocation_IsFollowed(string location, string url) =>
+    public void GetTarget_ValidLocation_IsFollowed(string location, string url) =>
         Assert.Equal(url, RedirectRule.GetTarget(_from, location, out _)!.AbsoluteUri);
 
     [Theory]
@@ -22,7 +22,7 @@ public sealed class RedirectRuleTests
     [InlineData("https://a:b@cdn.example/x", "user name or password")]
     [InlineData("https://:99999/", "invalid URL")]
     [InlineData("https://xn--\u00fc.invalid/x", "invalid URL")]
-    public void Next_BadLocation_IsNotFollowed(string location, string fault)
+    public void GetTarget_InvalidLocation_IsRejected(string location, string fault)
     {
         Assert.Null(RedirectRule.GetTarget(_from, location, out var found));
         Assert.Contains(fault, found, StringComparison.Ordinal);
@@ -38,7 +38,7 @@ public sealed class RedirectRuleTests
     [InlineData("se=2027-01-15T09:00:00Z&sp=r", 3_300_000)]
     [InlineData("X-Amz-Expires=99999999999999999999", 600_000)]
     [InlineData("", 600_000)]
-    public void LifetimeMs_OfASignedUrl_IsShorterThanItsSignature(string query, long ms) =>
+    public void GetLifetimeMs_SignedUrl_EndsBeforeSignatureExpires(string query, long ms) =>
         Assert.Equal(ms, RedirectRule.GetLifetimeMs(new Uri($"https://cdn.example/x?{query}"), NowUnixMs));
 
     [Theory]

@@ -18,12 +18,12 @@ public sealed class StreamingPieceVerifierTests
     [InlineData(1 << 20)]
     [InlineData(10_000)]
     [InlineData(1)]
-    public void See_TheRightBytes_FindsNothing(int step)
+    public void Append_CorrectBytes_FindsNoBadPiece(int step)
     {
-        using var witness = new StreamingPieceVerifier(_metainfo, _file, 0);
-        See(witness, _bytes, step);
-        Assert.Null(witness.BadPiece);
-        Assert.Equal(_file.Bytes, witness.Offset);
+        using var verifier = new StreamingPieceVerifier(_metainfo, _file, 0);
+        AppendInSteps(verifier, _bytes, step);
+        Assert.Null(verifier.BadPiece);
+        Assert.Equal(_file.Bytes, verifier.Offset);
     }
 
     [Theory]
@@ -31,40 +31,40 @@ public sealed class StreamingPieceVerifierTests
     [InlineData(32_767)]
     [InlineData(32_768)]
     [InlineData(299_999)]
-    public void See_AWrongByte_NamesItsPiece(int at)
+    public void Append_CorruptByte_ReportsItsPiece(int at)
     {
-        using var witness = new StreamingPieceVerifier(_metainfo, _file, 0);
-        var wrong = (byte[])_bytes.Clone();
-        wrong[at] ^= 1;
-        See(witness, wrong, 7_000);
-        Assert.Equal(_file.FirstPiece + at / _torrent.PieceLength, witness.BadPiece);
+        using var verifier = new StreamingPieceVerifier(_metainfo, _file, 0);
+        var corrupt = (byte[])_bytes.Clone();
+        corrupt[at] ^= 1;
+        AppendInSteps(verifier, corrupt, 7_000);
+        Assert.Equal(_file.FirstPiece + at / _torrent.PieceLength, verifier.BadPiece);
     }
 
     [Fact]
-    public void See_FromTheMiddleOfAPiece_JudgesOnlyTheNext()
+    public void Append_StartingMidPiece_VerifiesFromNextPiece()
     {
-        using var witness = new StreamingPieceVerifier(_metainfo, _file, 10_000);
-        var wrong = (byte[])_bytes.Clone();
-        wrong[20_000] ^= 1;
-        See(witness, wrong.AsSpan(10_000, 60_000), 7_000);
-        Assert.Null(witness.BadPiece);
-        wrong[70_000] ^= 1;
-        See(witness, wrong.AsSpan(70_000), 7_000);
-        Assert.Equal(_file.FirstPiece + 2, witness.BadPiece);
+        using var verifier = new StreamingPieceVerifier(_metainfo, _file, 10_000);
+        var corrupt = (byte[])_bytes.Clone();
+        corrupt[20_000] ^= 1;
+        AppendInSteps(verifier, corrupt.AsSpan(10_000, 60_000), 7_000);
+        Assert.Null(verifier.BadPiece);
+        corrupt[70_000] ^= 1;
+        AppendInSteps(verifier, corrupt.AsSpan(70_000), 7_000);
+        Assert.Equal(_file.FirstPiece + 2, verifier.BadPiece);
     }
 
     [Fact]
-    public void See_ASmallFile_CountsItsPadding()
+    public void Append_SmallFile_IncludesPadding()
     {
         var file = _metainfo.Files.Single(f => f.Path == "config.json");
-        using var witness = new StreamingPieceVerifier(_metainfo, file, 0);
-        witness.Append(_torrent.Files[file.Path]);
-        Assert.Null(witness.BadPiece);
+        using var verifier = new StreamingPieceVerifier(_metainfo, file, 0);
+        verifier.Append(_torrent.Files[file.Path]);
+        Assert.Null(verifier.BadPiece);
     }
 
-    private static void See(StreamingPieceVerifier witness, ReadOnlySpan<byte> bytes, int step)
+    private static void AppendInSteps(StreamingPieceVerifier verifier, ReadOnlySpan<byte> bytes, int step)
     {
         for (; !bytes.IsEmpty; bytes = bytes[Math.Min(step, bytes.Length)..])
-            witness.Append(bytes[..Math.Min(step, bytes.Length)]);
+            verifier.Append(bytes[..Math.Min(step, bytes.Length)]);
     }
 }

@@ -8,29 +8,29 @@ public sealed class BatteryPauseTests : IDisposable
     private readonly TempFolder _folder = new();
 
     [Fact]
-    public void MachineWithoutABattery_NeverRunsOnOne()
+    public void MachineWithoutBattery_IsNotOnBattery()
     {
         Assert.False(BatteryPause.IsOnBattery(_folder.At("nothing")));
-        Supply("AC", ("type", "Mains"), ("online", "0"));
+        WritePowerSupply("AC", ("type", "Mains"), ("online", "0"));
         Assert.False(BatteryPause.IsOnBattery(_folder.Root));
     }
 
     [Fact]
-    public void Laptop_RunsOnItsBattery_UntilItIsPluggedIn()
+    public void Laptop_IsOnBattery_UntilPluggedIn()
     {
-        Supply("AC", ("type", "Mains"), ("online", "0"));
-        Supply("BAT0", ("type", "Battery"), ("status", "Discharging"));
+        WritePowerSupply("AC", ("type", "Mains"), ("online", "0"));
+        WritePowerSupply("BAT0", ("type", "Battery"), ("status", "Discharging"));
         Assert.True(BatteryPause.IsOnBattery(_folder.Root));
-        Supply("AC", ("online", "1"));
+        WritePowerSupply("AC", ("online", "1"));
         Assert.False(BatteryPause.IsOnBattery(_folder.Root));
     }
 
     [Fact]
-    public void BatteryOfAMouse_IsNotTheMachines()
+    public void PeripheralBattery_IsIgnored_ButUpsCounts()
     {
-        Supply("hid-1", ("type", "Battery"), ("scope", "Device"), ("status", "Discharging"));
+        WritePowerSupply("hid-1", ("type", "Battery"), ("scope", "Device"), ("status", "Discharging"));
         Assert.False(BatteryPause.IsOnBattery(_folder.Root));
-        Supply("ups", ("type", "UPS"), ("status", "Discharging"));
+        WritePowerSupply("ups", ("type", "UPS"), ("status", "Discharging"));
         Assert.True(BatteryPause.IsOnBattery(_folder.Root));
     }
 
@@ -41,12 +41,12 @@ public sealed class BatteryPauseTests : IDisposable
     [InlineData("u 3\n", true)]
     [InlineData("u 4\n", false)]
     [InlineData("", false)]
-    public void AnswerOfNetworkManager_IsRead(string answer, bool isMetered) =>
-        Assert.Equal(isMetered, NetworkManagerLink.IsMetered(answer));
+    public void IsMetered_ParsesNetworkManagerReply(string reply, bool isMetered) =>
+        Assert.Equal(isMetered, NetworkManagerLink.IsMetered(reply));
 
     public void Dispose() => _folder.Dispose();
 
-    private void Supply(string name, params (string File, string Text)[] files)
+    private void WritePowerSupply(string name, params (string File, string Text)[] files)
     {
         Directory.CreateDirectory(_folder.At(name));
         foreach (var (file, text) in files) File.WriteAllText(Path.Combine(_folder.At(name), file), text + "\n");

@@ -13,12 +13,12 @@ public sealed class WorkGateTests : IDisposable
     private readonly ManualTime _time = new(Noon);
 
     [Fact]
-    public void OwnersPause_OutlivesTheStore_AndEndsByItself()
+    public void ManualPause_SurvivesRestart_AndExpires()
     {
         using (var store = NodeStore.Open(_folder.Root, _time))
             new ManualPause(store, new Clock(_time)).Set(new NodePauseRequest(Noon + 2 * Hour));
-        using var again = NodeStore.Open(_folder.Root, _time);
-        var pause = new ManualPause(again, new Clock(_time));
+        using var reopened = NodeStore.Open(_folder.Root, _time);
+        var pause = new ManualPause(reopened, new Clock(_time));
         using var gate = new WorkGate([pause]);
         Assert.Equal(Noon + 2 * Hour, Assert.Single(gate.Reasons).UntilMs);
         _time.UnixMs += 2 * Hour - 1;
@@ -34,7 +34,7 @@ public sealed class WorkGateTests : IDisposable
     }
 
     [Fact]
-    public void OwnersPause_WithoutAnEnd_LastsUntilResume()
+    public void ManualPause_WithoutEnd_LastsUntilResume()
     {
         using var store = NodeStore.Open(_folder.Root, _time);
         var pause = new ManualPause(store, new Clock(_time));
@@ -47,7 +47,7 @@ public sealed class WorkGateTests : IDisposable
     }
 
     [Fact]
-    public void OwnersPause_SetWithTheClockAhead_EndsAfterItsDuration()
+    public void ManualPause_SetWithClockAhead_EndsAfterItsDuration()
     {
         var time = new ManualTime(Noon + 9000 * Hour);
         using var store = NodeStore.Open(_folder.Root, time);
@@ -61,7 +61,7 @@ public sealed class WorkGateTests : IDisposable
     }
 
     [Fact]
-    public void OwnersPause_ThatHasEnded_DoesNotReturnWithABootInThePast()
+    public void ExpiredManualPause_StaysExpired_WhenBootClockIsInThePast()
     {
         using var store = NodeStore.Open(_folder.Root, _time);
         store.Pause.Save(new NodePauseRequest(Noon - Hour));
@@ -73,13 +73,13 @@ public sealed class WorkGateTests : IDisposable
     [Fact]
     public void Gate_WithSeveralReasons_OpensAfterTheLast()
     {
-        var (a, b) = (new Source("a"), new Source("b"));
+        var (a, b) = (new FakeSource("a"), new FakeSource("b"));
         using var gate = new WorkGate([a, b]);
-        var (moving, open) = (gate.PauseToken, gate.WaitUntilOpenAsync(default));
+        var (pauseToken, open) = (gate.PauseToken, gate.WaitUntilOpenAsync(default));
         Assert.True(open.IsCompletedSuccessfully);
         (a.IsOn, b.IsOn) = (true, true);
         gate.Refresh();
-        Assert.True(moving.IsCancellationRequested);
+        Assert.True(pauseToken.IsCancellationRequested);
         Assert.Equal(["a", "b"], gate.Reasons.Select(reason => reason.Name));
         var waiting = gate.WaitUntilOpenAsync(default);
         a.IsOn = false;
@@ -93,7 +93,7 @@ public sealed class WorkGateTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private sealed class Source(string name) : IPauseSource
+    private sealed class FakeSource(string name) : IPauseSource
     {
         public bool IsOn { get; set; }
 

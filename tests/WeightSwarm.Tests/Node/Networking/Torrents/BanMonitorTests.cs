@@ -10,7 +10,7 @@ public sealed class BanMonitorTests
     private long _nowMs;
 
     [Fact]
-    public void WithoutAWrongPiece_NothingIsLifted() => Assert.Equal(Day, SecondsUntilLift(done: 0));
+    public void WithoutFailedPiece_NoBanIsLifted() => Assert.Equal(Day, SecondsUntilLift(done: 0));
 
     [Fact]
     public void WhileOthersDeliver_BansStay()
@@ -21,22 +21,22 @@ public sealed class BanMonitorTests
     }
 
     [Fact]
-    public void OneWrongPiece_LiftsOnce()
+    public void OneFailedPiece_LiftsBansOnce()
     {
-        Assert.Equal(8, AfterWrongPiece(done: 0));
+        Assert.Equal(8, FailPieceAndWaitForLift(done: 0));
         Assert.Equal(Day, SecondsUntilLift(done: 0));
     }
 
     [Fact]
-    public void LiftsThatBringNothing_ComeEverLater_UntilOneBringsSomething()
+    public void Lifts_BackOff_UntilProgressIsMade()
     {
-        var waits = Enumerable.Range(0, 11).Select(_ => AfterWrongPiece(done: 5)).ToList();
+        var waits = Enumerable.Range(0, 11).Select(_ => FailPieceAndWaitForLift(done: 5)).ToList();
 
         Assert.Equal([8, 16, 32, 64, 128, 256, 512, 1024, 2048, 3600, 3600], waits);
-        Assert.Equal(8, AfterWrongPiece(done: 6));
+        Assert.Equal(8, FailPieceAndWaitForLift(done: 6));
     }
 
-    private int AfterWrongPiece(long done)
+    private int FailPieceAndWaitForLift(long done)
     {
         _bans.OnPieceFailed();
         return SecondsUntilLift(done);

@@ -9,11 +9,11 @@ public class LimitScheduleTests
     private static readonly TimeZoneInfo _berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
 
     [Fact]
-    public void At_WithoutRules_IsUnlimitedForEver() => Assert.Equal(
+    public void Evaluate_WithoutRules_IsAlwaysUnlimited() => Assert.Equal(
         new LimitDecision(default, "", null), LimitSchedule.Unlimited.Evaluate(Utc("2026-11-21T12:00"), _berlin));
 
     [Fact]
-    public void At_DefaultAlone_NeverChanges() => Assert.Equal(
+    public void Evaluate_DefaultRuleOnly_NeverChanges() => Assert.Equal(
         new LimitDecision(new RateLimits(5, 0), "", null),
         Schedule(Rule(5, null)).Evaluate(Utc("2026-11-21T12:00"), _berlin));
 
@@ -23,7 +23,7 @@ public class LimitScheduleTests
     [InlineData("2026-11-20T07:00", 1, "2026-11-20T17:00")]
     [InlineData("2026-11-20T17:00", 9, "2026-11-23T07:00")]
     [InlineData("2026-11-22T12:00", 9, "2026-11-23T07:00")]
-    public void At_OverAWeek_KnowsWhatHoldsAndUntilWhen(string now, int up, string next)
+    public void Evaluate_ReturnsCurrentLimitsAndNextChange(string now, int up, string next)
     {
         var decision = Schedule(Rule(9, 9), Rule(1, null, "mon-fri 08:00-18:00")).Evaluate(Utc(now), _berlin);
         Assert.Equal((new RateLimits(up, 9), Utc(next)), (decision.Limits, decision.NextChange));
@@ -39,11 +39,11 @@ public class LimitScheduleTests
     [InlineData("01:00-02:30", "2026-10-25T00:00", "2026-10-25T00:30")]
     [InlineData("01:00-02:30", "2026-10-25T00:31", "2026-10-25T01:00")]
     [InlineData("01:00-02:30", "2026-10-25T01:00", "2026-10-25T01:30")]
-    public void At_WhenTheClocksChange_FollowsTheClockOnTheWall(string window, string now, string next) =>
+    public void Evaluate_AcrossDaylightSavingChange_FollowsLocalTime(string window, string now, string next) =>
         Assert.Equal(Utc(next), Schedule(Rule(7, 7, window)).Evaluate(Utc(now), _berlin).NextChange);
 
     [Fact]
-    public void At_SeveralRulesHold_TheFirstThatNamesARateDecidesEachDirection()
+    public void Evaluate_OverlappingRules_FirstRateWinsPerDirection()
     {
         var schedule = Schedule(Rule(3, 3), Rule(1, null, "mon-fri 08:00-18:00"), Rule(2, 2, "fri"));
         Assert.Equal(
@@ -52,16 +52,16 @@ public class LimitScheduleTests
     }
 
     [Fact]
-    public void At_RuleThatLiftsTheDefault_IsUnlimited() => Assert.Equal(
+    public void Evaluate_ZeroRate_OverridesDefaultWithUnlimited() => Assert.Equal(
         new RateLimits(0, 3),
         Schedule(Rule(3, 3), Rule(0, null, "sat,sun")).Evaluate(Utc("2026-11-21T12:00"), _berlin).Limits);
 
     [Fact]
-    public void At_RuleThatSaysTheSame_IsNoChange() => Assert.Null(
+    public void Evaluate_RuleEqualToDefault_HasNoNextChange() => Assert.Null(
         Schedule(Rule(3, 3), Rule(3, 3, "fri")).Evaluate(Utc("2026-11-20T12:00"), _berlin).NextChange);
 
     [Fact]
-    public void With_SameWindows_ChangesTheRuleWhereItStands()
+    public void With_SameWindows_UpdatesRuleInPlace()
     {
         var schedule = Schedule(Rule(3, 3), Rule(1, 1, "fri"), Rule(2, 2, "sat")).With(Rule(null, 0, "fri"));
         Assert.Equal(["fri", "sat", ""], schedule.Rules.Select(r => r.When));
@@ -69,7 +69,7 @@ public class LimitScheduleTests
     }
 
     [Fact]
-    public void At_SixtyChangesInARow_EachIsAsTheOneBeforeSaid()
+    public void Evaluate_SixtyConsecutiveChanges_OccurWhenPredicted()
     {
         var schedule = Schedule(
             Rule(9, 9), Rule(1, 2, "mon-fri 08:00-18:00", "sat 22:00-02:30"), Rule(3, 3, "02:10-02:50"));

@@ -5,21 +5,22 @@ namespace WeightSwarm.Tests.Node.Networking.Torrents;
 public class LimitSharesTests
 {
     [Fact]
-    public void Of_NoLimit_LimitsNobody() => Assert.Equal<int>([0, 0], [.. LimitShares.Compute(0, [5, 5], [0, 0])]);
+    public void NoLimit_LeavesAllEnginesUnlimited() =>
+        Assert.Equal<int>([0, 0], [.. LimitShares.Compute(0, [5, 5], [0, 0])]);
 
     [Fact]
-    public void Of_OneEngine_HasItAll() => Assert.Equal<int>([1000], [.. LimitShares.Compute(1000, [0], [0])]);
+    public void SingleEngine_GetsEntireLimit() => Assert.Equal<int>([1000], [.. LimitShares.Compute(1000, [0], [0])]);
 
     [Fact]
-    public void Of_AQuietAndAHungryEngine_GivesAlmostAllToTheHungry() =>
+    public void IdleAndBusyEngine_BusyOneGetsAlmostAll() =>
         Assert.Equal<int>([10, 990], [.. LimitShares.Compute(1000, [0, 500], [500, 500])]);
 
     [Fact]
-    public void Of_TwoHungryEngines_SharesEvenly() =>
+    public void TwoBusyEngines_ShareEvenly() =>
         Assert.Equal<int>([500, 500], [.. LimitShares.Compute(1000, [10, 990], [10, 990])]);
 
     [Fact]
-    public void Of_AnythingAtAll_NeverSumsToMoreThanTheLimit()
+    public void RandomInputs_NeverExceedLimit()
     {
         var random = new Random(7);
         for (var round = 0; round < 10_000; round++)
@@ -28,9 +29,10 @@ public class LimitSharesTests
             var limit = random.Next(10_000, int.MaxValue);
             var rates = Enumerable.Range(0, count).Select(_ => random.NextInt64(0, 2L * limit)).ToArray();
             var shares = Enumerable.Range(0, count).Select(_ => random.Next(0, limit)).ToArray();
-            var given = LimitShares.Compute(limit, rates, shares);
-            Assert.True(given.Sum(g => (long)g) <= limit, $"round {round}: {string.Join(' ', given)} of {limit}");
-            Assert.All(given, g => Assert.True(g >= limit / 100 / 2, $"round {round}: {g} of {limit}"));
+            var allocated = LimitShares.Compute(limit, rates, shares);
+            Assert.True(
+                allocated.Sum(g => (long)g) <= limit, $"round {round}: {string.Join(' ', allocated)} of {limit}");
+            Assert.All(allocated, g => Assert.True(g >= limit / 100 / 2, $"round {round}: {g} of {limit}"));
         }
     }
 }

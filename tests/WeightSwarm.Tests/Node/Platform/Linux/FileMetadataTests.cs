@@ -10,34 +10,34 @@ public sealed class FileMetadataTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Of_SparseFile_TakesItsBlocksAndNotItsSize()
+    public void Read_SparseFile_ReportsAllocatedBytes()
     {
         using (var file = File.Create(_folder.At("sparse")))
         {
             file.SetLength(64 << 20);
             file.Write(new byte[4096]);
         }
-        var facts = FileMetadata.Read(_folder.At("sparse"))!;
-        Assert.Equal(64 << 20, facts.Bytes);
-        Assert.InRange(facts.AllocatedBytes, 4096, 1 << 20);
+        var metadata = FileMetadata.Read(_folder.At("sparse"))!;
+        Assert.Equal(64 << 20, metadata.Bytes);
+        Assert.InRange(metadata.AllocatedBytes, 4096, 1 << 20);
     }
 
     [Fact]
-    public void Of_File_AgreesWithTheFrameworkAndTheNanosecond()
+    public void Read_File_ReturnsSizeTimeAndIdentity()
     {
         File.WriteAllText(_folder.At("f"), "hello");
         File.SetLastWriteTimeUtc(_folder.At("f"), DateTime.UnixEpoch.AddTicks(17_000_000_001_234_567));
-        var facts = FileMetadata.Read(_folder.At("f"))!;
-        Assert.Equal(FileKind.File, facts.Kind);
-        Assert.Equal(5, facts.Bytes);
-        Assert.Equal(1_700_000_000_123_456_700, facts.ModifiedNs);
-        Assert.Equal(1, facts.Links);
-        Assert.Equal(FileMetadata.Read(_folder.Root)!.Device, facts.Device);
-        Assert.NotEqual(FileMetadata.Read(_folder.Root)!.Inode, facts.Inode);
+        var metadata = FileMetadata.Read(_folder.At("f"))!;
+        Assert.Equal(FileKind.File, metadata.Kind);
+        Assert.Equal(5, metadata.Bytes);
+        Assert.Equal(1_700_000_000_123_456_700, metadata.ModifiedNs);
+        Assert.Equal(1, metadata.Links);
+        Assert.Equal(FileMetadata.Read(_folder.Root)!.Device, metadata.Device);
+        Assert.NotEqual(FileMetadata.Read(_folder.Root)!.Inode, metadata.Inode);
     }
 
     [Fact]
-    public void Of_OtherThings_TellsThemApart()
+    public void Read_DistinguishesFileKinds()
     {
         File.CreateSymbolicLink(_folder.At("link"), "/nowhere");
         Assert.Equal(FileKind.Link, FileMetadata.Read(_folder.At("link"))!.Kind);

@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Node.Platform.Linux;
 public sealed class IPv6AddressesTests
 {
     [Fact]
-    public void Parse_TakesThoseThatLastFirst_AndNoneThatOthersCannotUse()
+    public void Parse_PutsStableAddressesFirst_AndSkipsUnusableOnes()
     {
         string[] lines =
         [

@@ -16,21 +16,21 @@ public sealed class OpenFlagsTests : IDisposable
     [Theory]
     [InlineData(Architecture.X64, 0x4000, 0x10000, 0x20000)]
     [InlineData(Architecture.Arm64, 0x10000, 0x4000, 0x8000)]
-    public void On_EachProcessor_AreItsOwn(Architecture processor, int direct, int folder, int noFollow) =>
-        Assert.Equal(new OpenFlags(direct, folder, noFollow), OpenFlags.ForArchitecture(processor));
+    public void ForArchitecture_MatchesKernelHeaders(Architecture architecture, int direct, int folder, int noFollow) =>
+        Assert.Equal(new OpenFlags(direct, folder, noFollow), OpenFlags.ForArchitecture(architecture));
 
     [Fact]
-    public void Here_MeanWhatTheySay()
+    public void CurrentFlags_HaveExpectedEffect()
     {
         File.WriteAllText(_folder.At("file"), "");
         File.CreateSymbolicLink(_folder.At("link"), _folder.At("file"));
-        Assert.Equal(LinuxFiles.NotAFolder, ErrorOf("file", OpenFlags.Current.Folder));
-        Assert.Equal(TooManyLinks, ErrorOf("link", OpenFlags.Current.NoFollow));
+        Assert.Equal(LinuxFiles.NotAFolder, GetOpenError("file", OpenFlags.Current.Folder));
+        Assert.Equal(TooManyLinks, GetOpenError("link", OpenFlags.Current.NoFollow));
         Assert.Throws<IOException>(() => Durable.FlushFolder(_folder.At("file")));
         Durable.FlushFolder(_folder.Root);
     }
 
-    private int ErrorOf(string name, int flags)
+    private int GetOpenError(string name, int flags)
     {
         var descriptor = Libc.Open(_folder.At(name), flags, 0);
         if (descriptor < 0) return Marshal.GetLastPInvokeError();

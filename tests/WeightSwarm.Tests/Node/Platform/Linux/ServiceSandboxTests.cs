@@ -12,7 +12,7 @@ public sealed class ServiceSandboxTests
         "313 312 254:0 /home/ann/my\\040models /home/ann/my\\040models ro shared:106 master:1 - ext4 /dev/vda rw\n";
 
     [Fact]
-    public void Home_ThatIsHidden_IsNamed_WithTheCommandThatShowsIt()
+    public void HiddenHomePath_SuggestsCommandToGrantAccess()
     {
         var sandbox = new ServiceSandbox(Mounts, "/var/lib/weightswarm");
         Assert.Contains("is in a home folder, which the service cannot see", sandbox.ExplainNotReadable("/home/ann"),
@@ -26,7 +26,7 @@ public sealed class ServiceSandboxTests
     }
 
     [Fact]
-    public void Home_OfAMachineWithoutTheSandbox_IsNoMatterOfIts()
+    public void HomePath_WithoutSandbox_GivesNoHint()
     {
         var sandbox = new ServiceSandbox(
             "291 0 254:0 / / rw shared:1 - ext4 /dev/vda rw\n292 291 254:1 / /home rw - ext4 /dev/vdb rw\n", null);
@@ -36,7 +36,7 @@ public sealed class ServiceSandboxTests
     }
 
     [Fact]
-    public void Folder_ThatIsDeletedByTheSystem_IsNoPlaceForADonation()
+    public void TemporaryFolder_IsReportedAsNotPersistent()
     {
         var sandbox = new ServiceSandbox(Mounts, "/var/lib/weightswarm");
         Assert.Contains("'/tmp/m'", sandbox.ExplainNotPersistent("/tmp/m"), StringComparison.Ordinal);
@@ -44,7 +44,7 @@ public sealed class ServiceSandboxTests
     }
 
     [Fact]
-    public void Folder_WithOneOfTheDaemonsOwn_MeansItself_WhileItCanBeWritten()
+    public void WritableFolder_WithServiceSubfolder_ResolvesToItself()
     {
         using var folder = new TempFolder();
         Directory.CreateDirectory(folder.At(ServiceSandbox.Subfolder));

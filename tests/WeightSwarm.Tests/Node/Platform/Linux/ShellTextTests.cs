@@ -14,7 +14,7 @@ public sealed class ShellTextTests
     [InlineData("it's \"so\"\\")]
     [InlineData("a`echo b`c'\\")]
     [InlineData("line\nbreak\u001b7\u0085\u00fc")]
-    public void Word_IsOneArgument_AndStaysOnOneLine(string text)
+    public void Quote_ProducesOneArgumentOnOneLine(string text)
     {
         var word = ShellText.Quote(text);
         Assert.DoesNotContain(word, c => c == '`' || char.IsControl(c));

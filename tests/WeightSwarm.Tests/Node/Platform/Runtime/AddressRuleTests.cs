@@ -39,7 +39,7 @@ public sealed class AddressRuleTests
     [InlineData("::ffff:10.0.0.1")]
     [InlineData("64:ff9b::a00:1")]
     [InlineData("2002:a00:1::1")]
-    public void Allows_PrivateAddress_OnlyWhereTheOwnerSaysSo(string text)
+    public void Allows_PrivateAddress_OnlyWithAllowLocal(string text)
     {
         var address = IPAddress.Parse(text);
         Assert.False(_real.Allows(address));
@@ -53,7 +53,7 @@ public sealed class AddressRuleTests
     [InlineData("127.8.9.1")]
     [InlineData("::1")]
     [InlineData("::ffff:127.0.0.1")]
-    public void Allows_ThisMachine_InDrillsOnLoopbackOrWhereTheOwnerSaysSo(string text)
+    public void Allows_LoopbackAddress_InLoopbackDrillOrWithAllowLocal(string text)
     {
         var address = IPAddress.Parse(text);
         Assert.False(_real.Allows(address));
@@ -76,7 +76,7 @@ public sealed class AddressRuleTests
     [InlineData("ff02::1")]
     [InlineData("2001:db8::1")]
     [InlineData("64:ff9b:1::a00:1")]
-    public void Allows_AddressOfNobody_Never(string text)
+    public void Rejects_ReservedAddress_UnderEveryRule(string text)
     {
         var address = IPAddress.Parse(text);
         foreach (var rule in new[] { _real, _local, _drill, _loopback }) Assert.False(rule.Allows(address), text);

@@ -13,13 +13,13 @@ public sealed class BackgroundLoopTests
     public async Task Host_LoopThrows_StopsWithItsReasonAndAnExitCode()
     {
         var log = new LogLines();
-        using var host = HostWith(async stopping =>
+        using var host = CreateHost(async stopping =>
         {
             await Task.Yield();
             throw new InvalidDataException("the disk is gone");
         }, log);
 
-        var failure = FailureOf(host);
+        var failure = GetFailure(host);
 
         await host.RunAsync().WaitAsync(_deadline);
 
@@ -31,10 +31,10 @@ public sealed class BackgroundLoopTests
     }
 
     [Fact]
-    public async Task Host_LoopThrowsBeforeItWaits_StopsToo()
+    public async Task Host_LoopThrowsSynchronously_Stops()
     {
-        using var host = HostWith(_ => throw new InvalidDataException("at once"), new LogLines());
-        var failure = FailureOf(host);
+        using var host = CreateHost(_ => throw new InvalidDataException("at once"), new LogLines());
+        var failure = GetFailure(host);
         await host.RunAsync().WaitAsync(_deadline);
         Assert.Equal(1, failure.ExitCode);
     }
@@ -42,8 +42,8 @@ public sealed class BackgroundLoopTests
     [Fact]
     public async Task Host_LoopReturnsEarly_StopsWithAReason()
     {
-        using var host = HostWith(_ => Task.CompletedTask, new LogLines());
-        var failure = FailureOf(host);
+        using var host = CreateHost(_ => Task.CompletedTask, new LogLines());
+        var failure = GetFailure(host);
         await host.RunAsync().WaitAsync(_deadline);
         Assert.Contains("it exited unexpectedly", failure.Reason, StringComparison.Ordinal);
     }
@@ -51,8 +51,8 @@ public sealed class BackgroundLoopTests
     [Fact]
     public async Task Host_LoopCancelsItself_IsAFailure()
     {
-        using var host = HostWith(_ => Task.FromCanceled(new CancellationToken(true)), new LogLines());
-        var failure = FailureOf(host);
+        using var host = CreateHost(_ => Task.FromCanceled(new CancellationToken(true)), new LogLines());
+        var failure = GetFailure(host);
         await host.RunAsync().WaitAsync(_deadline);
         Assert.Equal(1, failure.ExitCode);
     }
@@ -64,7 +64,7 @@ public sealed class BackgroundLoopTests
     {
         var started = new TaskCompletionSource();
         var ended = new TaskCompletionSource();
-        using var host = HostWith(async stopping =>
+        using var host = CreateHost(async stopping =>
         {
             started.SetResult();
             var cancelled = new TaskCompletionSource();
@@ -79,14 +79,14 @@ public sealed class BackgroundLoopTests
         await host.StopAsync().WaitAsync(_deadline);
 
         Assert.True(ended.Task.IsCompletedSuccessfully, "stop must wait for the loop");
-        Assert.Equal(0, FailureOf(host).ExitCode);
+        Assert.Equal(0, GetFailure(host).ExitCode);
     }
 
     [Fact]
     public async Task Host_LoopFailsWhileStopping_IsStillAFailure()
     {
         var started = new TaskCompletionSource();
-        using var host = HostWith(async stopping =>
+        using var host = CreateHost(async stopping =>
         {
             started.SetResult();
             var cancelled = new TaskCompletionSource();
@@ -97,21 +97,21 @@ public sealed class BackgroundLoopTests
         await host.StartAsync();
         await started.Task.WaitAsync(_deadline);
         await host.StopAsync().WaitAsync(_deadline);
-        Assert.Equal("test loop failed: could not save", FailureOf(host).Reason);
+        Assert.Equal("test loop failed: could not save", GetFailure(host).Reason);
     }
 
     [Fact]
-    public async Task Host_GoneBeforeALoopHasEnded_EndsCleanly()
+    public async Task Host_DisposedBeforeLoopEnds_EndsCleanly()
     {
         var isDisposed = new TaskCompletionSource();
         var started = new TaskCompletionSource();
-        using var host = HostWith(async _ =>
+        using var host = CreateHost(async _ =>
         {
             started.SetResult();
             await isDisposed.Task;
             throw new ObjectDisposedException("the node's key");
         }, new LogLines());
-        var failure = FailureOf(host);
+        var failure = GetFailure(host);
         var loop = host.Services.GetServices<IHostedService>().OfType<Loop>().Single();
         await host.StartAsync();
         await started.Task.WaitAsync(_deadline);
@@ -126,9 +126,9 @@ public sealed class BackgroundLoopTests
     }
 
     /// <summary>Call this before running the host, which disposes it.</summary>
-    private static HostFailure FailureOf(IHost host) => host.Services.GetRequiredService<HostFailure>();
+    private static HostFailure GetFailure(IHost host) => host.Services.GetRequiredService<HostFailure>();
 
-    private static IHost HostWith(Func<CancellationToken, Task> work, LogLines log)
+    private static IHost CreateHost(Func<CancellationToken, Task> work, LogLines log)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(log);

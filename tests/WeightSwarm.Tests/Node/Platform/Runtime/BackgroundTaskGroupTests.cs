@@ -7,33 +7,33 @@ public sealed class BackgroundTaskGroupTests
     private static readonly TimeSpan _deadline = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Start_WorkFails_IsTheFailureOfAll()
+    public async Task Start_TaskFails_FailsGroup()
     {
-        var beside = new BackgroundTaskGroup();
+        var group = new BackgroundTaskGroup();
         var first = new TaskCompletionSource();
-        beside.Start(() => first.Task);
-        beside.Start(() => Task.CompletedTask);
-        Assert.False(beside.Failed.IsCompleted);
+        group.Start(() => first.Task);
+        group.Start(() => Task.CompletedTask);
+        Assert.False(group.Failed.IsCompleted);
         first.SetException(new InvalidDataException("a bug"));
-        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => beside.Failed.WaitAsync(_deadline));
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => group.Failed.WaitAsync(_deadline));
         Assert.Equal("a bug", failure.Message);
     }
 
     [Fact]
-    public async Task Start_WorkThrowsBeforeItWaits_TheCallerGoesOn()
+    public async Task Start_TaskThrowsSynchronously_FailsGroupButNotCaller()
     {
-        var beside = new BackgroundTaskGroup();
-        beside.Start(() => throw new InvalidDataException("at once"));
-        beside.Start(() => throw new InvalidDataException("later"));
-        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => beside.Failed.WaitAsync(_deadline));
+        var group = new BackgroundTaskGroup();
+        group.Start(() => throw new InvalidDataException("at once"));
+        group.Start(() => throw new InvalidDataException("later"));
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => group.Failed.WaitAsync(_deadline));
         Assert.Equal("at once", failure.Message);
     }
 
     [Fact]
-    public async Task Start_WorkIsCancelled_TheLoopIsToo()
+    public async Task Start_TaskIsCancelled_CancelsGroup()
     {
-        var beside = new BackgroundTaskGroup();
-        beside.Start(() => Task.FromCanceled(new CancellationToken(canceled: true)));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => beside.Failed.WaitAsync(_deadline));
+        var group = new BackgroundTaskGroup();
+        group.Start(() => Task.FromCanceled(new CancellationToken(canceled: true)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => group.Failed.WaitAsync(_deadline));
     }
 }

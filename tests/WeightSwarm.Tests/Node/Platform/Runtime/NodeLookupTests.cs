@@ -7,10 +7,11 @@ namespace WeightSwarm.Tests.Node.Platform.Runtime;
 public sealed class NodeLookupTests
 {
     // The first two share 16 characters.
-    private static readonly NodeId _one = Node(1, 2), _twin = Node(1, 3), _other = Node(200, 200);
+    private static readonly NodeId _one = CreateNodeId(1, 2), _similar = CreateNodeId(1, 3),
+        _other = CreateNodeId(200, 200);
 
     [Fact]
-    public void Find_ByEnoughOfAnId_IsThatNode()
+    public void Find_UniquePrefix_ReturnsNode()
     {
         var id = _other.ToString();
         foreach (var text in new[] { id, id[..8], id[..8].ToUpperInvariant(), $" {id[..12]}… " })
@@ -19,18 +20,18 @@ public sealed class NodeLookupTests
     }
 
     [Fact]
-    public void Find_WhatSeveralBeginWith_NamesThemSoThatTheyCanBeTold()
+    public void Find_AmbiguousPrefix_ListsDistinguishableCandidates()
     {
         var error = Assert.Throws<ControlException>(() => Find(_one.ToString()[..10]));
         Assert.Equal((ControlExit.Usage, "ambiguous"), (error.Exit, error.Code));
-        var named = error.Message.Split(" ambiguous and matches ")[1].Split(';')[0].Split(", ");
-        Assert.Equal(new[] { _one, _twin }.Order(), named.Select(Find).Order());
+        var candidates = error.Message.Split(" ambiguous and matches ")[1].Split(';')[0].Split(", ");
+        Assert.Equal(new[] { _one, _similar }.Order(), candidates.Select(Find).Order());
     }
 
     [Theory]
     [InlineData(0, 4, "")]
     [InlineData(0, 10, "x")]
-    public void Find_WhatIsNearlyOne_AsksForIt(int start, int length, string added)
+    public void Find_NearMatch_SuggestsNode(int start, int length, string added)
     {
         var error = Assert.Throws<ControlException>(() => Find(_other.ToString()[start..length] + added));
         Assert.Equal((ControlExit.NotFound, "no-such-node"), (error.Exit, error.Code));
@@ -40,15 +41,15 @@ public sealed class NodeLookupTests
     [Theory]
     [InlineData("")]
     [InlineData("zzzzzzzzzz")]
-    public void Find_SomethingElse_SaysWhereToLook(string text)
+    public void Find_NoMatch_SuggestsListCommand(string text)
     {
         var error = Assert.Throws<ControlException>(() => Find(text));
         Assert.Equal("no-such-node", error.Code);
         Assert.Contains("; `weightswarm peers` lists them", error.Message, StringComparison.Ordinal);
     }
 
-    private static NodeId Find(string text) => NodeLookup.Find(text, [_one, _twin, _other], "node", "peers");
+    private static NodeId Find(string text) => NodeLookup.Find(text, [_one, _similar, _other], "node", "peers");
 
-    private static NodeId Node(byte first, byte last) =>
+    private static NodeId CreateNodeId(byte first, byte last) =>
         new(new Hash256([.. Enumerable.Repeat(first, 10), .. Enumerable.Repeat(last, 22)]));
 }

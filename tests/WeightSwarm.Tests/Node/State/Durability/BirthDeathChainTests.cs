@@ -14,7 +14,7 @@ public sealed class BirthDeathChainTests
     [InlineData(5, 180, 365)]
     [InlineData(5, 1, 365)]
     [InlineData(64, 1000, 365)]
-    public void LossWithin_WithoutRepair_IsThatAllOfThemDied(int copies, double lifetime, double days)
+    public void LossWithin_WithoutRepair_IsProbabilityThatAllCopiesDie(int copies, double lifetime, double days)
     {
         var chain = new BirthDeathChain(lifetime, RepairTimes.Never, copies);
         var closed = Math.Pow(-Expm1(-days / lifetime), copies);
@@ -23,16 +23,16 @@ public sealed class BirthDeathChainTests
 
     /// <summary>Two copies and one repair, solved by hand: x'' + (a + b + c) x' + a c x = 0.</summary>
     [Fact]
-    public void LossWithin_OfTwoCopiesWithRepair_IsTheClosedForm()
+    public void LossWithin_TwoCopiesWithRepair_MatchesClosedForm()
     {
         const double lifetime = 20, repair = 5;
         double a = 2 / lifetime, c = 1 / lifetime, b = 1 / repair, s = a + b + c;
         var root = Math.Sqrt((s * s) - (4 * a * c));
         double fast = (s + root) / 2, slow = (s - root) / 2;
-        double Kept(double t) => ((fast * Math.Exp(-slow * t)) - (slow * Math.Exp(-fast * t))) / (fast - slow);
+        double Survival(double t) => ((fast * Math.Exp(-slow * t)) - (slow * Math.Exp(-fast * t))) / (fast - slow);
         var chain = new BirthDeathChain(lifetime, _ => repair, 2);
         foreach (var days in new[] { 1.0, 10, 100, 365 })
-            AssertNear(1 - Kept(days), chain.ComputeLossWithin(2, days), 1e-9);
+            AssertNear(1 - Survival(days), chain.ComputeLossWithin(2, days), 1e-9);
     }
 
     /// <summary>Slices lost per million per year, with a flat 3-day repair time and with repair by urgency.</summary>
@@ -50,12 +50,12 @@ public sealed class BirthDeathChainTests
     [InlineData(365, 5, 0.52, 0.005)]
     [InlineData(90, 6, 94, 0.30)]
     [InlineData(180, 6, 1.7, 0.005)]
-    public void LossWithin_AYear_IsTheReferencesTable(double lifetime, int copies, double flat, double urgent)
+    public void LossWithin_OneYear_MatchesReferenceTable(double lifetime, int copies, double flat, double urgent)
     {
-        var flatly = new BirthDeathChain(lifetime, _ => 3, copies);
-        var urgently = new BirthDeathChain(lifetime, k => RepairDays(copies, k), copies);
-        AssertNear(flat, 1e6 * flatly.ComputeLossWithin(copies, Year), 0.2);
-        AssertNear(urgent, 1e6 * urgently.ComputeLossWithin(copies, Year), 0.2);
+        var flatChain = new BirthDeathChain(lifetime, _ => 3, copies);
+        var urgentChain = new BirthDeathChain(lifetime, k => RepairDays(copies, k), copies);
+        AssertNear(flat, 1e6 * flatChain.ComputeLossWithin(copies, Year), 0.2);
+        AssertNear(urgent, 1e6 * urgentChain.ComputeLossWithin(copies, Year), 0.2);
     }
 
     /// <summary>
@@ -65,7 +65,7 @@ public sealed class BirthDeathChainTests
     [InlineData(730, 5, 1e-4)]
     [InlineData(365, 6, 1e-4)]
     [InlineData(730, 6, 1e-6)]
-    public void LossWithin_AYear_IsOfTheReferencesOrderOfMagnitude(double lifetime, int copies, double urgent)
+    public void LossWithin_OneYear_MatchesReferenceOrderOfMagnitude(double lifetime, int copies, double urgent)
     {
         var chain = new BirthDeathChain(lifetime, k => RepairDays(copies, k), copies);
         var found = Math.Log10(1e6 * chain.ComputeLossWithin(copies, Year));
@@ -89,7 +89,7 @@ public sealed class BirthDeathChainTests
     [InlineData(2, 3, 20, 2)]
     [InlineData(3, 5, 10, 5)]
     [InlineData(4, 4, 60, 1)]
-    public void LossWithin_IsWhatLotsGive(int seed, int target, double lifetime, int start)
+    public void LossWithin_MatchesMonteCarloSimulation(int seed, int target, double lifetime, int start)
     {
         const int trials = 40_000;
         const double days = 90;
@@ -106,26 +106,27 @@ public sealed class BirthDeathChainTests
     private static bool IsLost(Random random, int target, double lifetime, int start, double days)
     {
         var now = 0.0;
-        var ends = Enumerable.Range(0, start).Select(_ => Lot(random, lifetime)).ToList();
+        var ends = Enumerable.Range(0, start).Select(_ => SampleExponential(random, lifetime)).ToList();
         while (true)
         {
             var repaired = ends.Count < target
-                ? now + Lot(random, RepairTimes.GetMeanDays(target, ends.Count)) : double.PositiveInfinity;
+                ? now + SampleExponential(random, RepairTimes.GetMeanDays(target, ends.Count))
+                : double.PositiveInfinity;
             var (first, at) = ends.Select((end, i) => (end, i)).Min();
             now = Math.Min(first, repaired);
             if (now > days) return false;
             // A repair interrupted by a loss restarts, since the exponential distribution is memoryless.
             if (first <= repaired) ends.RemoveAt(at);
-            else ends.Add(now + Lot(random, lifetime));
+            else ends.Add(now + SampleExponential(random, lifetime));
             if (ends.Count == 0) return true;
         }
     }
 
-    private static double Lot(Random random, double mean) => -mean * Math.Log(1 - random.NextDouble());
+    private static double SampleExponential(Random random, double mean) => -mean * Math.Log(1 - random.NextDouble());
 
     /// <summary>Computes e^x - 1 accurately for small x.</summary>
     private static double Expm1(double x) => Math.Abs(x) < 1e-5 ? x + (x * x / 2) + (x * x * x / 6) : Math.Exp(x) - 1;
 
-    private static void AssertNear(double expected, double actual, double part) => Assert.True(
-        Math.Abs(actual - expected) <= part * Math.Abs(expected), $"{actual:R} is not near {expected:R}");
+    private static void AssertNear(double expected, double actual, double tolerance) => Assert.True(
+        Math.Abs(actual - expected) <= tolerance * Math.Abs(expected), $"{actual:R} is not near {expected:R}");
 }

@@ -12,7 +12,7 @@ public sealed class LifetimeEstimateTests
     [InlineData(9, 9_820, 1_000, true)]
     [InlineData(99, 900, 10.8, true)]
     [InlineData(0, 1_000_000, 3_650, true)]
-    public void Of_WhatWasSeen_IsTheLikeliestWithOneDepartureIn180DaysAdded(
+    public void FromRecord_UsesPriorOfOneDepartureIn180Days(
         int departed, double nodeDays, double days, bool measured)
     {
         var estimate = LifetimeEstimate.FromRecord(new LifetimeRecord(100, departed, nodeDays, 50));
@@ -20,7 +20,7 @@ public sealed class LifetimeEstimateTests
     }
 
     [Fact]
-    public void Words_SayWhetherItIsMeasured()
+    public void Describe_StatesWhetherMeasuredOrAssumed()
     {
         Assert.Equal(
             "a node stays 180 days on average (assumed: not enough data yet to measure it)",

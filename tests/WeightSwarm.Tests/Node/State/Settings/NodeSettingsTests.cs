@@ -16,7 +16,7 @@ public sealed class NodeSettingsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void Settings_NobodySet_AreTheStandardOnes()
+    public void UnsetSettings_HaveDefaults()
     {
         var settings = NodeSettings.Read(SettingInput.Empty);
         Assert.Empty(settings.Faults);
@@ -27,10 +27,10 @@ public sealed class NodeSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Settings_SetTwice_HoldAsTheFlagThenTheEnvironmentThenTheFileSay()
+    public void Precedence_IsFlagThenEnvironmentThenFile()
     {
         Write("[network]\ngossip-port = 1\ntorrent-port = 2\nhttp-port = 3\n");
-        var settings = NodeSettings.Read(Input(
+        var settings = NodeSettings.Read(CreateInput(
             new()
             {
                 ["WEIGHTSWARM_GOSSIP_PORT"] = "11",
@@ -39,9 +39,9 @@ public sealed class NodeSettingsTests : IDisposable
             },
             ("--gossip-port", "21")));
         Assert.Empty(settings.Faults);
-        Assert.Equal(("21", "--gossip-port"), Told(settings, SettingTable.GossipPort));
-        Assert.Equal(("12", "WEIGHTSWARM_TORRENT_PORT"), Told(settings, SettingTable.TorrentPort));
-        Assert.Equal(("3", $"{Path}:4"), Told(settings, SettingTable.HttpPort));
+        Assert.Equal(("21", "--gossip-port"), GetValueAndSource(settings, SettingTable.GossipPort));
+        Assert.Equal(("12", "WEIGHTSWARM_TORRENT_PORT"), GetValueAndSource(settings, SettingTable.TorrentPort));
+        Assert.Equal(("3", $"{Path}:4"), GetValueAndSource(settings, SettingTable.HttpPort));
         Assert.False(settings.IsSet(SettingTable.Listen), "an empty variable sets nothing");
     }
 
@@ -50,7 +50,7 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("info", LogLevel.Information)]
     [InlineData("3", LogLevel.Warning)]
     [InlineData("loud", LogLevel.Information)]
-    public void LogLevel_OfTheVariable_IsTakenAsItEverWas(string text, LogLevel level)
+    public void LogLevel_FromEnvironment_IsParsedLeniently(string text, LogLevel level)
     {
         var settings = NodeSettings.Read(SettingInput.Empty with { Environment = _ => text });
         Assert.Equal(level, settings.Get<LogLevel>(SettingTable.LogLevel));
@@ -58,7 +58,7 @@ public sealed class NodeSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Limits_OfTheFile_AreRulesInItsOrderWithTheDefaultLast()
+    public void Limits_BecomeRulesInFileOrder_WithDefaultLast()
     {
         Write("""
             [limits]
@@ -72,14 +72,14 @@ public sealed class NodeSettingsTests : IDisposable
             when = "22:00-06:00"
             download = "unlimited"
             """);
-        var rules = LimitSettings.ToRules(Valid()).ToList();
+        var rules = LimitSettings.ToRules(ReadValid()).ToList();
         Assert.Equal(["mon-fri 08:00-18:00; sat", "22:00-06:00", ""], rules.Select(rule => rule.When));
         Assert.Equal([500_000, null, 5_000_000], rules.Select(rule => rule.Up));
         Assert.Equal([null, 0, null], rules.Select(rule => rule.Down));
     }
 
     [Fact]
-    public void Faults_OfAllPlaces_AreToldAtOnceWithLineValueAndRemedy()
+    public void Errors_FromAllSources_AreReportedWithLineValueAndRemedy()
     {
         Write("""
             [limits]
@@ -92,7 +92,7 @@ public sealed class NodeSettingsTests : IDisposable
             [[limits.schedule]]
             upload = "1 MB/s"
             """);
-        var settings = NodeSettings.Read(Input(
+        var settings = NodeSettings.Read(CreateInput(
             new() { ["WEIGHTSWARM_LISTEN"] = "here" }, ("--http-port", "65536")));
         Assert.Equal(
             [
@@ -101,11 +101,11 @@ public sealed class NodeSettingsTests : IDisposable
                 $"{Path}:2: text must be quoted: write upload = \"fast\"",
                 $"{Path}:3: limits.downlaod: there is no such setting; did you mean download under [limits]?",
                 $"{Path}:4: limits.download: '5 kB/s' is not a rate: write a rate from 10.0 kB to 2.1 GB per second, " +
-                $"such as 5 MB/s, or unlimited",
+                "such as 5 MB/s, or unlimited",
                 $"{Path}:6: network.gossip_port: there is no such setting; did you mean gossip-port under [network]?",
                 $"{Path}:7: network.upload: there is no such setting; did you mean upload under [limits]?",
                 $"{Path}:8: limits.schedule.when: it is missing: write when = \"mon-fri 08:00-18:00\" under " +
-                $"[[limits.schedule]]",
+                "[[limits.schedule]]",
             ],
             settings.Faults.Select(fault => $"{fault}"));
     }
@@ -123,10 +123,10 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("upload = [\"1 MB\", \"2 MB\"]", "it takes one value")]
     [InlineData("schedule = 3", "there is no such setting")]
     [InlineData("schedule.when = \"sat\"", "it belongs under [[limits.schedule]]")]
-    public void Line_ThatIsNone_IsExplained(string line, string problem)
+    public void InvalidLine_IsExplained(string line, string problem)
     {
         Write($"[limits]\n{line}\n");
-        var fault = Assert.Single(NodeSettings.Read(Input([])).Faults);
+        var fault = Assert.Single(NodeSettings.Read(CreateInput([])).Faults);
         Assert.Contains(problem, fault.Problem, StringComparison.Ordinal);
         Assert.Equal(line.Contains('\n', StringComparison.Ordinal) ? 3 : 2, fault.Place.Line);
     }
@@ -136,31 +136,31 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("\r\n", "utf-8", true)]
     [InlineData("\r", "utf-8", false)]
     [InlineData("\r\n", "utf-16", true)]
-    public void File_AsPeopleSaveIt_IsRead(string end, string encoding, bool hasMark)
+    public void File_WithCommonEncodingsAndLineEndings_IsRead(string end, string encoding, bool hasBom)
     {
         var text = "# Größe, 速さ\n[limits]\n\tupload\t=\t'5 MB/s'\t# schnell\n"
             .Replace("\n", end, StringComparison.Ordinal);
         var code = Encoding.GetEncoding(encoding);
-        File.WriteAllBytes(Path, [.. hasMark ? code.GetPreamble() : [], .. code.GetBytes(text)]);
-        Assert.Equal(5_000_000, Valid().Get<int>(SettingTable.Upload));
+        File.WriteAllBytes(Path, [.. hasBom ? code.GetPreamble() : [], .. code.GetBytes(text)]);
+        Assert.Equal(5_000_000, ReadValid().Get<int>(SettingTable.Upload));
     }
 
     [Fact]
-    public void File_InAnOldEncoding_IsReadWhereOnlyRemarksHaveSuchLetters()
+    public void Latin1File_IsRead_IfNonAsciiIsOnlyInCommentLines()
     {
         File.WriteAllText(Path, "# für zu Hause\n[limits]\nupload = '5 MB/s'\n", Encoding.Latin1);
-        Assert.Equal(5_000_000, Valid().Get<int>(SettingTable.Upload));
+        Assert.Equal(5_000_000, ReadValid().Get<int>(SettingTable.Upload));
         File.WriteAllText(Path, "[limits]\nupload = '5 MB/s' # für zu Hause\n", Encoding.Latin1);
-        Assert.Contains("not valid UTF-8", Assert.Single(NodeSettings.Read(Input([])).Faults).Problem,
+        Assert.Contains("not valid UTF-8", Assert.Single(NodeSettings.Read(CreateInput([])).Faults).Problem,
             StringComparison.Ordinal);
     }
 
     [Fact]
-    public void File_Missing_IsAFaultOnlyWhereItWasNamed()
+    public void MissingFile_IsAnErrorOnlyIfExplicit()
     {
-        Assert.Contains("there is no such file", Assert.Single(NodeSettings.Read(Input([])).Faults).Problem,
+        Assert.Contains("there is no such file", Assert.Single(NodeSettings.Read(CreateInput([])).Faults).Problem,
             StringComparison.Ordinal);
-        Assert.Empty(NodeSettings.Read(Input([]) with { IsExplicit = false }).Faults);
+        Assert.Empty(NodeSettings.Read(CreateInput([]) with { IsExplicit = false }).Faults);
     }
 
     [Theory]
@@ -168,16 +168,16 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData(null, "", "/home/ann/state", "/home/ann/.config/weightswarm/weightswarm.toml", false)]
     [InlineData(null, "/v.toml", StateFolder.SystemPath, "/v.toml", true)]
     [InlineData("/o.toml", "/v.toml", StateFolder.SystemPath, "/o.toml", true)]
-    public void File_OfADaemon_IsTheNamedOneOrThatOfItsState(
-        string? named, string variable, string state, string file, bool isNamed)
+    public void FilePath_IsExplicitOrDependsOnStateFolder(
+        string? explicitPath, string variable, string state, string file, bool isExplicit)
     {
         var variables = new Dictionary<string, string> { ["HOME"] = "/home/ann", ["WEIGHTSWARM_CONFIG"] = variable };
-        var input = SettingInput.Resolve(named, state, variables.GetValueOrDefault);
-        Assert.Equal((file, isNamed), (input.File, input.IsExplicit));
+        var input = SettingInput.Resolve(explicitPath, state, variables.GetValueOrDefault);
+        Assert.Equal((file, isExplicit), (input.File, input.IsExplicit));
     }
 
     [Fact]
-    public void Table_IsWhole()
+    public void SettingTable_IsConsistent()
     {
         foreach (var setting in SettingTable.All)
         {
@@ -190,19 +190,20 @@ public sealed class NodeSettingsTests : IDisposable
         Assert.Equal(IPAddress.IPv6Any, NodeSettings.Read(SettingInput.Empty).Get<IPAddress>(SettingTable.Listen));
     }
 
-    private static (string Text, string Place) Told(NodeSettings settings, Setting setting) =>
+    private static (string Text, string Place) GetValueAndSource(NodeSettings settings, Setting setting) =>
         (settings.GetValue(setting).Text, $"{settings.GetValue(setting).Place}");
 
     private void Write(string text) => File.WriteAllText(Path, text);
 
-    private NodeSettings Valid()
+    private NodeSettings ReadValid()
     {
-        var settings = NodeSettings.Read(Input([]));
+        var settings = NodeSettings.Read(CreateInput([]));
         Assert.Empty(settings.Faults);
         return settings;
     }
 
-    private SettingInput Input(Dictionary<string, string> variables, params (string Name, string Text)[] flags) => new(
+    private SettingInput CreateInput(Dictionary<string, string> variables, params (string Name, string Text)[] flags) =>
+        new(
         Path, true, variables.GetValueOrDefault,
         flags.ToImmutableDictionary(flag => flag.Name, flag => ImmutableArray.Create(flag.Text)));
 }

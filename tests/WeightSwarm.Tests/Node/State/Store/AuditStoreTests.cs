@@ -9,14 +9,14 @@ public sealed class AuditStoreTests : IDisposable
 {
     private readonly TempFolder _folder = new();
 
-    private static CopyKey Copy(int slice) => new(SwarmFixture.Id(3), SwarmFixture.Model(0, 1).ModelId, slice);
+    private static CopyKey CreateCopyKey(int slice) => new(SwarmFixture.Id(3), SwarmFixture.Model(0, 1).ModelId, slice);
 
     public void Dispose() => _folder.Dispose();
 
     private NodeStore Open() => StoreFiles.Open(_folder);
 
     [Fact]
-    public void Save_OfAllFields_IsLoadedByTheNextRun()
+    public void Save_AllFields_SurviveReopen()
     {
         var audits = new CopyAudits
         {
@@ -35,25 +35,26 @@ public sealed class AuditStoreTests : IDisposable
         using (var store = Open())
             store.Audits.Save(
             [
-                new CoreOutput.SaveAudits(Copy(1), CopyAudits.None), new CoreOutput.SaveAudits(Copy(0), audits),
-                new CoreOutput.SaveAudits(Copy(2), audits),
+                new CoreOutput.SaveAudits(CreateCopyKey(1), CopyAudits.None),
+                new CoreOutput.SaveAudits(CreateCopyKey(0), audits),
+                new CoreOutput.SaveAudits(CreateCopyKey(2), audits),
             ]);
-        using (var store = Open()) store.Audits.Save([new CoreOutput.SaveAudits(Copy(2), null)]);
+        using (var store = Open()) store.Audits.Save([new CoreOutput.SaveAudits(CreateCopyKey(2), null)]);
         using (var store = Open())
             Assert.Equal(
-                [KeyValuePair.Create(Copy(0), audits), KeyValuePair.Create(Copy(1), CopyAudits.None)],
+                [KeyValuePair.Create(CreateCopyKey(0), audits), KeyValuePair.Create(CreateCopyKey(1), CopyAudits.None)],
                 store.Audits.Load());
     }
 
     [Fact]
-    public void Keep_OfMoreAnswersThanThereIsRoomFor_KeepsTheNewestAndOneOfACopy()
+    public void SaveEvidence_OverLimit_KeepsNewest_AndOnePerCopy()
     {
         using var store = Open();
         for (var i = 0; i < AuditStore.MaxEvidence + 10; i++)
-            store.Audits.SaveEvidence(new AuditEvidence(Copy(i), i, "other bytes", [1, (byte)i], [2]));
-        store.Audits.SaveEvidence(new AuditEvidence(Copy(30), 1_000, "again", [1], [9]));
-        var kept = StoreFiles.Sql(
-            StoreFiles.DatabaseIn(_folder),
+            store.Audits.SaveEvidence(new AuditEvidence(CreateCopyKey(i), i, "other bytes", [1, (byte)i], [2]));
+        store.Audits.SaveEvidence(new AuditEvidence(CreateCopyKey(30), 1_000, "again", [1], [9]));
+        var kept = StoreFiles.RunSql(
+            StoreFiles.GetDatabasePath(_folder),
             "SELECT slice || ' ' || fault || ' ' || hex(answer) FROM audit_evidence ORDER BY at_ms DESC");
         Assert.Equal(AuditStore.MaxEvidence, kept.Count);
         Assert.Equal("30 again 09", kept[0]);

@@ -31,7 +31,7 @@ public sealed class ContentStoreTests : IDisposable
     }
 
     [Fact]
-    public void Put_Empty_IsContentToo()
+    public void Put_EmptyContent_IsStored()
     {
         var hash = _store.Content.Put([]);
         Assert.Equal(ContentOutcome.Found, _store.Content.Read(hash).Outcome);
@@ -61,8 +61,8 @@ public sealed class ContentStoreTests : IDisposable
 
         Assert.Equal((ContentOutcome.Quarantined, null), (read.Outcome, read.Bytes));
         Assert.Contains(path, read.Detail, StringComparison.Ordinal);
-        var aside = Assert.Single(Directory.GetFiles(_folder.At("quarantine")));
-        Assert.Equal(bytes, File.ReadAllBytes(aside));
+        var quarantined = Assert.Single(Directory.GetFiles(_folder.At("quarantine")));
+        Assert.Equal(bytes, File.ReadAllBytes(quarantined));
         Assert.Equal(ContentOutcome.Absent, _store.Content.Read(hash).Outcome);
         _store.Content.Put("0123456789abcdef"u8);
         Assert.Equal(ContentOutcome.Found, _store.Content.Read(hash).Outcome);
@@ -79,7 +79,7 @@ public sealed class ContentStoreTests : IDisposable
     }
 
     [Fact]
-    public void Read_FolderInTheFilesPlace_IsUnreadableAndStays()
+    public void Read_FolderInPlaceOfFile_IsUnreadableAndKept()
     {
         var hash = Hash256.Compute("x"u8);
         Directory.CreateDirectory(_folder.At("content", $"{hash}"[..2], $"{hash}"));
@@ -93,14 +93,14 @@ public sealed class ContentStoreTests : IDisposable
     public void Open_LeftoverOfACrashedWrite_IsRemovedAndNeverListed()
     {
         var hash = _store.Content.Put("x"u8);
-        var left = _folder.At("content", $"{hash}"[..2], $".{Hash256.Compute("y"u8)}.{Guid.NewGuid():N}.tmp");
-        File.WriteAllText(left, "half a file");
+        var leftover = _folder.At("content", $"{hash}"[..2], $".{Hash256.Compute("y"u8)}.{Guid.NewGuid():N}.tmp");
+        File.WriteAllText(leftover, "half a file");
         Assert.Equal([hash], _store.Content.List());
         _store.Dispose();
 
-        using var again = StoreFiles.Open(_folder);
+        using var reopened = StoreFiles.Open(_folder);
 
-        Assert.False(File.Exists(left));
-        Assert.Equal([hash], again.Content.List());
+        Assert.False(File.Exists(leftover));
+        Assert.Equal([hash], reopened.Content.List());
     }
 }

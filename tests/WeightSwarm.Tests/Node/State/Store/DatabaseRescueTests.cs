@@ -23,26 +23,26 @@ public sealed class DatabaseRescueTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private string DatabasePath => StoreFiles.DatabaseIn(_folder);
+    private string DatabasePath => StoreFiles.GetDatabasePath(_folder);
 
     /// <summary>The last 2 to 32 pages truncated or zeroed, plus lengths that are not page-aligned.</summary>
-    public static TheoryData<bool, int> Damages()
+    public static TheoryData<bool, int> DamageCases()
     {
         var damages = new TheoryData<bool, int>();
-        foreach (var isCut in new[] { true, false })
+        foreach (var isTruncated in new[] { true, false })
         {
-            foreach (var pages in Enumerable.Range(1, 16)) damages.Add(isCut, pages * 2 * Page);
-            foreach (var bytes in new[] { 1, 512, 5_000, 70_001, int.MaxValue }) damages.Add(isCut, bytes);
+            foreach (var pages in Enumerable.Range(1, 16)) damages.Add(isTruncated, pages * 2 * Page);
+            foreach (var bytes in new[] { 1, 512, 5_000, 70_001, int.MaxValue }) damages.Add(isTruncated, bytes);
         }
         return damages;
     }
 
     [Theory]
-    [MemberData(nameof(Damages))]
-    public void Open_EndOfFileLost_GoesOnFromTheCopy(bool isCut, int bytes)
+    [MemberData(nameof(DamageCases))]
+    public void Open_TailLost_RestoresBackup(bool isTruncated, int bytes)
     {
-        var last = Fill(withCopy: true);
-        LoseEnd(isCut, bytes);
+        var last = Fill(withBackup: true);
+        DamageTail(isTruncated, bytes);
         var damaged = File.ReadAllBytes(DatabasePath);
 
         using var store = StoreFiles.Open(_folder);
@@ -54,23 +54,23 @@ public sealed class DatabaseRescueTests : IDisposable
         }
         Assert.NotNull(rescue.CopyMs);
         Assert.Equal(damaged, File.ReadAllBytes(rescue.Aside));
-        AssertOwnersThings(store);
+        AssertOwnerStateKept(store);
         Assert.Equal(500, store.Records.Count());
         Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
     }
 
     [Theory]
-    [MemberData(nameof(Damages))]
-    public void Open_EndOfFileLostWithoutACopy_KeepsWhatCanBeRead(bool isCut, int bytes)
+    [MemberData(nameof(DamageCases))]
+    public void Open_TailLostWithoutBackup_SalvagesReadableData(bool isTruncated, int bytes)
     {
-        var last = Fill(withCopy: false);
-        LoseEnd(isCut, bytes);
+        var last = Fill(withBackup: false);
+        DamageTail(isTruncated, bytes);
 
         using var store = StoreFiles.Open(_folder);
 
         Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
         // Unless the entire file is lost, the small tables at its start are still readable.
-        if (bytes != int.MaxValue) AssertOwnersThings(store);
+        if (bytes != int.MaxValue) AssertOwnerStateKept(store);
         if (store.Rescue is null) return;
         Assert.True(store.WasRebuilt);
         Assert.Empty(store.Models.List());
@@ -82,10 +82,10 @@ public sealed class DatabaseRescueTests : IDisposable
     [InlineData(true, 10)]
     [InlineData(false, 10)]
     [InlineData(false, 25)]
-    public void Open_EndOfASmallFileLostWithoutACopy_FindsTheNetworkAndTheDonations(bool isCut, int pages)
+    public void Open_TailOfSmallFileLostWithoutBackup_SalvagesNetworkAndDonations(bool isTruncated, int pages)
     {
-        var last = Fill(withCopy: false, records: 3);
-        LoseEnd(isCut, pages * Page);
+        var last = Fill(withBackup: false, records: 3);
+        DamageTail(isTruncated, pages * Page);
         using var store = StoreFiles.Open(_folder);
         Assert.NotNull(store.Rescue);
         Assert.Equal(_network, store.Membership.Get()?.Network);
@@ -96,35 +96,35 @@ public sealed class DatabaseRescueTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Open_NoiseAnywhere_Starts(bool withCopy)
+    public void Open_RandomCorruption_Succeeds(bool withBackup)
     {
         const ulong seed = 20_261_220;
         var random = new SplitMix64(seed);
-        var last = Fill(withCopy);
-        var whole = File.ReadAllBytes(DatabasePath);
+        var last = Fill(withBackup);
+        var intact = File.ReadAllBytes(DatabasePath);
         for (var round = 0; round < 40; round++)
         {
-            using var folder = CopyOfAll();
-            var bytes = (byte[])whole.Clone();
+            using var folder = CopyStateFolder();
+            var bytes = (byte[])intact.Clone();
             var at = (int)(random.Next() % (ulong)bytes.Length);
             var length = Math.Min(bytes.Length - at, 1 + (int)(random.Next() % (3 * Page)));
             for (var n = at; n < at + length; n++) bytes[n] = (byte)random.Next();
-            File.WriteAllBytes(StoreFiles.DatabaseIn(folder), bytes);
+            File.WriteAllBytes(StoreFiles.GetDatabasePath(folder), bytes);
 
             using var store = StoreFiles.Open(folder);
-            var about = $"seed {seed}, round {round}: {length} bytes at {at}";
-            Assert.True(store.Sequence.Next(0) > last, about);
-            if (withCopy && store.Rescue is not null) AssertOwnersThings(store);
-            Assert.True(store.Records.LoadAll().Count <= 500, about);
+            var context = $"seed {seed}, round {round}: {length} bytes at {at}";
+            Assert.True(store.Sequence.Next(0) > last, context);
+            if (withBackup && store.Rescue is not null) AssertOwnerStateKept(store);
+            Assert.True(store.Records.LoadAll().Count <= 500, context);
             _ = (store.Membership.Get(), store.Donations.List(), store.Models.List(), store.Peers.Load(10));
         }
     }
 
     [Fact]
-    public void Open_FromTheCopy_VouchesForNothingThatWasNotRead()
+    public void Open_FromBackup_RequiresReverification()
     {
-        Fill(withCopy: true);
-        LoseEnd(isCut: true, 10 * Page);
+        Fill(withBackup: true);
+        DamageTail(isTruncated: true, 10 * Page);
         using var store = StoreFiles.Open(_folder);
         Assert.True(store.Models.Find(_inPlace)!.Verified.IsEmpty);
         Assert.Equal([0, 1], store.Scrubs.ListSuspect(_inPlace));
@@ -133,33 +133,33 @@ public sealed class DatabaseRescueTests : IDisposable
     }
 
     [Fact]
-    public void Open_DatabaseGoneBesideItsCopy_GoesOnFromThat()
+    public void Open_DatabaseMissing_RestoresBackup()
     {
-        Fill(withCopy: true);
+        Fill(withBackup: true);
         File.Delete(DatabasePath);
         using var store = StoreFiles.Open(_folder);
-        AssertOwnersThings(store);
+        AssertOwnerStateKept(store);
     }
 
     [Fact]
-    public void Open_CopyDamagedToo_KeepsWhatCanBeRead()
+    public void Open_BackupAlsoDamaged_SalvagesReadableData()
     {
-        Fill(withCopy: true);
-        LoseEnd(isCut: true, 10 * Page);
+        Fill(withBackup: true);
+        DamageTail(isTruncated: true, 10 * Page);
         File.WriteAllText(DatabasePath + ".copy", "no database either");
         using var store = StoreFiles.Open(_folder);
         Assert.Null(store.Rescue!.CopyMs);
-        AssertOwnersThings(store);
+        AssertOwnerStateKept(store);
     }
 
     [Fact]
-    public void Open_EmptiedFileBesideItsLog_KeepsTheLog()
+    public void Open_EmptyDatabaseWithWal_PreservesWal()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Records.Upsert(Records(10));
-        using var crashed = StoreFiles.CopyOf(_folder);
-        File.WriteAllBytes(StoreFiles.DatabaseIn(crashed), []);
-        var log = File.ReadAllBytes(StoreFiles.DatabaseIn(crashed) + "-wal");
+        store.Records.Upsert(CreateRecords(10));
+        using var crashed = StoreFiles.SnapshotAsCrashed(_folder);
+        File.WriteAllBytes(StoreFiles.GetDatabasePath(crashed), []);
+        var log = File.ReadAllBytes(StoreFiles.GetDatabasePath(crashed) + "-wal");
 
         using var after = StoreFiles.Open(crashed);
 
@@ -167,14 +167,14 @@ public sealed class DatabaseRescueTests : IDisposable
     }
 
     [Fact]
-    public void Open_NothingCanBeSetAside_NamesTheFileAndTheRemedy()
+    public void Open_RescueFails_ReportsFileAndRemedy()
     {
-        Fill(withCopy: true);
-        LoseEnd(isCut: true, 10 * Page);
+        Fill(withBackup: true);
+        DamageTail(isTruncated: true, 10 * Page);
         // Put a non-empty folder at the backup's path, so that a file cannot replace it.
         File.Delete(DatabasePath + ".copy");
         Directory.CreateDirectory(DatabasePath + ".copy/in-the-way");
-        var before = StoreFiles.Fingerprint(_folder);
+        var before = StoreFiles.ComputeFingerprint(_folder);
 
         var error = Assert.Throws<StoreCorruptException>(() => StoreFiles.Open(_folder));
 
@@ -182,36 +182,36 @@ public sealed class DatabaseRescueTests : IDisposable
         Assert.Contains(DatabasePath, error.Message, StringComparison.Ordinal);
         Assert.Contains("cannot be set aside", error.Message, StringComparison.Ordinal);
         Assert.Contains("start the daemon again", error.Message, StringComparison.Ordinal);
-        Assert.Equal(before, StoreFiles.Fingerprint(_folder));
+        Assert.Equal(before, StoreFiles.ComputeFingerprint(_folder));
     }
 
     [Fact]
-    public void Open_DamagedAgainAndAgain_KeepsThreeFiles_AndNoneOnceTheOwnerWasTold()
+    public void Open_RepeatedDamage_KeepsThreeFiles_UntilRescueIsCleared()
     {
-        Fill(withCopy: false);
+        Fill(withBackup: false);
         for (var time = 1; time <= 5; time++)
         {
-            LoseEnd(isCut: true, 2 * Page);
+            DamageTail(isTruncated: true, 2 * Page);
             using var store = StoreFiles.Open(_folder);
             Assert.EndsWith($".damaged-{time}", store.Rescue!.Aside, StringComparison.Ordinal);
-            AssertOwnersThings(store);
+            AssertOwnerStateKept(store);
         }
-        Assert.Equal(3, Aside().Count(path => char.IsDigit(path[^1])));
+        Assert.Equal(3, ListDamagedFiles().Count(path => char.IsDigit(path[^1])));
         using (var store = StoreFiles.Open(_folder))
         {
             store.ClearRescue();
             Assert.Null(store.Rescue);
         }
-        Assert.Empty(Aside());
+        Assert.Empty(ListDamagedFiles());
         using var later = StoreFiles.Open(_folder);
         Assert.Null(later.Rescue);
     }
 
     [Fact]
-    public async Task SaveCopy_WhileOthersWrite_HasAllThatWasWrittenBefore()
+    public async Task SaveBackup_DuringWrites_ContainsEarlierWrites()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Records.Upsert(Records(3_000));
+        store.Records.Upsert(CreateRecords(3_000));
         using var stop = new CancellationTokenSource();
         var writer = Task.Run(() =>
         {
@@ -220,31 +220,31 @@ public sealed class DatabaseRescueTests : IDisposable
         for (var n = 0; n < 5; n++) store.SaveBackup(CancellationToken.None);
         await stop.CancelAsync();
         await writer;
-        Assert.Equal(["ok", "3000"], StoreFiles.Sql(
+        Assert.Equal(["ok", "3000"], StoreFiles.RunSql(
             DatabasePath + ".copy", "PRAGMA integrity_check", "SELECT count(*) FROM record"));
     }
 
     [Fact]
-    public void SaveCopy_OfADamagedDatabase_IsRefused_AndTheOldCopyStays()
+    public void SaveBackup_DamagedDatabase_FailsAndKeepsOldBackup()
     {
-        Fill(withCopy: true);
+        Fill(withBackup: true);
         var copy = File.ReadAllBytes(DatabasePath + ".copy");
         using (var store = StoreFiles.Open(_folder))
         {
-            LoseEnd(isCut: false, 20 * Page);
+            DamageTail(isTruncated: false, 20 * Page);
             Assert.Throws<StoreCorruptException>(() => store.SaveBackup(CancellationToken.None));
         }
         Assert.Equal(copy, File.ReadAllBytes(DatabasePath + ".copy"));
-        using var again = StoreFiles.Open(_folder);
-        AssertOwnersThings(again);
+        using var reopened = StoreFiles.Open(_folder);
+        AssertOwnerStateKept(reopened);
     }
 
     [Fact]
-    public async Task OwnersChange_IsToldOfWhatOnlyThisMachineKnows()
+    public async Task IrreplaceableChange_IsSignalledOnlyForLocalState()
     {
         using var store = StoreFiles.Open(_folder);
         Assert.True(await HasChangedAsync(store), "startup must trigger a backup");
-        store.Records.Upsert(Records(10));
+        store.Records.Upsert(CreateRecords(10));
         Assert.False(await HasChangedAsync(store));
         store.Limits.Save([new LimitRule([], 5, 5)]);
         Assert.True(await HasChangedAsync(store));
@@ -261,14 +261,14 @@ public sealed class DatabaseRescueTests : IDisposable
     private static Task<bool> HasChangedAsync(NodeStore store) =>
         store.WaitForIrreplaceableChangeAsync(TimeSpan.Zero, CancellationToken.None);
 
-    private ulong Fill(bool withCopy, int records = 500)
+    private ulong Fill(bool withBackup, int records = 500)
     {
         using var store = StoreFiles.Open(_folder);
         store.Membership.Join(
             _network, new byte[] { 1, 2, 3 }, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:7"), null)]);
         store.Donations.Save(_donation);
         store.Labels.Save(new NodeLabels("me", "home", 0, ""));
-        store.Records.Upsert(Records(records));
+        store.Records.Upsert(CreateRecords(records));
         store.Models.Add(_donated, _donation.Id, []);
         store.Models.Add(_inPlace, donation: null, []);
         foreach (var key in new[] { _donated, _inPlace })
@@ -277,38 +277,38 @@ public sealed class DatabaseRescueTests : IDisposable
             store.Models.MarkSliceVerified(key, 1);
         }
         store.Donations.SaveGeneration(_donation.Id, 4);
-        if (withCopy) store.SaveBackup(CancellationToken.None);
+        if (withBackup) store.SaveBackup(CancellationToken.None);
         // Advance the sequence past the backup, with the clock frozen.
         for (var n = 0; n < 5_000; n++) store.Sequence.Next(Now);
         return store.Sequence.Next(Now);
     }
 
-    private void LoseEnd(bool isCut, int bytes)
+    private void DamageTail(bool isTruncated, int bytes)
     {
         using var file = File.OpenWrite(DatabasePath);
         var left = Math.Max(0, file.Length - bytes);
         var length = file.Length;
         file.SetLength(left);
-        if (!isCut) file.SetLength(length);
+        if (!isTruncated) file.SetLength(length);
     }
 
-    private static void AssertOwnersThings(NodeStore store)
+    private static void AssertOwnerStateKept(NodeStore store)
     {
         Assert.Equal(_network, store.Membership.Get()?.Network);
         Assert.Equal(_donation, Assert.Single(store.Donations.List()));
         Assert.Equal("home", store.Labels.Get().Site);
     }
 
-    private IEnumerable<string> Aside() => Directory.EnumerateFiles(_folder.Root, "*.damaged-*");
+    private IEnumerable<string> ListDamagedFiles() => Directory.EnumerateFiles(_folder.Root, "*.damaged-*");
 
-    private TempFolder CopyOfAll()
+    private TempFolder CopyStateFolder()
     {
         var copy = new TempFolder();
         foreach (var path in Directory.EnumerateFiles(_folder.Root)) File.Copy(path, copy.At(Path.GetFileName(path)));
         return copy;
     }
 
-    private static IEnumerable<StoredRecord> Records(int count) => Enumerable.Range(0, count).Select(
+    private static IEnumerable<StoredRecord> CreateRecords(int count) => Enumerable.Range(0, count).Select(
         n => new StoredRecord(
             new RecordRegister(NodeId.FromPublicKey(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
             Seq: 1, ExpiresMs: 1, new byte[] { 1, 2, 3 }.Concat(new byte[700]).ToArray()));

@@ -12,13 +12,13 @@ public sealed partial class DatabaseTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private string DatabasePath => StoreFiles.DatabaseIn(_folder);
+    private string DatabasePath => StoreFiles.GetDatabasePath(_folder);
 
     [Fact]
-    public void Open_FileOfVersion1_EqualsAFreshFileAndKeepsItsRows()
+    public void Open_Version1_MigratesToFreshSchemaAndKeepsRows()
     {
-        StoreFiles.Sql(
-            DatabasePath, Resource("Migrations/0001-first.sql"), "PRAGMA user_version = 1",
+        StoreFiles.RunSql(
+            DatabasePath, ReadResource("Migrations/0001-first.sql"), "PRAGMA user_version = 1",
             "PRAGMA application_id = 0x5753776D",
             $"INSERT INTO peer VALUES (x'{new string('a', 64)}', '127.0.0.1:7', 5)");
 
@@ -30,15 +30,15 @@ public sealed partial class DatabaseTests : IDisposable
 
         using var fresh = new TempFolder();
         StoreFiles.Open(fresh).Dispose();
-        Assert.Equal(SchemaOf(StoreFiles.DatabaseIn(fresh)), SchemaOf(DatabasePath));
+        Assert.Equal(ReadSchema(StoreFiles.GetDatabasePath(fresh)), ReadSchema(DatabasePath));
     }
 
     [Fact]
-    public void Open_FileOfVersion13_KeepsItsLabels()
+    public void Open_Version13_KeepsLabels()
     {
-        StoreFiles.Sql(DatabasePath,
+        StoreFiles.RunSql(DatabasePath,
         [
-            .. MigrationsUpTo(13), "PRAGMA user_version = 13", "PRAGMA application_id = 0x5753776D",
+            .. ReadMigrationsUpTo(13), "PRAGMA user_version = 13", "PRAGMA application_id = 0x5753776D",
             "INSERT INTO label VALUES (1, 'acme', 'attic')",
         ]);
         using var store = StoreFiles.Open(_folder);
@@ -46,11 +46,11 @@ public sealed partial class DatabaseTests : IDisposable
     }
 
     [Fact]
-    public void Open_FileOfVersion14_KeepsWhatItHas_AndTellsNobody()
+    public void Open_Version14_KeepsLabels_AndHasNoReceivers()
     {
-        StoreFiles.Sql(DatabasePath,
+        StoreFiles.RunSql(DatabasePath,
         [
-            .. MigrationsUpTo(14), "PRAGMA user_version = 14", "PRAGMA application_id = 0x5753776D",
+            .. ReadMigrationsUpTo(14), "PRAGMA user_version = 14", "PRAGMA application_id = 0x5753776D",
             "INSERT INTO label VALUES (1, 'acme', 'attic', 3320, 'DE')",
         ]);
         using var store = StoreFiles.Open(_folder);
@@ -68,33 +68,33 @@ public sealed partial class DatabaseTests : IDisposable
             .Order().ToArray();
         Assert.Equal(Enumerable.Range(1, numbers.Length), numbers);
         StoreFiles.Open(_folder).Dispose();
-        Assert.Equal([$"{numbers[^1]}"], StoreFiles.Sql(DatabasePath, "PRAGMA user_version"));
+        Assert.Equal([$"{numbers[^1]}"], StoreFiles.RunSql(DatabasePath, "PRAGMA user_version"));
     }
 
     [Fact]
-    public void Open_NewerVersion_IsRefusedAndUntouched()
+    public void Open_NewerVersion_IsRejectedAndUntouched()
     {
         StoreFiles.Open(_folder).Dispose();
-        StoreFiles.Sql(DatabasePath, "PRAGMA user_version = 99");
-        var before = StoreFiles.Fingerprint(_folder);
+        StoreFiles.RunSql(DatabasePath, "PRAGMA user_version = 99");
+        var before = StoreFiles.ComputeFingerprint(_folder);
 
         var error = Assert.Throws<StoreException>(() => StoreFiles.Open(_folder));
 
         Assert.Contains("version 99", error.Message, StringComparison.Ordinal);
         Assert.Contains(DatabasePath, error.Message, StringComparison.Ordinal);
-        Assert.Equal(before, StoreFiles.Fingerprint(_folder));
+        Assert.Equal(before, StoreFiles.ComputeFingerprint(_folder));
     }
 
     [Fact]
-    public void Open_DatabaseOfAnotherProgram_IsRefusedAndUntouched()
+    public void Open_DatabaseOfAnotherProgram_IsRejectedAndUntouched()
     {
-        StoreFiles.Sql(DatabasePath, "CREATE TABLE bookmark (url TEXT)");
-        var before = StoreFiles.Fingerprint(_folder);
+        StoreFiles.RunSql(DatabasePath, "CREATE TABLE bookmark (url TEXT)");
+        var before = StoreFiles.ComputeFingerprint(_folder);
 
         var error = Assert.Throws<StoreException>(() => StoreFiles.Open(_folder));
 
         Assert.Contains("another program", error.Message, StringComparison.Ordinal);
-        Assert.Equal(before, StoreFiles.Fingerprint(_folder));
+        Assert.Equal(before, StoreFiles.ComputeFingerprint(_folder));
     }
 
     [Fact]
@@ -103,32 +103,32 @@ public sealed partial class DatabaseTests : IDisposable
         FillAndClose();
         var store = StoreFiles.Open(_folder);
         Damage(0.6);
-        var before = StoreFiles.Fingerprint(_folder);
+        var before = StoreFiles.ComputeFingerprint(_folder);
 
         var first = Assert.Throws<StoreCorruptException>(() => store.Records.LoadAll());
-        Assert.Throws<StoreCorruptException>(() => store.Records.Upsert(Records(1000, 1)));
+        Assert.Throws<StoreCorruptException>(() => store.Records.Upsert(CreateRecords(1000, 1)));
         store.Dispose();
 
         Assert.Equal(DatabasePath, first.DatabasePath);
-        Assert.Equal(before, StoreFiles.Fingerprint(_folder));
+        Assert.Equal(before, StoreFiles.ComputeFingerprint(_folder));
     }
 
     [Fact]
-    public void Open_AfterACrash_SaysSo()
+    public void Open_AfterCrash_ReportsUncleanShutdown()
     {
         using (var store = StoreFiles.Open(_folder))
         {
             Assert.True(store.ClosedCleanly, "a new store must count as closed cleanly");
-            using var crashed = StoreFiles.CopyOf(_folder);
+            using var crashed = StoreFiles.SnapshotAsCrashed(_folder);
             using var after = StoreFiles.Open(crashed);
             Assert.False(after.ClosedCleanly);
         }
-        using var again = StoreFiles.Open(_folder);
-        Assert.True(again.ClosedCleanly);
+        using var reopened = StoreFiles.Open(_folder);
+        Assert.True(reopened.ClosedCleanly);
     }
 
     [Fact]
-    public void Open_FolderThatIsMissing_NamesTheFile()
+    public void Open_MissingFolder_ReportsPath()
     {
         var path = _folder.At("missing");
         var error = Assert.Throws<StoreException>(() => NodeStore.Open(path, StoreFiles.Time));
@@ -147,7 +147,7 @@ public sealed partial class DatabaseTests : IDisposable
     private void FillAndClose()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Records.Upsert(Records(0, 500));
+        store.Records.Upsert(CreateRecords(0, 500));
     }
 
     private void Damage(double where)
@@ -160,22 +160,23 @@ public sealed partial class DatabaseTests : IDisposable
         file.Write(garbage);
     }
 
-    private static IEnumerable<StoredRecord> Records(int first, int count) => Enumerable.Range(first, count).Select(
+    private static IEnumerable<StoredRecord> CreateRecords(int first, int count) =>
+        Enumerable.Range(first, count).Select(
         n => new StoredRecord(
             new RecordRegister(NodeId.FromPublicKey(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
             Seq: 1, ExpiresMs: 1, new byte[700]));
 
-    private static List<string> SchemaOf(string path) => StoreFiles
-        .Sql(
+    private static List<string> ReadSchema(string path) => StoreFiles
+        .RunSql(
             path, "SELECT type, name, tbl_name, sql FROM sqlite_schema ORDER BY type, name", "PRAGMA user_version",
             "PRAGMA application_id")
-        .ConvertAll(row => Space().Replace(row, " "));
+        .ConvertAll(row => WhitespaceRegex().Replace(row, " "));
 
-    private static IEnumerable<string> MigrationsUpTo(int version) => Enumerable.Range(1, version).Select(number =>
-        Resource(typeof(NodeStore).Assembly.GetManifestResourceNames()
+    private static IEnumerable<string> ReadMigrationsUpTo(int version) => Enumerable.Range(1, version).Select(number =>
+        ReadResource(typeof(NodeStore).Assembly.GetManifestResourceNames()
             .Single(n => n.StartsWith($"Migrations/{number:D4}-", StringComparison.Ordinal))));
 
-    private static string Resource(string name)
+    private static string ReadResource(string name)
     {
         using var stream = typeof(NodeStore).Assembly.GetManifestResourceStream(name);
         Assert.NotNull(stream);
@@ -184,5 +185,5 @@ public sealed partial class DatabaseTests : IDisposable
     }
 
     [GeneratedRegex(@"\s+")]
-    private static partial Regex Space();
+    private static partial Regex WhitespaceRegex();
 }

@@ -16,7 +16,7 @@ public sealed class DeadlineClockTests : IDisposable
 
     public static TheoryData<long> ClockErrors => [Year, 30 * Year, -2 * Week, -Start];
 
-    private long? LeftMs => _store.Deadlines.ToUnixMs(_store.Drain.Get()!.DeadlineMs) - _time.UnixMs;
+    private long? RemainingMs => _store.Deadlines.ToUnixMs(_store.Drain.Get()!.DeadlineMs) - _time.UnixMs;
 
     public void Dispose()
     {
@@ -33,10 +33,10 @@ public sealed class DeadlineClockTests : IDisposable
         _time.Advance(Day);
         Restart(errorMs);
         _store.Deadlines.Update(confirmedUnixMs: null);
-        Assert.Equal(6 * Day, LeftMs);
+        Assert.Equal(6 * Day, RemainingMs);
         _time.UnixMs -= errorMs;
         Confirm();
-        Assert.Equal(6 * Day, LeftMs);
+        Assert.Equal(6 * Day, RemainingMs);
     }
 
     [Theory]
@@ -52,7 +52,7 @@ public sealed class DeadlineClockTests : IDisposable
         Restart(-errorMs);
         Confirm();
         _time.Advance(Day);
-        Assert.Equal(6 * Day, LeftMs);
+        Assert.Equal(6 * Day, RemainingMs);
         Assert.Equal(Day, _store.Deadlines.Read() - Assert.Single(_store.Trash.List()).TrashedMs);
     }
 
@@ -62,20 +62,20 @@ public sealed class DeadlineClockTests : IDisposable
         DrainWithinAWeek();
         Confirm();
         Restart(5 * Day);
-        Assert.Equal(Week, LeftMs);
+        Assert.Equal(Week, RemainingMs);
         Confirm();
-        Assert.Equal(2 * Day, LeftMs);
+        Assert.Equal(2 * Day, RemainingMs);
     }
 
     [Fact]
-    public void Downtime_BeforeTheOrder_DoesNotCount()
+    public void Downtime_BeforeDrainRequest_DoesNotCount()
     {
         DrainWithinAWeek();
         Confirm();
         Restart(Year);
         DrainWithinAWeek();
         Confirm();
-        Assert.Equal(Week, LeftMs);
+        Assert.Equal(Week, RemainingMs);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class DeadlineClockTests : IDisposable
         DrainWithinAWeek();
         _time.UnixMs += Year;
         _store.Deadlines.Update(confirmedUnixMs: Start);
-        Assert.Equal(Week, LeftMs);
+        Assert.Equal(Week, RemainingMs);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class DeclineStoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Rules_Added_AreThereAfterARestart_WithTheirNumbers()
+    public void Rules_SurviveRestart_WithTheirNumbers()
     {
         DeclineRule[] rules =
         [
@@ -23,9 +23,9 @@ public sealed class DeclineStoreTests : IDisposable
             Assert.True(store.Declines.Remove(2));
             Assert.False(store.Declines.Remove(2));
         }
-        using var again = StoreFiles.Open(_folder);
+        using var reopened = StoreFiles.Open(_folder);
         Assert.Equal(
-            [new StoredDeclineRule(1, rules[0], 0), new StoredDeclineRule(3, rules[2], 2)], again.Declines.Load());
-        Assert.Equal(4, again.Declines.Add(rules[1], 5));
+            [new StoredDeclineRule(1, rules[0], 0), new StoredDeclineRule(3, rules[2], 2)], reopened.Declines.Load());
+        Assert.Equal(4, reopened.Declines.Add(rules[1], 5));
     }
 }

@@ -14,19 +14,20 @@ public sealed class IngestStoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Load_AfterReopening_GivesWhatWasKept()
+    public void Load_AfterReopening_ReturnsSavedFiles()
     {
-        using (var store = StoreFiles.Open(_folder)) store.Ingest.Save(_key, [File("/m/b", 2), File("/m/a", 1)]);
-        using var again = StoreFiles.Open(_folder);
-        Assert.Equal(["/m/a", "/m/b"], again.Ingest.Load(_key).Select(file => file.Path));
-        Assert.Equivalent(File("/m/a", 1), again.Ingest.Load(_key)[0], strict: true);
+        using (var store = StoreFiles.Open(_folder))
+            store.Ingest.Save(_key, [CreateFile("/m/b", 2), CreateFile("/m/a", 1)]);
+        using var reopened = StoreFiles.Open(_folder);
+        Assert.Equal(["/m/a", "/m/b"], reopened.Ingest.Load(_key).Select(file => file.Path));
+        Assert.Equivalent(CreateFile("/m/a", 1), reopened.Ingest.Load(_key)[0], strict: true);
     }
 
     [Fact]
-    public void Load_OfAnotherTorrentOrPieceLength_GivesNothing()
+    public void Load_DifferentKey_ReturnsNothing()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Ingest.Save(_key, [File("/m/a", 1)]);
+        store.Ingest.Save(_key, [CreateFile("/m/a", 1)]);
         IngestKey[] others =
             [_key with { Torrent = "x" }, _key with { PieceLength = 2 << 20 }, _key with { Padded = false }];
         Assert.All(others, other => Assert.Empty(store.Ingest.Load(other)));
@@ -34,38 +35,38 @@ public sealed class IngestStoreTests : IDisposable
     }
 
     [Fact]
-    public void Keep_SamePathAgain_Replaces()
+    public void Save_SamePath_ReplacesEntry()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Ingest.Save(_key, [File("/m/a", 1)]);
-        store.Ingest.Save(_key, [File("/m/a", 9)]);
+        store.Ingest.Save(_key, [CreateFile("/m/a", 1)]);
+        store.Ingest.Save(_key, [CreateFile("/m/a", 9)]);
         Assert.Equal(9, Assert.Single(store.Ingest.Load(_key)).Bytes);
     }
 
     [Fact]
-    public void Forget_DropsTheTorrentOnly()
+    public void Delete_RemovesOnlyThatTorrent()
     {
         using var store = StoreFiles.Open(_folder);
         var other = _key with { Torrent = "other" };
-        store.Ingest.Save(_key, [File("/m/a", 1)]);
-        store.Ingest.Save(other, [File("/m/a", 1)]);
+        store.Ingest.Save(_key, [CreateFile("/m/a", 1)]);
+        store.Ingest.Save(other, [CreateFile("/m/a", 1)]);
         store.Ingest.Delete(_key.Torrent);
         Assert.Empty(store.Ingest.Load(_key));
         Assert.Single(store.Ingest.Load(other));
     }
 
     [Fact]
-    public void Load_AfterAWeek_GivesNothing()
+    public void Load_AfterAWeek_ReturnsNothing()
     {
         var start = StoreFiles.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        using (var store = StoreFiles.Open(_folder)) store.Ingest.Save(_key, [File("/m/a", 1)]);
+        using (var store = StoreFiles.Open(_folder)) store.Ingest.Save(_key, [CreateFile("/m/a", 1)]);
         using (var soon = NodeStore.Open(_folder.Root, new ManualTime(start + 7 * DayMs)))
             Assert.Single(soon.Ingest.Load(_key));
         using var late = NodeStore.Open(_folder.Root, new ManualTime(start + 7 * DayMs + 1));
         Assert.Empty(late.Ingest.Load(_key));
     }
 
-    private static IngestedFile File(string path, long bytes) => new(
+    private static IngestedFile CreateFile(string path, long bytes) => new(
         path, bytes, 1_700_000_000_123_456_789, 1_700_000_000_223_456_789, ulong.MaxValue, Hash256.Compute("file"u8),
         Hash256.Compute("root"u8), [1, 2, 3], [4, 5]);
 }

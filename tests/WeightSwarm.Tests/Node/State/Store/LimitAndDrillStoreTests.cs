@@ -10,7 +10,7 @@ public sealed class LimitAndDrillStoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Limits_Saved_AreThereAfterARestartInTheirOrder()
+    public void Limits_SurviveRestartInOrder()
     {
         LimitRule[] rules =
         [
@@ -22,13 +22,13 @@ public sealed class LimitAndDrillStoreTests : IDisposable
             store.Limits.Save([new LimitRule([], 1, 1)]);
             store.Limits.Save(rules);
         }
-        using var again = StoreFiles.Open(_folder);
+        using var reopened = StoreFiles.Open(_folder);
         Assert.Equal(
-            rules.Select(r => (r.When, r.Up, r.Down)), again.Limits.Load().Select(r => (r.When, r.Up, r.Down)));
+            rules.Select(r => (r.When, r.Up, r.Down)), reopened.Limits.Load().Select(r => (r.When, r.Up, r.Down)));
     }
 
     [Fact]
-    public void Labels_Saved_AreThereAfterARestart()
+    public void Labels_SurviveRestart()
     {
         using (var store = StoreFiles.Open(_folder))
         {
@@ -36,12 +36,12 @@ public sealed class LimitAndDrillStoreTests : IDisposable
             store.Labels.Save(new NodeLabels("one", "two", 1, "FR"));
             store.Labels.Save(new NodeLabels("acme", "", uint.MaxValue, "DE"));
         }
-        using var again = StoreFiles.Open(_folder);
-        Assert.Equal(new NodeLabels("acme", "", uint.MaxValue, "DE"), again.Labels.Get());
+        using var reopened = StoreFiles.Open(_folder);
+        Assert.Equal(new NodeLabels("acme", "", uint.MaxValue, "DE"), reopened.Labels.Get());
     }
 
     [Fact]
-    public void Drills_Added_KeepTheLastTwentyOfEachModel()
+    public void Drills_KeepLastTwentyPerModel()
     {
         var (one, two) = (Hash256.Compute([1]), Hash256.Compute([2]));
         using var store = StoreFiles.Open(_folder);
@@ -50,7 +50,8 @@ public sealed class LimitAndDrillStoreTests : IDisposable
         for (var n = 0; n < 25; n++) store.Drills.Add(new RestoreDrillRecord(one, n, n, n, true, "ok"));
         Assert.Equal(
             Enumerable.Range(5, 20).Select(n => $"{n}"),
-            StoreFiles.Sql(StoreFiles.DatabaseIn(_folder), "SELECT at_ms FROM restore_drill WHERE ok ORDER BY id"));
+            StoreFiles.RunSql(
+                StoreFiles.GetDatabasePath(_folder), "SELECT at_ms FROM restore_drill WHERE ok ORDER BY id"));
         Assert.Equal(
             new[] { (one, 24L, true), (two, 5L, false) }.OrderBy(d => d.Item1.ToString(), StringComparer.Ordinal),
             store.Drills.GetLatest().Select(d => (d.Model, d.AtMs, d.Ok)));

@@ -16,7 +16,7 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Get_FreshStore_IsNoMembership()
+    public void Get_FreshStore_ReturnsNull()
     {
         using var store = StoreFiles.Open(_folder);
         Assert.Null(store.Membership.Get());
@@ -38,13 +38,13 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
             store.Membership.SaveCharter(new byte[] { 1, 2, 3 });
         }
 
-        using var again = StoreFiles.Open(_folder);
-        var got = again.Membership.Get();
-        Assert.NotNull(got);
-        Assert.Equal(_ours, got.Network);
-        Assert.Equal([1, 2, 3], got.Charter.ToArray());
-        Assert.Equal(peers.OrderBy(p => p.EndPoint.ToString(), StringComparer.Ordinal), got.InvitePeers);
-        Assert.Equal(StoreFiles.Time.UnixMs, got.JoinedMs);
+        using var reopened = StoreFiles.Open(_folder);
+        var membership = reopened.Membership.Get();
+        Assert.NotNull(membership);
+        Assert.Equal(_ours, membership.Network);
+        Assert.Equal([1, 2, 3], membership.Charter.ToArray());
+        Assert.Equal(peers.OrderBy(p => p.EndPoint.ToString(), StringComparer.Ordinal), membership.InvitePeers);
+        Assert.Equal(StoreFiles.Time.UnixMs, membership.JoinedMs);
     }
 
     [Fact]
@@ -53,13 +53,13 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
         using var store = StoreFiles.Open(_folder);
         store.Membership.Join(_ours, new byte[] { 7 }, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:1"), null)]);
         store.Membership.Join(_ours, default, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:2"), _nodeB)]);
-        var got = store.Membership.Get()!;
-        Assert.Equal([7], got.Charter.ToArray());
-        Assert.Equal(2, got.InvitePeers.Length);
+        var membership = store.Membership.Get()!;
+        Assert.Equal([7], membership.Charter.ToArray());
+        Assert.Equal(2, membership.InvitePeers.Length);
     }
 
     [Fact]
-    public void Join_AnotherNetwork_IsRefusedAndChangesNothing()
+    public void Join_AnotherNetwork_IsRejectedAndChangesNothing()
     {
         using var store = StoreFiles.Open(_folder);
         store.Membership.Join(_ours, new byte[] { 7 }, []);
@@ -72,10 +72,10 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     public void Peers_Upsert_KeepsTheLastWrite()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Peers.Upsert([Peer(_nodeA, 1, ms: 50), Peer(_nodeB, 2, ms: 60)]);
-        store.Peers.Upsert([Peer(_nodeA, 3, ms: 40), Peer(_nodeB, 4, ms: 70)]);
-        Assert.Equal([Peer(_nodeB, 4, 70), Peer(_nodeA, 3, 40)], store.Peers.Load(10));
-        Assert.Equal([Peer(_nodeB, 4, 70)], store.Peers.Load(1));
+        store.Peers.Upsert([CreatePeer(_nodeA, 1, ms: 50), CreatePeer(_nodeB, 2, ms: 60)]);
+        store.Peers.Upsert([CreatePeer(_nodeA, 3, ms: 40), CreatePeer(_nodeB, 4, ms: 70)]);
+        Assert.Equal([CreatePeer(_nodeB, 4, 70), CreatePeer(_nodeA, 3, 40)], store.Peers.Load(10));
+        Assert.Equal([CreatePeer(_nodeB, 4, 70)], store.Peers.Load(1));
     }
 
     [Fact]
@@ -88,15 +88,15 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
             store.Peers.SaveAnchors([a, b]);
             store.Peers.SaveAnchors([b, a]);
         }
-        using var again = StoreFiles.Open(_folder);
-        Assert.Equal([b, a], again.Peers.LoadAnchors());
+        using var reopened = StoreFiles.Open(_folder);
+        Assert.Equal([b, a], reopened.Peers.LoadAnchors());
     }
 
-    private static KnownPeer Peer(NodeId node, int port, long ms) =>
+    private static KnownPeer CreatePeer(NodeId node, int port, long ms) =>
         new(node, new IPEndPoint(IPAddress.Loopback, port), ms);
 
     [Fact]
-    public void Seen_OfAKnownPeer_MovesItsTimeOnAndNotBack()
+    public void MarkSeen_OverwritesTimeOfKnownPeersOnly()
     {
         using var store = StoreFiles.Open(_folder);
         store.Peers.Upsert([new KnownPeer(_nodeA, IPEndPoint.Parse("127.0.0.1:1"), 5)]);

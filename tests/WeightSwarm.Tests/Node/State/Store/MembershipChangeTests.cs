@@ -15,7 +15,7 @@ public sealed class MembershipChangeTests : IDisposable
 {
     private static readonly NetworkId _other = new(Hash256.Compute("other"u8));
 
-    private static readonly MembershipChange _founding = new(TestRecords.Network)
+    private static readonly MembershipChange _creation = new(TestRecords.Network)
     {
         Records =
         [
@@ -33,7 +33,7 @@ public sealed class MembershipChangeTests : IDisposable
     public void Replace_DropsTheOldNetwork_AndRestoresItsCatalogueOnReturn()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Membership.Replace(_founding);
+        store.Membership.Replace(_creation);
         store.Peers.Upsert([new KnownPeer(TestRecords.Bob.Id, new IPEndPoint(IPAddress.Loopback, 1), 1)]);
         store.Drain.Save(new NodeDrainRequest(1, 2));
 
@@ -45,15 +45,15 @@ public sealed class MembershipChangeTests : IDisposable
         Assert.Null(store.Drain.Get());
 
         store.Membership.Replace(new MembershipChange(TestRecords.Network));
-        Assert.Equal(_founding.Records[0].Bytes.ToArray(), store.Membership.Get()!.Charter.ToArray());
+        Assert.Equal(_creation.Records[0].Bytes.ToArray(), store.Membership.Get()!.Charter.ToArray());
         Assert.Equal([1u, 2u], store.Records.LoadAll().Select(record => record.Register.Kind));
     }
 
     [Fact]
-    public void Replace_ThatFailsInItsLastStep_ChangesNothing()
+    public void Replace_FailingInLastStep_ChangesNothing()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Membership.Replace(_founding);
+        store.Membership.Replace(_creation);
         var invalid = new Offer(CatalogueBench.CreateEntry(1) with { Model = null! }, 1);
 
         Assert.Throws<ArgumentNullException>(
@@ -65,7 +65,7 @@ public sealed class MembershipChangeTests : IDisposable
     }
 
     [Fact]
-    public async Task ExpiredProposalsOfHeldModels_AreImportedWithTheirRefusals()
+    public async Task ExpiredProposalsOfHeldModels_AreImportedWithTheirRejections()
     {
         using var store = StoreFiles.Open(_folder);
         using var key = NodeKey.Generate();
@@ -73,10 +73,10 @@ public sealed class MembershipChangeTests : IDisposable
         var proposals = entries.Select((entry, index) => EnvelopeCodec.Write(
             key, TestRecords.Network, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""),
             (ulong)index + 1, issuedMs: 1, RecordSet.ProposalTtlMs));
-        var refusal = TestRecords.Of(
+        var rejection = TestRecords.CreateSigned(
             TestRecords.Founder, RecordKind.Refusal, RecordBodies.CreateRefusalSubject(entries[1].ModelId, key.Id),
             new V1.Refusal { Model = "org/m1", Reason = "no" }, issuedMs: 2);
-        store.Membership.Replace(new MembershipChange(TestRecords.Network) { Records = [.. proposals, refusal] });
+        store.Membership.Replace(new MembershipChange(TestRecords.Network) { Records = [.. proposals, rejection] });
         foreach (var entry in entries.Take(2)) store.Models.Add(new LocalModelKey(entry.ModelId, "/m"), null, []);
 
         await new ProposalImport(store, key).StartAsync(CancellationToken.None);

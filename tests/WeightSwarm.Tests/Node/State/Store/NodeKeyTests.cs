@@ -55,7 +55,7 @@ public sealed class NodeKeyTests : IDisposable
     [InlineData(UnixFileMode.GroupRead, "0640")]
     [InlineData(UnixFileMode.OtherRead, "0604")]
     [InlineData(UnixFileMode.GroupWrite, "0620")]
-    public void Load_KeyOpenToOthers_IsRefusedWithModeAndRemedy(UnixFileMode extra, string octal)
+    public void Load_KeyAccessibleToOthers_IsRejectedWithModeAndRemedy(UnixFileMode extra, string octal)
     {
         NodeKey.LoadOrCreate(KeyPath).Dispose();
         File.SetUnixFileMode(KeyPath, UnixFileMode.UserRead | UnixFileMode.UserWrite | extra);
@@ -65,7 +65,7 @@ public sealed class NodeKeyTests : IDisposable
     }
 
     [Fact]
-    public void Load_NotAP256Key_IsRefusedAndKept()
+    public void Load_NotAP256Key_IsRejectedAndKept()
     {
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP384);
         foreach (var text in new[] { "", "garbage", other.ExportPkcs8PrivateKeyPem() })
@@ -80,20 +80,20 @@ public sealed class NodeKeyTests : IDisposable
     }
 
     [Fact]
-    public void Load_Missing_IsRefused()
+    public void Load_MissingFile_Throws()
     {
         var error = Assert.Throws<SetupException>(() => NodeKey.Load(KeyPath));
         Assert.Contains(KeyPath, error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Save_OverAKey_IsRefusedAndKeepsIt()
+    public void Save_OverExistingKey_ThrowsAndKeepsIt()
     {
         using var first = NodeKey.LoadOrCreate(KeyPath);
         using var second = NodeKey.Generate();
         Assert.Throws<IOException>(() => second.Save(KeyPath));
-        using var still = NodeKey.Load(KeyPath);
-        Assert.Equal(first.Id, still.Id);
+        using var reloaded = NodeKey.Load(KeyPath);
+        Assert.Equal(first.Id, reloaded.Id);
         Assert.Single(Directory.GetFileSystemEntries(_folder.Root));
     }
 }

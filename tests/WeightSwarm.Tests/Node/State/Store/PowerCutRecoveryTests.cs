@@ -21,10 +21,10 @@ public sealed class PowerCutRecoveryTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Open_AfterAPowerCut_DoubtsWhatWasVerifiedInTheLastTenMinutes()
+    public void Open_AfterPowerCut_SuspectsSlicesFromLastTenMinutes()
     {
-        using var left = Crash(Run);
-        using var store = NodeStore.Open(left.Root, _time, "second");
+        using var crashed = Crash(VerifySlices);
+        using var store = NodeStore.Open(crashed.Root, _time, "second");
 
         Assert.Equal(2, store.SuspectSliceCount);
         Assert.Equal(SliceSet.Create([0]), store.Models.Find(_donated)!.Verified);
@@ -38,19 +38,19 @@ public sealed class PowerCutRecoveryTests : IDisposable
     }
 
     [Fact]
-    public void Open_AfterTheProcessWasKilled_DoubtsNothing()
+    public void Open_AfterProcessWasKilled_SuspectsNothing()
     {
-        using var left = Crash(Run);
-        using var store = NodeStore.Open(left.Root, _time, "first");
+        using var crashed = Crash(VerifySlices);
+        using var store = NodeStore.Open(crashed.Root, _time, "first");
 
         Assert.Equal(0, store.SuspectSliceCount);
         Assert.Equal(SliceSet.Create([0, 1, 2]), store.Models.Find(_donated)!.Verified);
     }
 
     [Fact]
-    public void Open_AfterACleanEndAndARestartOfTheSystem_DoubtsNothing()
+    public void Open_AfterCleanShutdownAndReboot_SuspectsNothing()
     {
-        using (var store = NodeStore.Open(_folder.Root, _time, "first")) Run(store);
+        using (var store = NodeStore.Open(_folder.Root, _time, "first")) VerifySlices(store);
         using var again = NodeStore.Open(_folder.Root, _time, "second");
 
         Assert.Equal(0, again.SuspectSliceCount);
@@ -58,12 +58,12 @@ public sealed class PowerCutRecoveryTests : IDisposable
     }
 
     [Fact]
-    public void Open_KilledAfterAPowerCut_StillDoubts()
+    public void Open_KilledAfterPowerCut_KeepsSuspectSlices()
     {
-        using var left = Crash(Run);
-        using var store = NodeStore.Open(left.Root, _time, "second");
-        using var again = StoreFiles.CopyOf(left);
-        using var third = NodeStore.Open(again.Root, _time, "second");
+        using var crashed = Crash(VerifySlices);
+        using var store = NodeStore.Open(crashed.Root, _time, "second");
+        using var crashedTwice = StoreFiles.SnapshotAsCrashed(crashed);
+        using var third = NodeStore.Open(crashedTwice.Root, _time, "second");
 
         Assert.Equal(0, third.SuspectSliceCount);
         Assert.Equal([1, 2], third.Scrubs.ListSuspect(_donated));
@@ -72,35 +72,35 @@ public sealed class PowerCutRecoveryTests : IDisposable
 
     /// <summary>Without a boot id, a reboot cannot be ruled out.</summary>
     [Fact]
-    public void Open_OfASystemWithoutAName_TakesEachCrashForAPowerCut()
+    public void Open_WithoutBootId_TreatsCrashAsPowerCut()
     {
-        using var left = Crash(Run, boot: "");
-        using var store = NodeStore.Open(left.Root, _time, "");
+        using var crashed = Crash(VerifySlices, boot: "");
+        using var store = NodeStore.Open(crashed.Root, _time, "");
 
         Assert.Equal(2, store.SuspectSliceCount);
     }
 
     [Fact]
-    public void Open_WithTheClockIn1970_DoubtsOnlyTheLatestSlices()
+    public void Open_WithClockIn1970_SuspectsOnlyLatestSlices()
     {
-        using var left = Crash(Run);
+        using var crashed = Crash(VerifySlices);
         _time.UnixMs = 30_000;
-        using var again = NodeStore.Open(left.Root, _time, "second");
+        using var again = NodeStore.Open(crashed.Root, _time, "second");
 
         Assert.Equal([1, 2], again.Scrubs.ListSuspect(_donated));
     }
 
     [Fact]
-    public void Open_AfterTheClockWasAhead_DoubtsWhatWasVerifiedThen()
+    public void Open_AfterClockWasAhead_SuspectsFutureDatedSlices()
     {
-        using var left = Crash(store =>
+        using var crashed = Crash(store =>
         {
-            Run(store);
+            VerifySlices(store);
             _time.UnixMs = Start + 365L * 24 * 60 * Minute;
             store.Models.MarkSliceVerified(_donated, 3);
             _time.UnixMs = Start + 60 * Minute;
         });
-        using var again = NodeStore.Open(left.Root, _time, "second");
+        using var again = NodeStore.Open(crashed.Root, _time, "second");
 
         Assert.Equal([1, 2, 3], again.Scrubs.ListSuspect(_donated));
     }
@@ -108,7 +108,7 @@ public sealed class PowerCutRecoveryTests : IDisposable
     /// <summary>
     /// Verifies slice 0 early, slice 1 exactly ten minutes before slice 2, and an in-place slice together with slice 2.
     /// </summary>
-    private void Run(NodeStore store)
+    private void VerifySlices(NodeStore store)
     {
         store.Donations.Save(_donation);
         store.Models.Add(_donated, _donation.Id, []);
@@ -126,6 +126,6 @@ public sealed class PowerCutRecoveryTests : IDisposable
     {
         using var store = NodeStore.Open(_folder.Root, _time, boot);
         run(store);
-        return StoreFiles.CopyOf(_folder);
+        return StoreFiles.SnapshotAsCrashed(_folder);
     }
 }

@@ -16,7 +16,7 @@ public sealed class ReputationStoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Load_AfterAReopening_KnowsSinceWhen()
+    public void Load_AfterReopening_KeepsFirstContactTime()
     {
         using (var store = StoreFiles.Open(_folder))
         {
@@ -24,25 +24,25 @@ public sealed class ReputationStoreTests : IDisposable
             store.Reputation.RecordContact([_nodeB], UnixMs);
         }
         Assert.Equal<(NodeId, long)[]>(
-            [(_nodeA, UnixMs - 3 * Day), (_nodeB, UnixMs - 3 * Day)], [.. Load(_before).Known.Sort(ByNode)]);
+            [(_nodeA, UnixMs - 3 * Day), (_nodeB, UnixMs - 3 * Day)], [.. Load(_before).Known.Sort(CompareByNode)]);
         // A node is forgotten a month after its last contact.
         var later = Load(_before with { UnixMs = UnixMs + 28 * Day });
         Assert.Equal((_nodeB, UnixMs - 3 * Day), Assert.Single(later.Known));
     }
 
     [Fact]
-    public void Load_OfABan_EndsWhenItWouldHave()
+    public void Load_Ban_KeepsItsExpiry()
     {
         var ban = new Ban(_nodeA, IPAddress.Parse("203.0.113.7"), _before.MonotonicMs + 60_000, 3, "garbage");
         using (var store = StoreFiles.Open(_folder)) store.Reputation.SaveBan(ban, _before);
         // Twenty seconds later, on a machine that has just started.
-        var again = Assert.Single(Load(new Instant(1_000, UnixMs + 20_000)).Bans);
-        Assert.Equal(ban with { UntilMs = 41_000 }, again);
+        var restored = Assert.Single(Load(new Instant(1_000, UnixMs + 20_000)).Bans);
+        Assert.Equal(ban with { UntilMs = 41_000 }, restored);
         Assert.Empty(Load(new Instant(1_000, UnixMs + 2 * Day)).Bans);
     }
 
     [Fact]
-    public void Load_OfScores_HasThemFadedByTheTimeBetween()
+    public void Load_Scores_DecayByElapsedTime()
     {
         using (var store = StoreFiles.Open(_folder))
         {
@@ -54,14 +54,14 @@ public sealed class ReputationStoreTests : IDisposable
     }
 
     [Fact]
-    public void Load_OfReachedPeers_HasTheLatestFirstAndNotTooMany()
+    public void Load_ReachedPeers_AreNewestFirstAndLimited()
     {
         using (var store = StoreFiles.Open(_folder))
             for (var i = 0; i < 300; i++)
-                store.Reputation.RecordReached([Peer(i)], UnixMs + i);
+                store.Reputation.RecordReached([CreateAnchor(i)], UnixMs + i);
         var reached = Load(_before).Reached;
         Assert.Equal(256, reached.Length);
-        Assert.Equal(Peer(299), reached[0]);
+        Assert.Equal(CreateAnchor(299), reached[0]);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class ReputationStoreTests : IDisposable
     [Theory]
     [InlineData(30_000)]
     [InlineData(UnixMs + 365 * Day)]
-    public void Met_FirstWithAWrongClock_IsCorrected(long wrongMs)
+    public void FirstContact_RecordedWithWrongClock_IsCorrected(long wrongMs)
     {
         using (var store = StoreFiles.Open(_folder))
         {
@@ -90,23 +90,23 @@ public sealed class ReputationStoreTests : IDisposable
     /// After a restart, the core reinstates saved bans and scores, and reports the bans to its driver.
     /// </summary>
     [Fact]
-    public void Remembered_OfABanAndAScore_IsInForceAgain()
+    public void PeersRestored_ReinstatesBansAndScores()
     {
         var bench = new WeightSwarm.Tests.Core.Gossip.CoreBench();
         var now = bench.Now.MonotonicMs;
-        var run = new SavedPeerState
+        var saved = new SavedPeerState
         {
             Bans = [new Ban(_nodeA, IPAddress.Parse("203.0.113.7"), now + 60_000, 1, "garbage")],
             Scores = [(_nodeB, -25)],
         };
-        var outputs = bench.Handle(new CoreInput.PeersRestored(run));
+        var outputs = bench.Handle(new CoreInput.PeersRestored(saved));
         Assert.Equal(_nodeA, Assert.Single(outputs.OfType<CoreOutput.Ban>()).Details.Peer);
         Assert.Equal(_nodeA, Assert.Single(bench.Core.Bans).Peer);
         Assert.Equal(-25, bench.Core.GetPeerScore(_nodeB));
         Assert.Equal([(_nodeB, -25)], bench.Core.BadScores);
     }
 
-    private static int ByNode((NodeId Node, long) a, (NodeId Node, long) b) =>
+    private static int CompareByNode((NodeId Node, long) a, (NodeId Node, long) b) =>
         (a.Node == _nodeA ? 0 : 1) - (b.Node == _nodeA ? 0 : 1);
 
     private SavedPeerState Load(Instant now)
@@ -115,7 +115,7 @@ public sealed class ReputationStoreTests : IDisposable
         return store.Reputation.Load([], now);
     }
 
-    private static Anchor Peer(int i) => new(
+    private static Anchor CreateAnchor(int i) => new(
         NodeId.FromPublicKey(BitConverter.GetBytes(i)),
         new IPEndPoint(new IPAddress([203, 0, (byte)(i >> 8), (byte)i]), 7000));
 }

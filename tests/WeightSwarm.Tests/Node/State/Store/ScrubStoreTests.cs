@@ -29,7 +29,7 @@ public sealed class ScrubStoreTests : IDisposable
     }
 
     [Fact]
-    public void Reads_TellWhenEachSliceWasVerifiedAndRead_AfterARestartToo()
+    public void ReadTimes_SurviveRestart()
     {
         _store.Scrubs.Save([(_a, 1, 5), (_b, 0, 6), (new LocalModelKey(_a.Model, "/gone"), 0, 7)], []);
         _store.Scrubs.Save([(_a, 1, 8)], []);
@@ -41,7 +41,7 @@ public sealed class ScrubStoreTests : IDisposable
     }
 
     [Fact]
-    public void Cursors_AreTheLastOnes()
+    public void Save_ReplacesAllCursors()
     {
         _store.Scrubs.Save([], [new ScrubCursor(_a, 1, 7, 77), new ScrubCursor(_b, 0, 1, 78)]);
         _store.Scrubs.Save([], [new ScrubCursor(_a, 2, 9, 79)]);
@@ -50,7 +50,7 @@ public sealed class ScrubStoreTests : IDisposable
     }
 
     [Fact]
-    public void Doubt_OutlivesTheSlice_AndHasItReadBeforeAllOthers()
+    public void SuspectMark_SurvivesWithdrawal_AndSliceIsScrubbedFirst()
     {
         _store.Scrubs.Save([(_a, 1, 5)], []);
         _store.Models.WithdrawSlice(_a, 1);
@@ -65,7 +65,7 @@ public sealed class ScrubStoreTests : IDisposable
     }
 
     [Fact]
-    public void Faults_AreForgottenWithTime()
+    public void OldFaults_ArePruned()
     {
         _store.Scrubs.AddFault(new DiskFault("/d", 100, 1, "a"));
         _store.Scrubs.AddFault(new DiskFault("/d", 200, 2, "b"));
@@ -74,7 +74,7 @@ public sealed class ScrubStoreTests : IDisposable
     }
 
     [Fact]
-    public void Progress_IsWrittenDownOnceAMinute_AndAtTheEnd()
+    public void Progress_IsSavedOnceAMinute_OrWhenForced()
     {
         var progress = new ScrubProgress(_store.Scrubs, _time);
         progress.RecordFinished(_a, 0, 5);
@@ -101,7 +101,7 @@ public sealed class ScrubStoreTests : IDisposable
     }
 
     [Fact]
-    public void Progress_AfterARestart_GoesOnAtTheCursor()
+    public void Progress_AfterRestart_ResumesAtCursor()
     {
         var before = new ScrubProgress(_store.Scrubs, _time);
         before.SetCursor(new ScrubCursor(_a, 2, 9, 79));

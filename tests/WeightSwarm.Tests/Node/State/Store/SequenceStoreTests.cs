@@ -12,7 +12,7 @@ public sealed class SequenceStoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Next_ClockAhead_IsTheClock()
+    public void Next_ClockAhead_ReturnsClockValue()
     {
         using var store = StoreFiles.Open(_folder);
         Assert.Equal((ulong)Now, store.Sequence.Next(Now));
@@ -23,7 +23,7 @@ public sealed class SequenceStoreTests : IDisposable
     [InlineData(0)]
     [InlineData(-100_000)]
     [InlineData(long.MinValue)]
-    public void Next_ClockStandsOrGoesBack_IsOneMore(long shift)
+    public void Next_ClockStopsOrGoesBack_Increments(long shift)
     {
         using var store = StoreFiles.Open(_folder);
         store.Sequence.Next(Now);
@@ -37,7 +37,7 @@ public sealed class SequenceStoreTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         store.Sequence.Next(Now);
-        var log = StoreFiles.DatabaseIn(_folder) + "-wal";
+        var log = StoreFiles.GetDatabasePath(_folder) + "-wal";
         var before = new FileInfo(log).Length;
         for (var n = 1; n <= SequenceStore.BlockSize - 1; n++) store.Sequence.Next(Now);
         Assert.Equal(before, new FileInfo(log).Length);
@@ -47,7 +47,7 @@ public sealed class SequenceStoreTests : IDisposable
     }
 
     [Fact]
-    public void Next_AfterACrashAtAnyPoint_IsNeverAnOldNumber()
+    public void Next_AfterCrashAtAnyPoint_NeverReusesANumber()
     {
         const ulong seed = 20_260_101;
         var random = new SplitMix64(seed);
@@ -58,7 +58,7 @@ public sealed class SequenceStoreTests : IDisposable
         {
             clock += (long)(random.Next() % 3_000) - 500;
             for (var n = random.Next() % 700; n > 0; n--) last = store.Sequence.Next(clock);
-            using var crashed = StoreFiles.CopyOf(_folder);
+            using var crashed = StoreFiles.SnapshotAsCrashed(_folder);
             using var after = StoreFiles.Open(crashed);
             var next = after.Sequence.Next(long.MinValue);
             Assert.True(next > last, $"seed {seed}, step {step}: {next} after {last} was handed out");
@@ -68,7 +68,7 @@ public sealed class SequenceStoreTests : IDisposable
     }
 
     [Fact]
-    public void Next_AfterACrashWithATornLog_IsNeverAnOldNumber()
+    public void Next_AfterCrashWithTornLog_NeverReusesANumber()
     {
         const ulong seed = 7;
         var random = new SplitMix64(seed);
@@ -76,11 +76,11 @@ public sealed class SequenceStoreTests : IDisposable
         for (var step = 0; step < 40; step++)
         {
             var last = store.Sequence.Next(Now + step * 10_000L);
-            var synced = new FileInfo(StoreFiles.DatabaseIn(_folder) + "-wal").Length;
+            var synced = new FileInfo(StoreFiles.GetDatabasePath(_folder) + "-wal").Length;
             store.Peers.SaveAnchors([]);
             store.Sequence.Next(Now + step * 10_000L + 5_000);
-            using var crashed = StoreFiles.CopyOf(_folder);
-            using (var log = File.OpenWrite(StoreFiles.DatabaseIn(crashed) + "-wal"))
+            using var crashed = StoreFiles.SnapshotAsCrashed(_folder);
+            using (var log = File.OpenWrite(StoreFiles.GetDatabasePath(crashed) + "-wal"))
                 if (log.Length > synced)
                     log.SetLength(synced + (long)(random.Next() % (ulong)(log.Length - synced)));
             using var after = StoreFiles.Open(crashed);
@@ -107,7 +107,7 @@ public sealed class SequenceStoreTests : IDisposable
         using var store = StoreFiles.Open(_folder);
         store.Sequence.Next(Now);
         store.Sequence.JumpAbove((ulong)Now + 1_000_000);
-        using var crashed = StoreFiles.CopyOf(_folder);
+        using var crashed = StoreFiles.SnapshotAsCrashed(_folder);
         using var after = StoreFiles.Open(crashed);
 
         Assert.Equal((ulong)Now + 1_000_001, store.Sequence.Next(Now));
@@ -123,7 +123,7 @@ public sealed class SequenceStoreTests : IDisposable
         using var store = StoreFiles.Open(_folder);
         store.Sequence.Next(2 * Now);
         store.Sequence.RewindTo(Now);
-        using var crashed = StoreFiles.CopyOf(_folder);
+        using var crashed = StoreFiles.SnapshotAsCrashed(_folder);
         using var after = StoreFiles.Open(crashed);
         Assert.Equal((ulong)Now + 1, after.Sequence.Next(0));
     }

@@ -25,7 +25,7 @@ public sealed class StateFolderTests : IDisposable
     }
 
     [Fact]
-    public void Acquire_HeldFolder_IsRefusedWithThePidUntilItIsFree()
+    public void Acquire_LockedFolder_FailsWithPid_UntilReleased()
     {
         using (StateFolder.Acquire(_folder.Root))
         {
@@ -36,7 +36,7 @@ public sealed class StateFolderTests : IDisposable
     }
 
     [Fact]
-    public void Acquire_FileInTheFoldersPlace_IsRefused()
+    public void Acquire_FileInPlaceOfFolder_Throws()
     {
         File.WriteAllText(_folder.At("file"), "");
         Assert.Contains(
@@ -45,7 +45,7 @@ public sealed class StateFolderTests : IDisposable
     }
 
     [Fact]
-    public void ControlSocketOf_PathOfTheLimit_IsAllowedAndBindable()
+    public void ControlSocketPath_AtLengthLimit_IsBindable()
     {
         var name = new string('x', StateFolder.MaxSocketPathBytes - $"{_folder.Root}//control.sock".Length);
         using var state = StateFolder.Acquire(_folder.At(name));
@@ -57,10 +57,10 @@ public sealed class StateFolderTests : IDisposable
     [Theory]
     [InlineData('x', 1)]
     [InlineData('é', 2)]
-    public void ControlSocketOf_LongerPath_NamesTheLimitAndTheRemedy(char letter, int bytes)
+    public void ControlSocketPath_TooLong_ReportsLimitAndRemedy(char letter, int bytes)
     {
-        var room = StateFolder.MaxSocketPathBytes - $"{_folder.Root}//control.sock".Length;
-        var path = _folder.At(new string(letter, room / bytes + 1));
+        var available = StateFolder.MaxSocketPathBytes - $"{_folder.Root}//control.sock".Length;
+        var path = _folder.At(new string(letter, available / bytes + 1));
         var error = Assert.Throws<SetupException>(() => StateFolder.GetControlSocketPath(path));
         Assert.Contains("107", error.Message, StringComparison.Ordinal);
         Assert.Contains("--state DIR", error.Message, StringComparison.Ordinal);
@@ -90,11 +90,11 @@ public sealed class StateFolderTests : IDisposable
     [InlineData(false, "relative", "/home/a", "/home/a/.local/state/weightswarm")]
     [InlineData(false, "", "/home/a", "/home/a/.local/state/weightswarm")]
     [InlineData(false, null, "/home/a", "/home/a/.local/state/weightswarm")]
-    public void DefaultPath_UserAndEnvironment_FollowTheRule(bool isRoot, string? xdg, string? home, string path) =>
+    public void DefaultPath_DependsOnUserAndEnvironment(bool isRoot, string? xdg, string? home, string path) =>
         Assert.Equal(path, StateFolder.GetDefaultPath(isRoot, name => name == "HOME" ? home : xdg));
 
     [Fact]
-    public void DefaultPath_NoHome_SaysWhatToDo() => Assert.Contains(
+    public void DefaultPath_WithoutHome_SuggestsStateOption() => Assert.Contains(
         "--state DIR", Assert.Throws<SetupException>(() => StateFolder.GetDefaultPath(false, _ => null)).Message,
         StringComparison.Ordinal);
 }

@@ -13,29 +13,29 @@ internal static class StoreFiles
 
     internal static NodeStore Open(TempFolder folder) => NodeStore.Open(folder.Root, Time);
 
-    internal static string DatabaseIn(TempFolder folder) => folder.At(NodeStore.DatabaseName);
+    internal static string GetDatabasePath(TempFolder folder) => folder.At(NodeStore.DatabaseName);
 
     /// <summary>Copies the database files to a new folder, as a process crash would leave them.</summary>
-    internal static TempFolder CopyOf(TempFolder folder)
+    internal static TempFolder SnapshotAsCrashed(TempFolder folder)
     {
         var copy = new TempFolder();
         foreach (var suffix in _suffixes)
-            if (File.Exists(DatabaseIn(folder) + suffix))
-                File.Copy(DatabaseIn(folder) + suffix, DatabaseIn(copy) + suffix);
+            if (File.Exists(GetDatabasePath(folder) + suffix))
+                File.Copy(GetDatabasePath(folder) + suffix, GetDatabasePath(copy) + suffix);
         return copy;
     }
 
     /// <summary>Hashes the database and its log. An empty log and the -shm file hold no data and are ignored.</summary>
-    internal static string Fingerprint(TempFolder folder) =>
-        string.Join(' ', _suffixes.Select(suffix => HashOf(DatabaseIn(folder) + suffix)));
+    internal static string ComputeFingerprint(TempFolder folder) =>
+        string.Join(' ', _suffixes.Select(suffix => HashFile(GetDatabasePath(folder) + suffix)));
 
-    private static string HashOf(string path) =>
+    private static string HashFile(string path) =>
         File.Exists(path) && new FileInfo(path).Length > 0 ? $"{Hash256.Compute(File.ReadAllBytes(path))}" : "-";
 
     /// <summary>
     /// Runs SQL directly on the file. Opens a temporary store first, to initialise the SQLite provider.
     /// </summary>
-    internal static List<string> Sql(string path, params string[] statements)
+    internal static List<string> RunSql(string path, params string[] statements)
     {
         using (var folder = new TempFolder())
             Open(folder).Dispose();

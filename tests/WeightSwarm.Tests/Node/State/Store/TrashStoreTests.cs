@@ -15,7 +15,7 @@ public sealed class TrashStoreTests : IDisposable
 
     private NodeStore Open() => StoreFiles.Open(_folder);
 
-    private NodeStore WithSlices(params int[] slices)
+    private NodeStore OpenWithSlices(params int[] slices)
     {
         var store = Open();
         store.Models.Add(_key, donation: null, []);
@@ -24,30 +24,30 @@ public sealed class TrashStoreTests : IDisposable
     }
 
     [Fact]
-    public void Put_VerifiedSlice_MovesItAndKeepsWhy()
+    public void Put_VerifiedSlice_MovesItAndRecordsReason()
     {
-        using (var store = WithSlices(1, 2))
+        using (var store = OpenWithSlices(1, 2))
             Assert.True(store.Trash.Put(_key, 2, ReleaseReason.Shrink, copiesLeft: 4, unproven: true));
-        using var again = Open();
-        Assert.Equal(SliceSet.Create([1]), Assert.Single(again.Models.List()).Verified);
-        Assert.Equal(SliceSet.Create([2]), again.Trash.GetRestorable(_key));
-        var item = Assert.Single(again.Trash.List());
+        using var reopened = Open();
+        Assert.Equal(SliceSet.Create([1]), Assert.Single(reopened.Models.List()).Verified);
+        Assert.Equal(SliceSet.Create([2]), reopened.Trash.GetRestorable(_key));
+        var item = Assert.Single(reopened.Trash.List());
         Assert.Equal((ReleaseReason.Shrink, 4, true, false),
             (item.Reason, item.CopiesLeft, item.Unproven, item.Emptying));
     }
 
     [Fact]
-    public void Put_SliceThatIsNotVerified_DoesNothing()
+    public void Put_UnverifiedSlice_DoesNothing()
     {
-        using var store = WithSlices(1);
+        using var store = OpenWithSlices(1);
         Assert.False(store.Trash.Put(_key, 2, ReleaseReason.Drain, 2, unproven: false));
         Assert.Empty(store.Trash.List());
     }
 
     [Fact]
-    public void TakeBack_WholeSlice_IsVerifiedAgain()
+    public void Restore_IntactSlice_IsVerifiedAgain()
     {
-        using var store = WithSlices(1);
+        using var store = OpenWithSlices(1);
         store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
         Assert.True(store.Trash.Restore(_key, 1));
         Assert.Equal(SliceSet.Create([1]), Assert.Single(store.Models.List()).Verified);
@@ -55,9 +55,9 @@ public sealed class TrashStoreTests : IDisposable
     }
 
     [Fact]
-    public void TakeBack_SliceBeingEmptied_IsRefusedAndForgottenOnlyWhenEmptied()
+    public void Restore_SliceBeingEmptied_Fails_AndItStaysListedUntilEmptied()
     {
-        using var store = WithSlices(1, 2);
+        using var store = OpenWithSlices(1, 2);
         store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
         store.Trash.MarkEmptying(_key, [1]);
         Assert.False(store.Trash.Restore(_key, 1));
@@ -68,16 +68,16 @@ public sealed class TrashStoreTests : IDisposable
     }
 
     [Fact]
-    public void Emptied_SliceThatIsWhole_StaysInTheTrash()
+    public void RemoveEmptied_IntactSlice_StaysInTrash()
     {
-        using var store = WithSlices(1);
+        using var store = OpenWithSlices(1);
         store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
         store.Trash.RemoveEmptied(_key, [1]);
         Assert.Equal(SliceSet.Create([1]), store.Trash.GetRestorable(_key));
     }
 
     [Fact]
-    public void Drain_SavedAndEnded_IsKeptOverRestarts()
+    public void DrainState_SurvivesRestarts()
     {
         using (var store = Open()) store.Drain.Save(new NodeDrainRequest(5, 9));
         using (var store = Open())

@@ -14,7 +14,7 @@ public class WeekWindowTests
     [InlineData("00:00-24:00", "mon-sun")]
     [InlineData("mon-sun 01:00-02:00", "01:00-02:00")]
     [InlineData("wed", "wed")]
-    public void Parse_Window_HasOneSpelling(string text, string expected)
+    public void Parse_NormalisesWindow(string text, string expected)
     {
         var window = WeekWindow.Parse(text);
         Assert.Equal(expected, window?.ToString());
@@ -34,7 +34,7 @@ public class WeekWindowTests
     [InlineData("08:00-18:00 mon")]
     [InlineData("mon 08:00-18:00 x")]
     [InlineData("8:0-9:00")]
-    public void Parse_AnythingElse_IsNone(string text) => Assert.Null(WeekWindow.Parse(text));
+    public void Parse_InvalidText_ReturnsNull(string text) => Assert.Null(WeekWindow.Parse(text));
 
     [Theory]
     [InlineData("mon-fri 08:00-18:00", DayOfWeek.Monday, "07:59:59.9", false)]
@@ -47,7 +47,7 @@ public class WeekWindowTests
     [InlineData("sun 22:00-06:00", DayOfWeek.Monday, "06:00", false)]
     [InlineData("sun 22:00-06:00", DayOfWeek.Sunday, "05:00", false)]
     [InlineData("sun", DayOfWeek.Sunday, "23:59:59.9", true)]
-    public void Contains_LocalTime_IsOfTheWindow(string window, DayOfWeek day, string time, bool expected) =>
+    public void Contains_MatchesDayAndTime(string window, DayOfWeek day, string time, bool expected) =>
         Assert.Equal(expected, WeekWindow.Parse(window)!.Contains(
             day, TimeSpan.Parse(time, System.Globalization.CultureInfo.InvariantCulture)));
 }

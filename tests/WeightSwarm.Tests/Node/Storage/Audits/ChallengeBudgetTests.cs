@@ -9,28 +9,28 @@ public sealed class ChallengeBudgetTests
 {
     private readonly FakeTimeProvider _time = new();
 
-    private static NodeId Peer(byte number) => new(Hash256.Compute([number]));
+    private static NodeId CreatePeerId(byte number) => new(Hash256.Compute([number]));
 
     [Fact]
-    public void TryTake_AfterTheBurst_RefusesThatPeerAloneUntilTimeHasPassed()
+    public void TryTake_AfterBurst_RejectsOnlyThatPeerUntilRefilled()
     {
         var budget = new ChallengeBudget(_time);
-        for (var i = 0; i < ChallengeBudget.Burst; i++) Assert.True(budget.TryTake(Peer(1)));
-        Assert.False(budget.TryTake(Peer(1)));
-        Assert.True(budget.TryTake(Peer(2)));
+        for (var i = 0; i < ChallengeBudget.Burst; i++) Assert.True(budget.TryTake(CreatePeerId(1)));
+        Assert.False(budget.TryTake(CreatePeerId(1)));
+        Assert.True(budget.TryTake(CreatePeerId(2)));
         _time.Advance(TimeSpan.FromSeconds(4));
-        Assert.True(budget.TryTake(Peer(1)));
-        Assert.True(budget.TryTake(Peer(1)));
-        Assert.False(budget.TryTake(Peer(1)));
+        Assert.True(budget.TryTake(CreatePeerId(1)));
+        Assert.True(budget.TryTake(CreatePeerId(1)));
+        Assert.False(budget.TryTake(CreatePeerId(1)));
     }
 
     [Fact]
-    public void TryTake_LongPause_GivesTheBurstBackAndNotMore()
+    public void TryTake_AfterLongPause_AllowsOnlyOneBurst()
     {
         var budget = new ChallengeBudget(_time);
-        for (var i = 0; i < ChallengeBudget.Burst; i++) budget.TryTake(Peer(1));
+        for (var i = 0; i < ChallengeBudget.Burst; i++) budget.TryTake(CreatePeerId(1));
         _time.Advance(TimeSpan.FromHours(5));
-        for (var i = 0; i < ChallengeBudget.Burst; i++) Assert.True(budget.TryTake(Peer(1)));
-        Assert.False(budget.TryTake(Peer(1)));
+        for (var i = 0; i < ChallengeBudget.Burst; i++) Assert.True(budget.TryTake(CreatePeerId(1)));
+        Assert.False(budget.TryTake(CreatePeerId(1)));
     }
 }

@@ -9,38 +9,38 @@ public sealed class TimedBudgetTests
 {
     private readonly FakeTimeProvider _time = new();
 
-    private static NodeId Peer(int number) => new(Hash256.Compute([(byte)number]));
+    private static NodeId CreatePeerId(int number) => new(Hash256.Compute([(byte)number]));
 
     [Fact]
-    public void TryTake_OfOnePeer_IsEightAndOneInNinetyMinutes()
+    public void TryTake_OnePeer_AllowsBurstThenOnePerNinetyMinutes()
     {
         var budget = new TimedBudget(_time);
-        for (var i = 0; i < TimedBudget.Burst; i++) Assert.True(budget.TryTake(Peer(1)));
-        Assert.False(budget.TryTake(Peer(1)));
-        Assert.True(budget.TryTake(Peer(2)));
+        for (var i = 0; i < TimedBudget.Burst; i++) Assert.True(budget.TryTake(CreatePeerId(1)));
+        Assert.False(budget.TryTake(CreatePeerId(1)));
+        Assert.True(budget.TryTake(CreatePeerId(2)));
         _time.Advance(TimeSpan.FromMinutes(89));
-        Assert.False(budget.TryTake(Peer(1)));
+        Assert.False(budget.TryTake(CreatePeerId(1)));
         _time.Advance(TimeSpan.FromMinutes(1));
-        Assert.True(budget.TryTake(Peer(1)));
-        Assert.False(budget.TryTake(Peer(1)));
+        Assert.True(budget.TryTake(CreatePeerId(1)));
+        Assert.False(budget.TryTake(CreatePeerId(1)));
     }
 
     [Fact]
-    public void TryTake_OfManyPeers_IsNoMoreThanThatOfAll()
+    public void TryTake_ManyPeers_AreBoundByTotalBudget()
     {
         var budget = new TimedBudget(_time);
-        Assert.Equal(TimedBudget.TotalBurst, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
+        Assert.Equal(TimedBudget.TotalBurst, Enumerable.Range(0, 100).Count(n => budget.TryTake(CreatePeerId(n))));
         _time.Advance(TimeSpan.FromMinutes(10));
-        Assert.Equal(2, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
+        Assert.Equal(2, Enumerable.Range(0, 100).Count(n => budget.TryTake(CreatePeerId(n))));
         // Ten days of constant requests: one is granted every five minutes.
-        var made = 0;
+        var granted = 0;
         for (var minute = 0; minute < 14_400; minute++)
         {
             _time.Advance(TimeSpan.FromMinutes(1));
             for (var n = 0; n < 100; n++)
-                if (budget.TryTake(Peer(n)))
-                    made++;
+                if (budget.TryTake(CreatePeerId(n)))
+                    granted++;
         }
-        Assert.InRange(made, 2_800, 2_881);
+        Assert.InRange(granted, 2_800, 2_881);
     }
 }

@@ -20,7 +20,7 @@ public sealed class DonationAwayTests : IDisposable
     {
         _store = StoreFiles.Open(_folder);
         _volumes.Add(_disk.Root, device: 1, total: 100 * Giga, free: 50 * Giga);
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
         _donation = _ledger.Donate(10 * Giga, _disk.At("a")).Donation!;
     }
 
@@ -31,14 +31,14 @@ public sealed class DonationAwayTests : IDisposable
         _folder.Dispose();
     }
 
-    private DonationLedger NewLedger() =>
+    private DonationLedger CreateLedger() =>
         new(_store.Donations, NodeId.FromPublicKey("self"u8), _folder.Root, _volumes, StoreFiles.Time);
 
-    private void AssertAway(params string[] words)
+    private void AssertAway(params string[] fragments)
     {
         var status = _ledger.GetStatus(_donation.Id)!;
         Assert.Equal((DonationState.Away, 0), (status.State, status.AvailableBytes));
-        foreach (var word in words) Assert.Contains(word, status.Reason, StringComparison.Ordinal);
+        foreach (var fragment in fragments) Assert.Contains(fragment, status.Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.TryReserve(_donation.Id, 0));
         Assert.Null(_ledger.Choose(0));
         Assert.Equal(0, _ledger.GetStatus().Max(status => status.AvailableBytes));
@@ -48,7 +48,7 @@ public sealed class DonationAwayTests : IDisposable
         (DonationState.Present, ""), (_ledger.GetStatus(_donation.Id)!.State, _ledger.GetStatus(_donation.Id)!.Reason));
 
     [Fact]
-    public void Look_MissingFolder_IsAwayUntilItIsBack()
+    public void MissingFolder_IsAwayUntilItReturns()
     {
         Directory.Move(_disk.At("a"), _disk.At("elsewhere"));
         AssertAway(_disk.At("a"), $"the folder {_disk.At("a")} is missing");
@@ -57,14 +57,14 @@ public sealed class DonationAwayTests : IDisposable
     }
 
     [Fact]
-    public void Look_EmptyMountPoint_IsAwayAndStaysEmpty()
+    public void EmptyMountPoint_IsAwayAndStaysEmpty()
     {
         Directory.Delete(_disk.At("a"), recursive: true);
         Directory.CreateDirectory(_disk.At("a"));
         AssertAway(".weightswarm-donation", "is missing");
         Assert.Equal(DonateOutcome.Away, _ledger.Donate(5 * Giga, _disk.At("a")).Outcome);
         Assert.Empty(Directory.GetFileSystemEntries(_disk.At("a")));
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
         AssertAway("is missing");
     }
 
@@ -74,21 +74,21 @@ public sealed class DonationAwayTests : IDisposable
     [InlineData("not json", "cannot be read")]
     [InlineData("null", "is empty")]
     [InlineData("", "cannot be read")]
-    public void Look_ForeignOrBrokenMarker_IsAway(string marker, string word)
+    public void ForeignOrBrokenMarker_IsAway(string marker, string fragment)
     {
         File.WriteAllText(_disk.At("a", ".weightswarm-donation"), marker);
-        AssertAway(_disk.At("a", ".weightswarm-donation"), word);
+        AssertAway(_disk.At("a", ".weightswarm-donation"), fragment);
     }
 
     [Fact]
-    public void Look_HugeMarker_IsAwayWithoutReadingIt()
+    public void HugeMarker_IsAwayWithoutBeingRead()
     {
         using (var file = File.OpenWrite(_disk.At("a", ".weightswarm-donation"))) file.SetLength(1L << 40);
         AssertAway("is not a marker file");
     }
 
     [Fact]
-    public void Look_ReadOnlyVolume_IsAway()
+    public void ReadOnlyVolume_IsAway()
     {
         _volumes.Change(1, v => v with { NotWritableReason = "Read-only file system" });
         AssertAway("Read-only file system");
@@ -100,7 +100,7 @@ public sealed class DonationAwayTests : IDisposable
     /// btrfs, NFS and overlays get a new device number at every mount, so the marker identifies the folder.
     /// </summary>
     [Fact]
-    public void Look_AnotherDeviceNumberWhileRunning_IsPresent_AndCountedAgain()
+    public void NewDeviceNumberWhileRunning_IsPresent_AndRecounted()
     {
         AssertPresent();
         var before = _ledger.GetStatus(_donation.Id)!;
@@ -113,15 +113,15 @@ public sealed class DonationAwayTests : IDisposable
     }
 
     [Fact]
-    public void Look_AnotherDeviceNumberAfterARestart_IsPresent()
+    public void NewDeviceNumberAfterRestart_IsPresent()
     {
         _volumes.Change(1, v => v with { Device = 7 });
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
         AssertPresent();
     }
 
     [Fact]
-    public void Look_BackAfterFilesWereAdded_IsCountedAgain()
+    public void FolderReturningWithNewFiles_IsRecounted()
     {
         var before = _ledger.GetStatus(_donation.Id)!.UsedBytes;
         Directory.Move(_disk.At("a"), _disk.At("elsewhere"));

@@ -22,7 +22,7 @@ public sealed class DonationLedgerTests : IDisposable
         _store = StoreFiles.Open(_folder);
         _volumes.Add(_disk.Root, device: 1, total: 100 * Giga, free: 50 * Giga);
         _volumes.Add(_folder.Root, device: 2, total: 10 * Giga, free: 10 * Giga);
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
     }
 
     public void Dispose()
@@ -32,7 +32,7 @@ public sealed class DonationLedgerTests : IDisposable
         _folder.Dispose();
     }
 
-    private DonationLedger NewLedger() => new(_store.Donations, _self, _folder.Root, _volumes, StoreFiles.Time);
+    private DonationLedger CreateLedger() => new(_store.Donations, _self, _folder.Root, _volumes, StoreFiles.Time);
 
     private Donation Donate(long quota, string path)
     {
@@ -41,11 +41,11 @@ public sealed class DonationLedgerTests : IDisposable
         return result.Donation!;
     }
 
-    private void AssertRefused(DonateOutcome outcome, DonateResult result, params string[] words)
+    private void AssertRejected(DonateOutcome outcome, DonateResult result, params string[] fragments)
     {
         Assert.Equal(outcome, result.Outcome);
         Assert.False(result.Accepted);
-        foreach (var word in words) Assert.Contains(word, result.Message, StringComparison.Ordinal);
+        foreach (var fragment in fragments) Assert.Contains(fragment, result.Message, StringComparison.Ordinal);
         Assert.Equal(_ledger.GetStatus().Select(s => s.Donation), _store.Donations.List());
     }
 
@@ -57,7 +57,7 @@ public sealed class DonationLedgerTests : IDisposable
         Assert.Equal("", result.Warning);
         Assert.True(File.Exists(_disk.At("a", "b", ".weightswarm-donation")));
 
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
         var status = Assert.Single(_ledger.GetStatus());
         Assert.Equal(result.Donation, status.Donation);
         Assert.Equal((DonationState.Present, ""), (status.State, status.Reason));
@@ -76,9 +76,9 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void Donate_MoreThanTheVolume_IsRefusedWithBothSizes()
+    public void Donate_MoreThanVolume_IsRejectedWithBothSizes()
     {
-        AssertRefused(
+        AssertRejected(
             DonateOutcome.TooLargeForVolume, _ledger.Donate(101 * Giga, _disk.At("a")),
             "101.0 GB", "100.0 GB", "98.0 GB");
         Assert.False(Directory.Exists(_disk.At("a")));
@@ -86,17 +86,17 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void Donate_QuotasOnOneVolumeTogetherTooLarge_IsRefused()
+    public void Donate_CombinedQuotasExceedVolume_IsRejected()
     {
         Donate(60 * Giga, _disk.At("a"));
-        AssertRefused(
+        AssertRejected(
             DonateOutcome.TooLargeForVolume, _ledger.Donate(39 * Giga, _disk.At("b")), "60.0 GB", "38.0 GB");
         Donate(38 * Giga, _disk.At("b"));
-        AssertRefused(DonateOutcome.TooLargeForVolume, _ledger.Donate(61 * Giga, _disk.At("a")));
+        AssertRejected(DonateOutcome.TooLargeForVolume, _ledger.Donate(61 * Giga, _disk.At("a")));
     }
 
     [Fact]
-    public void Donate_MoreThanIsFree_IsDoneWithAWarning()
+    public void Donate_MoreThanFreeSpace_SucceedsWithWarning()
     {
         var result = _ledger.Donate(80 * Giga, _disk.At("a"));
         Assert.Equal(DonateOutcome.Created, result.Outcome);
@@ -105,7 +105,7 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void FreeFor_CountsWhatIsThere_AndWhatOthersMayStillFill()
+    public void GetMaxQuota_CountsOwnUsageAndOtherQuotas()
     {
         Assert.Equal(48 * Giga, _ledger.GetMaxQuota(_disk.At("a", "new")));
         var first = Donate(10 * Giga, _disk.At("a"));
@@ -117,12 +117,12 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void FindDefault_AfterTheListWasLost_TakesItsOwnFolderUpAgain()
+    public void RecoverDefault_AfterStoreLoss_RecoversOwnFolder()
     {
         var donation = _ledger.Donate(5 * Giga, null).Donation!;
         _ledger.IncrementGeneration(donation.Id);
         Assert.True(_store.Donations.Delete(donation.Id));
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
         _ledger.RecoverDefault();
         var found = Assert.Single(_ledger.GetStatus()).Donation;
         Assert.Equal((donation.Id, donation.Path, 5 * Giga), (found.Id, found.Path, found.QuotaBytes));
@@ -144,11 +144,11 @@ public sealed class DonationLedgerTests : IDisposable
         Donate(10 * Giga, _disk.At("a"));
         Directory.CreateSymbolicLink(_disk.At("link"), _disk.At("a"));
         Assert.Equal(DonateOutcome.QuotaChanged, _ledger.Donate(Giga, _disk.At("link")).Outcome);
-        AssertRefused(DonateOutcome.Overlaps, _ledger.Donate(Giga, _disk.At("link", "inside")));
+        AssertRejected(DonateOutcome.Overlaps, _ledger.Donate(Giga, _disk.At("link", "inside")));
     }
 
     [Fact]
-    public void Donate_BelowWhatIsUsed_IsDoneWithAWarningAndLeavesNoRoom()
+    public void Donate_BelowUsage_WarnsAndLeavesNoSpace()
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
         _ledger.AddUsed(donation.Id, 5 * Giga);
@@ -158,24 +158,24 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void Donate_NestedFolders_AreRefused()
+    public void Donate_NestedFolders_AreRejected()
     {
         Donate(Giga, _disk.At("a"));
-        AssertRefused(DonateOutcome.Overlaps, _ledger.Donate(Giga, _disk.At("a", "models", "x")), _disk.At("a"));
-        AssertRefused(DonateOutcome.Overlaps, _ledger.Donate(Giga, _disk.Root), _disk.At("a"));
+        AssertRejected(DonateOutcome.Overlaps, _ledger.Donate(Giga, _disk.At("a", "models", "x")), _disk.At("a"));
+        AssertRejected(DonateOutcome.Overlaps, _ledger.Donate(Giga, _disk.Root), _disk.At("a"));
         Donate(Giga, _disk.At("ab"));
     }
 
     [Fact]
-    public void Donate_TheStateFolderOrItsFiles_IsRefused()
+    public void Donate_OverlappingStateFolder_IsRejected()
     {
-        AssertRefused(DonateOutcome.Overlaps, _ledger.Donate(Giga, _folder.Root));
-        AssertRefused(DonateOutcome.Overlaps, _ledger.Donate(Giga, _folder.At("content")));
-        AssertRefused(DonateOutcome.Overlaps, _ledger.Donate(Giga, Path.GetDirectoryName(_folder.Root)));
+        AssertRejected(DonateOutcome.Overlaps, _ledger.Donate(Giga, _folder.Root));
+        AssertRejected(DonateOutcome.Overlaps, _ledger.Donate(Giga, _folder.At("content")));
+        AssertRejected(DonateOutcome.Overlaps, _ledger.Donate(Giga, Path.GetDirectoryName(_folder.Root)));
     }
 
     [Fact]
-    public void Donate_FolderOfAnotherNode_IsRefused()
+    public void Donate_FolderOfAnotherNode_IsRejected()
     {
         using var other = new TempFolder();
         using (var store = StoreFiles.Open(other))
@@ -183,38 +183,38 @@ public sealed class DonationLedgerTests : IDisposable
             var theirs = new DonationLedger(store.Donations, _other, other.Root, _volumes, StoreFiles.Time);
             Assert.True(theirs.Donate(Giga, _disk.At("a")).Accepted);
         }
-        AssertRefused(DonateOutcome.NotOurs, _ledger.Donate(Giga, _disk.At("a")), $"{_other}", _disk.At("a"));
+        AssertRejected(DonateOutcome.NotOurs, _ledger.Donate(Giga, _disk.At("a")), $"{_other}", _disk.At("a"));
     }
 
     [Fact]
-    public void Donate_OwnFolderThatTheStoreForgot_IsTakenUpUnderItsOldId()
+    public void Donate_OwnFolderMissingFromStore_KeepsItsId()
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
         File.WriteAllBytes(_disk.At("a", "models", "weights"), new byte[100_000]);
         Assert.True(_store.Donations.Delete(donation.Id));
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
 
-        var again = Donate(10 * Giga, _disk.At("a"));
+        var recovered = Donate(10 * Giga, _disk.At("a"));
 
-        Assert.Equal(donation.Id, again.Id);
+        Assert.Equal(donation.Id, recovered.Id);
         Assert.InRange(_ledger.GetStatus()[0].UsedBytes, 100_000, 200_000);
     }
 
     [Fact]
-    public void Donate_CopyOfADonation_IsRefused()
+    public void Donate_CopyOfADonation_IsRejected()
     {
         Donate(Giga, _disk.At("a"));
         Directory.CreateDirectory(_disk.At("b"));
         File.Copy(_disk.At("a", ".weightswarm-donation"), _disk.At("b", ".weightswarm-donation"));
-        AssertRefused(DonateOutcome.Overlaps, _ledger.Donate(Giga, _disk.At("b")), _disk.At("a"));
+        AssertRejected(DonateOutcome.Overlaps, _ledger.Donate(Giga, _disk.At("b")), _disk.At("a"));
     }
 
     [Fact]
-    public void Donate_FolderWithSomebodysModels_IsRefused()
+    public void Donate_FolderWithForeignModelsFolder_IsRejected()
     {
         Directory.CreateDirectory(_disk.At("mine", "models"));
         File.WriteAllText(_disk.At("mine", "models", "precious"), "x");
-        AssertRefused(DonateOutcome.NotOurs, _ledger.Donate(Giga, _disk.At("mine")), _disk.At("mine", "models"));
+        AssertRejected(DonateOutcome.NotOurs, _ledger.Donate(Giga, _disk.At("mine")), _disk.At("mine", "models"));
         Assert.Equal(["precious"], Directory.GetFileSystemEntries(_disk.At("mine", "models")).Select(Path.GetFileName));
         Assert.False(File.Exists(_disk.At("mine", ".weightswarm-donation")));
     }
@@ -229,29 +229,29 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void Donate_BadPaths_AreRefused()
+    public void Donate_BadPaths_AreRejected()
     {
-        AssertRefused(DonateOutcome.BadPath, _ledger.Donate(Giga, "relative/folder"), "relative/folder");
+        AssertRejected(DonateOutcome.BadPath, _ledger.Donate(Giga, "relative/folder"), "relative/folder");
         File.WriteAllText(_disk.At("file"), "");
-        AssertRefused(DonateOutcome.BadPath, _ledger.Donate(Giga, _disk.At("file")), _disk.At("file"));
-        AssertRefused(DonateOutcome.BadPath, _ledger.Donate(Giga, _disk.At("file", "below")), _disk.At("file"));
+        AssertRejected(DonateOutcome.BadPath, _ledger.Donate(Giga, _disk.At("file")), _disk.At("file"));
+        AssertRejected(DonateOutcome.BadPath, _ledger.Donate(Giga, _disk.At("file", "below")), _disk.At("file"));
         Assert.Throws<ArgumentOutOfRangeException>(() => _ledger.Donate(-1, _disk.At("a")));
     }
 
     [Fact]
-    public void Donate_ReadOnlyVolume_IsRefusedWithTheReason()
+    public void Donate_ReadOnlyVolume_IsRejectedWithReason()
     {
         _volumes.Change(1, v => v with { NotWritableReason = "Read-only file system" });
-        AssertRefused(DonateOutcome.NotWritable, _ledger.Donate(Giga, _disk.At("a")), "Read-only file system");
+        AssertRejected(DonateOutcome.NotWritable, _ledger.Donate(Giga, _disk.At("a")), "Read-only file system");
     }
 
     [Fact]
-    public void Donate_Zero_StartsTheReturnAndAQuotaEndsIt()
+    public void Donate_Zero_StartsReturn_AndNewQuotaCancelsIt()
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
         var result = _ledger.Donate(0, _disk.At("a"));
         Assert.Equal(DonateOutcome.ReturnStarted, result.Outcome);
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
         Assert.Equal(DonationState.Returning, _ledger.GetStatus(donation.Id)!.State);
         Assert.Equal(0, _ledger.GetStatus().Max(status => status.AvailableBytes));
         Assert.Equal(0, _ledger.DonatedBytes);
@@ -259,11 +259,11 @@ public sealed class DonationLedgerTests : IDisposable
 
         Assert.Equal(donation, Donate(10 * Giga, _disk.At("a")));
         Assert.Equal(DonationState.Present, _ledger.GetStatus(donation.Id)!.State);
-        AssertRefused(DonateOutcome.NotFound, _ledger.Donate(0, _disk.At("b")), _disk.At("b"));
+        AssertRejected(DonateOutcome.NotFound, _ledger.Donate(0, _disk.At("b")), _disk.At("b"));
     }
 
     [Fact]
-    public void Forget_GivenBackDonation_LeavesTheOwnersFolderClean()
+    public void Forget_ReturnedDonation_LeavesOnlyOwnersFiles()
     {
         var donation = Donate(Giga, _disk.At("a"));
         File.WriteAllText(_disk.At("a", "photo"), "x");
@@ -275,7 +275,7 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void RaiseGeneration_OfAnOldCopyOfTheStore_SaysSoOnce()
+    public void IncrementGeneration_StaleStore_IsReportedOnce()
     {
         var id = Donate(Giga, Path.Combine(_disk.Root, "given")).Id;
         Assert.False(_ledger.IncrementGeneration(id));
@@ -287,7 +287,7 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void Forget_WhileAModelLiesInIt_DoesNothing()
+    public void Forget_WhileItHoldsAModel_DoesNothing()
     {
         var donation = Donate(Giga, _disk.At("a"));
         var model = new LocalModelKey(Hash256.Compute("m"u8), _disk.At("a", "models", "m"));

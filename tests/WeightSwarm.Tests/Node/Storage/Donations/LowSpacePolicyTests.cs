@@ -19,48 +19,48 @@ public sealed class LowSpacePolicyTests : IDisposable
     private readonly TempFolder _folder = new();
     private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(Start));
     private readonly NodeStore _store;
-    private LowSpacePolicy _room;
+    private LowSpacePolicy _policy;
 
     public LowSpacePolicyTests()
     {
         _store = NodeStore.Open(_folder.Root, _time);
-        _room = new LowSpacePolicy(_store.Shortages, new Clock(_time));
+        _policy = new LowSpacePolicy(_store.Shortages, new Clock(_time));
     }
 
     [Fact]
-    public void ShortDip_GivesNothingUp()
+    public void BriefShortage_ReleasesNothing()
     {
-        Assert.Null(After(0));
-        Assert.Null(After(59 * Minute));
-        Assert.Null(_room.Apply(_donation, null, Timings.Real));
-        Assert.Null(After(59 * Minute));
+        Assert.Null(AdvanceAndApply(0));
+        Assert.Null(AdvanceAndApply(59 * Minute));
+        Assert.Null(_policy.Apply(_donation, null, Timings.Real));
+        Assert.Null(AdvanceAndApply(59 * Minute));
     }
 
     [Fact]
-    public void Shortage_ThatLasts_GivesUp_AndTheOwnerWinsAfterAWeek()
+    public void LastingShortage_DemandsReleaseWithinAWeek()
     {
-        Assert.Null(After(0));
-        Assert.Equal(Start + Hour + 7 * Day, After(Hour)!.DeadlineUnixMs);
-        Assert.Equal(Start + Hour + 7 * Day, After(3 * Day)!.DeadlineUnixMs);
-        Assert.Null(_room.Apply(_donation, null, Timings.Real));
-        Assert.Null(After(0));
+        Assert.Null(AdvanceAndApply(0));
+        Assert.Equal(Start + Hour + 7 * Day, AdvanceAndApply(Hour)!.DeadlineUnixMs);
+        Assert.Equal(Start + Hour + 7 * Day, AdvanceAndApply(3 * Day)!.DeadlineUnixMs);
+        Assert.Null(_policy.Apply(_donation, null, Timings.Real));
+        Assert.Null(AdvanceAndApply(0));
     }
 
     [Fact]
-    public void TimeInWhichTheDaemonIsOff_DoesNotCount()
+    public void DaemonDowntime_DoesNotCount()
     {
-        After(0);
-        After(2 * Day);
+        AdvanceAndApply(0);
+        AdvanceAndApply(2 * Day);
         _time.Advance(TimeSpan.FromMilliseconds(30 * Day));
-        _room = new LowSpacePolicy(_store.Shortages, new Clock(_time));
-        Assert.Equal(Start + 37 * Day + Hour, After(0)!.DeadlineUnixMs);
+        _policy = new LowSpacePolicy(_store.Shortages, new Clock(_time));
+        Assert.Equal(Start + 37 * Day + Hour, AdvanceAndApply(0)!.DeadlineUnixMs);
     }
 
     [Fact]
-    public void OtherReasons_WaitForNothing()
+    public void OtherReleaseReasons_AreNotDelayed()
     {
-        var drain = Demand(ReleaseReason.Drain);
-        Assert.Same(drain, _room.Apply(_donation, drain, Timings.Real));
+        var drain = CreateDemand(ReleaseReason.Drain);
+        Assert.Same(drain, _policy.Apply(_donation, drain, Timings.Real));
     }
 
     public void Dispose()
@@ -69,12 +69,12 @@ public sealed class LowSpacePolicyTests : IDisposable
         _folder.Dispose();
     }
 
-    private ReleaseDemand? After(long ms)
+    private ReleaseDemand? AdvanceAndApply(long ms)
     {
         _time.Advance(TimeSpan.FromMilliseconds(ms));
-        return _room.Apply(_donation, Demand(ReleaseReason.LowSpace), Timings.Real);
+        return _policy.Apply(_donation, CreateDemand(ReleaseReason.LowSpace), Timings.Real);
     }
 
-    private static ReleaseDemand Demand(ReleaseReason reason) =>
+    private static ReleaseDemand CreateDemand(ReleaseReason reason) =>
         new("/disk", reason, 1, null, ImmutableSortedDictionary<Hash256, SliceSet>.Empty);
 }

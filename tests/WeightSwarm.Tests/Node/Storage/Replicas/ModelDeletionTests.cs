@@ -24,11 +24,11 @@ public sealed class ModelDeletionTests : IAsyncDisposable
     public async Task Delete_RemovesTrashAndPartialSlices_ButNotOtherHardLinks()
     {
         await _rig.HoldAsync(0);
-        _rig.GiveUp(0);
-        Directory.Delete(_rig.FileOf("d"), recursive: true);
-        Assert.True(HardLink.TryCreate(_rig.FileOf("a"), _rig.At("link"), 5 * ScrubbedModel.Piece));
+        _rig.Release(0);
+        Directory.Delete(_rig.GetFilePath("d"), recursive: true);
+        Assert.True(HardLink.TryCreate(_rig.GetFilePath("a"), _rig.At("link"), 5 * ScrubbedModel.Piece));
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
-        await _rig.StepsSoFarAsync();
+        await _rig.GetStepsAsync();
         _rig.AssertOrder("core: dropped", "engine: Remove");
         AssertDeleted();
         Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.At("link")));
@@ -38,9 +38,10 @@ public sealed class ModelDeletionTests : IAsyncDisposable
     public async Task Delete_LeavesFilesThatAreNotTheModels()
     {
         await _rig.HoldAsync(0, 1);
-        await File.WriteAllTextAsync(_rig.FileOf("notes"), "mine");
+        await File.WriteAllTextAsync(_rig.GetFilePath("notes"), "mine");
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
-        Assert.Equal([_rig.FileOf("notes")], Directory.GetFiles(_rig.Key.Folder, "*", SearchOption.AllDirectories));
+        Assert.Equal(
+            [_rig.GetFilePath("notes")], Directory.GetFiles(_rig.Key.Folder, "*", SearchOption.AllDirectories));
     }
 
     [Fact]
@@ -48,11 +49,11 @@ public sealed class ModelDeletionTests : IAsyncDisposable
     {
         await _rig.RecordAsync(0, 1);
         _rig.Store.Models.MarkForDeletion(_rig.Key.Model);
-        File.Delete(_rig.FileOf("a"));
+        File.Delete(_rig.GetFilePath("a"));
         await _rig.ResumeAsync();
         await _rig.TickAsync();
         AssertDeleted();
-        Assert.Empty(await _rig.StepsSoFarAsync());
+        Assert.Empty(await _rig.GetStepsAsync());
     }
 
     [Fact]
@@ -95,9 +96,9 @@ public sealed class ModelDeletionTests : IAsyncDisposable
 
     private async Task WithdrawAndWaitAsync()
     {
-        await _rig.ListAsync(ListingState.WithdrawnByCurator);
+        await _rig.SetListingAsync(ListingState.WithdrawnByCurator);
         await WaitMonthsAsync();
-        await _rig.ListAsync(ListingState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ListingState.WithdrawnByFounder);
         await WaitMonthsAsync();
     }
 

@@ -21,23 +21,23 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     public async Task Fetched_IsFlushedAndRecorded_BeforeItIsAdvertised()
     {
         await _rig.HoldAsync(0);
-        File.Delete(_rig.FileOf("b"));
+        File.Delete(_rig.GetFilePath("b"));
         await _rig.SeedAsync();
         _rig.Queue.Start(_rig.Content.Entry.ModelId, 1);
-        await _rig.SeesAsync("core: verified 1");
+        await _rig.WaitForStepAsync("core: verified 1");
         _rig.AssertOrder("engine: Add", "core: held [0]", "engine: Flush", "core: verified 1");
-        Assert.Equal((true, false), _rig.StateOf(1));
-        Assert.Equal(new FileInfo(_rig.FileOf("b")).Length, _rig.Content.Metainfo.Files[1].Bytes);
+        Assert.Equal((true, false), _rig.GetSliceState(1));
+        Assert.Equal(new FileInfo(_rig.GetFilePath("b")).Length, _rig.Content.Metainfo.Files[1].Bytes);
     }
 
     [Fact]
-    public async Task Spoilt_IsWithdrawn_BeforeTheEngineLetsGo_AndHeldOnceItIsRepaired()
+    public async Task CorruptSlice_IsWithdrawnBeforeEngineRemoval_AndHeldAfterRepair()
     {
         await _rig.HoldAsync(0, 1);
         await _rig.SeedAsync();
-        await using (var file = File.OpenWrite(_rig.FileOf("a"))) file.WriteByte(0x5a);
-        await Find(slice: 0, new BadPiece(0, PieceFault.HashMismatch, "a", "a has other bytes"));
-        await _rig.SeesAsync("core: verified 0");
+        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.WriteByte(0x5a);
+        await ReportFindingAsync(slice: 0, new BadPiece(0, PieceFault.HashMismatch, "a", "a has other bytes"));
+        await _rig.WaitForStepAsync("core: verified 0");
         _rig.AssertOrder("core: lost 0", "engine: Remove", "engine: Add", "engine: Flush", "core: verified 0");
         Assert.Empty(_rig.Store.Scrubs.ListSuspect(_rig.Key));
         Assert.DoesNotContain("core: lost 1", _rig.Steps);
@@ -49,102 +49,102 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     [Theory]
     [InlineData(PieceFault.HashMismatch)]
     [InlineData(PieceFault.Unreadable)]
-    public async Task TwoSlicesInDoubt_NothingIsFetched_UntilBothWereRead(PieceFault ofSecond)
+    public async Task TwoSuspectSlices_NothingIsFetched_UntilBothAreRead(PieceFault secondFault)
     {
         await _rig.HoldAsync(0, 1);
         await _rig.SeedAsync();
         foreach (var name in new[] { "a", "b" })
-            await using (var file = File.OpenWrite(_rig.FileOf(name))) file.WriteByte(0x5a);
-        var second = new BadPiece(5, ofSecond, "b", "b is not right");
+            await using (var file = File.OpenWrite(_rig.GetFilePath(name))) file.WriteByte(0x5a);
+        var second = new BadPiece(5, secondFault, "b", "b is not right");
         await _rig.Queue.ReportFindingAsync(new SliceFinding(_rig.Key, 1, [second], IsComplete: false));
 
-        await Find(slice: 0, new BadPiece(0, PieceFault.HashMismatch, "a", "a has other bytes"));
+        await ReportFindingAsync(slice: 0, new BadPiece(0, PieceFault.HashMismatch, "a", "a has other bytes"));
         Assert.DoesNotContain((byte)1, _rig.Get<ReplicaTable>().Models[_rig.Key.Model].GetPriorities());
-        await Find(slice: 1, second);
+        await ReportFindingAsync(slice: 1, second);
 
         await _rig.TickUntilAsync("core: verified 0");
-        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.FileOf("a")));
+        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.GetFilePath("a")));
     }
 
     [Fact]
-    public async Task OnlySourceSentAWrongPiece_IsAskedAgain()
+    public async Task OnlySource_ThatSentABadPiece_IsRetried()
     {
         await _rig.HoldAsync(1);
         await _rig.SeedAsync();
         var source = Path.Combine(_rig.At("seeder"), _rig.Content.Metainfo.Name);
-        foreach (var path in new[] { Path.Combine(source, "a"), _rig.FileOf("a") })
+        foreach (var path in new[] { Path.Combine(source, "a"), _rig.GetFilePath("a") })
             await using (var file = File.OpenWrite(path)) file.WriteByte(0x5a);
         _rig.Queue.Start(_rig.Content.Entry.ModelId, 0);
-        await _rig.UntilAsync(
+        await _rig.WaitUntilAsync(
             () => _rig.Get<ReplicaTable>().Models[_rig.Content.Entry.ModelId].Bans.MayHaveBans, "a wrong piece");
 
         ScrubbedModel.Write(source);
 
         await _rig.TickUntilAsync("core: verified 0");
-        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.FileOf("a")));
+        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.GetFilePath("a")));
         Assert.DoesNotContain("core: lost 1", _rig.Steps);
     }
 
     /// <summary>A slow scrub finds a bad piece, but `verify` overtakes it and gets the piece repaired.</summary>
     [Fact]
-    public async Task FoundBad_BeforeItWasRepaired_IsNotWithdrawnAgain()
+    public async Task BadFinding_FromBeforeRepair_DoesNotWithdrawAgain()
     {
         await _rig.HoldAsync(0, 1);
         await _rig.SeedAsync();
-        await using (var file = File.OpenWrite(_rig.FileOf("a"))) file.WriteByte(0x5a);
+        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.WriteByte(0x5a);
         var slow = SliceVerifier.Resume(_rig.Get<IHeldModels>().List()[0], slice: 0, cursor: null, new DiskReader(), 0);
-        await Find(slice: 0, slow.VerifyNextPiece().Bad!);
-        await _rig.SeesAsync("core: verified 0");
+        await ReportFindingAsync(slice: 0, slow.VerifyNextPiece().Bad!);
+        await _rig.WaitForStepAsync("core: verified 0");
         while (!slow.IsDone) slow.VerifyNextPiece();
         await _rig.Queue.ReportFindingAsync(slow.Finding);
-        Assert.Single(await _rig.StepsSoFarAsync(), "core: lost 0");
+        Assert.Single(await _rig.GetStepsAsync(), "core: lost 0");
         Assert.Equal(1, _rig.Store.Scrubs.GetFaultsSince(0).Sum(fault => fault.BadPieces));
     }
 
     /// <summary>A scrub reads a slice that has since been repaired, or was never bad.</summary>
     [Fact]
-    public async Task FoundRight_WhileItIsHeld_ChangesNothing()
+    public async Task CleanFinding_ForHeldSlice_ChangesNothing()
     {
         await _rig.HoldAsync(0, 1);
-        var before = await _rig.StepsSoFarAsync();
-        await Find(slice: 0);
-        Assert.Equal((true, false), _rig.StateOf(0));
-        Assert.Equal(before, await _rig.StepsSoFarAsync());
+        var before = await _rig.GetStepsAsync();
+        await ReportFindingAsync(slice: 0);
+        Assert.Equal((true, false), _rig.GetSliceState(0));
+        Assert.Equal(before, await _rig.GetStepsAsync());
     }
 
     [Fact]
-    public async Task GivenUp_IsTakenBack_WithoutAFetch()
+    public async Task ReleasedSlice_IsRestoredWithoutFetching()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.GiveUp(1);
-        await _rig.UntilAsync(() => _rig.StateOf(1) == (false, true), "slice 1 in the trash");
+        _rig.Release(1);
+        await _rig.WaitUntilAsync(() => _rig.GetSliceState(1) == (false, true), "slice 1 in the trash");
         _rig.Queue.Start(_rig.Content.Entry.ModelId, 1);
-        await _rig.SeesAsync("core: verified 1");
-        Assert.Equal((true, false), _rig.StateOf(1));
+        await _rig.WaitForStepAsync("core: verified 1");
+        Assert.Equal((true, false), _rig.GetSliceState(1));
         Assert.DoesNotContain("engine: Flush", _rig.Steps);
     }
 
     [Fact]
-    public async Task Drained_ComesBackWhenTheDrainEnds_AndNothingElseDoes()
+    public async Task EndDrain_RestoresOnlyDrainedSlices()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.GiveUp(0, ReleaseReason.Drain);
-        _rig.GiveUp(1);
-        await _rig.UntilAsync(() => _rig.StateOf(1) == (false, true), "slice 1 in the trash");
+        _rig.Release(0, ReleaseReason.Drain);
+        _rig.Release(1);
+        await _rig.WaitUntilAsync(() => _rig.GetSliceState(1) == (false, true), "slice 1 in the trash");
         Assert.Equal(1, await _rig.Queue.EndDrainAsync());
-        Assert.Equal([(true, false), (false, true)], [_rig.StateOf(0), _rig.StateOf(1)]);
-        await _rig.SeesAsync("core: verified 0");
+        Assert.Equal([(true, false), (false, true)], [_rig.GetSliceState(0), _rig.GetSliceState(1)]);
+        await _rig.WaitForStepAsync("core: verified 0");
         Assert.Equal(0, await _rig.Queue.EndDrainAsync());
     }
 
     [Fact]
-    public async Task Drained_OfAModelThatIsSharedNoMore_StaysInTheTrash()
+    public async Task EndDrain_LeavesUnsharedModelInTrash()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.GiveUp(0, ReleaseReason.Drain);
+        _rig.Release(0, ReleaseReason.Drain);
         _rig.Store.Unshared.Add(_rig.Content.Entry.ModelId, rule: 1);
         Assert.Equal(0, await _rig.Queue.EndDrainAsync());
-        Assert.Equal((false, true), _rig.StateOf(0));
+        Assert.Equal((false, true), _rig.GetSliceState(0));
     }
 
     /// <summary>
@@ -152,7 +152,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     /// lists as released may have been restored and be the last copy.
     /// </summary>
     [Fact]
-    public async Task Resumed_FromAStoreThatIsOlderThanTheFolder_IsReadBeforeItIsVouchedForOrDeleted()
+    public async Task Resume_FromStaleStore_VerifiesBeforeAdvertisingOrDeleting()
     {
         await _rig.RecordAsync(0, 1);
         Assert.True(_rig.Store.Trash.Put(_rig.Key, 1, ReleaseReason.Trim, copiesLeft: 5, unproven: false));
@@ -161,32 +161,32 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         await _rig.ResumeAsync();
         Assert.Equal([0, 1], _rig.Store.Scrubs.ListSuspect(_rig.Key));
         Assert.Empty(_rig.Store.Trash.List());
-        Assert.Equal([(false, false), (false, false)], [_rig.StateOf(0), _rig.StateOf(1)]);
-        await _rig.SeesAsync("core: held []");
+        Assert.Equal([(false, false), (false, false)], [_rig.GetSliceState(0), _rig.GetSliceState(1)]);
+        await _rig.WaitForStepAsync("core: held []");
     }
 
     [Fact]
-    public async Task Moved_AndAddedFromItsNewPlace_LeavesNoWarning()
+    public async Task MovedModel_AddedFromNewLocation_LeavesNoWarning()
     {
-        var (old, now) = (_rig.At("old"), _rig.At("now"));
+        var (old, moved) = (_rig.At("old"), _rig.At("now"));
         ScrubbedModel.Write(old);
         await _rig.AddAsync(old);
-        Directory.Move(old, now);
+        Directory.Move(old, moved);
         _rig.Queue.Post(new FetchQueue.CheckInPlace(new LocalModelKey(_rig.Content.Entry.ModelId, old)));
         var warnings = _rig.Get<ReplicaWarnings>();
-        await _rig.UntilAsync(() => warnings.All.Count == 1, "a warning about the old location");
-        await _rig.AddAsync(now);
+        await _rig.WaitUntilAsync(() => warnings.All.Count == 1, "a warning about the old location");
+        await _rig.AddAsync(moved);
         Assert.Empty(warnings.All);
-        Assert.Equal([now], _rig.Store.Models.List().Select(local => local.Key.Folder));
-        await _rig.SeesAsync("core: held [0 1]", times: 2);
+        Assert.Equal([moved], _rig.Store.Models.List().Select(local => local.Key.Folder));
+        await _rig.WaitForStepAsync("core: held [0 1]", times: 2);
     }
 
-    private Task Find(int slice, params BadPiece[] bad) =>
+    private Task ReportFindingAsync(int slice, params BadPiece[] bad) =>
         _rig.Get<IHeldModels>().ReportFindingAsync(new SliceFinding(_rig.Key, slice, [.. bad], IsComplete: true));
 }
 
 /// <summary>When a donation is full of released slices, the trash is emptied to make space for new fetches.</summary>
-public sealed class ReplicaRoomTests : IAsyncDisposable
+public sealed class ReplicaSpaceTests : IAsyncDisposable
 {
     // Enough for the model's files plus half a slice.
     private readonly ReplicaRig _rig = new(quota: 300_000);
@@ -194,42 +194,42 @@ public sealed class ReplicaRoomTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
-    public async Task Trash_IsToldGone_BeforeTheEngineLetsGo_BeforeItsBytesGo()
+    public async Task EmptyingTrash_NotifiesCore_ThenRemovesTorrent_ThenDeletesFiles()
     {
         await _rig.HoldAsync(1);
-        var (file, there) = (_rig.FileOf("b"), new List<bool>());
-        _rig.Called = call =>
+        var (file, fileExisted) = (_rig.GetFilePath("b"), new List<bool>());
+        _rig.OnEngineCall = call =>
         {
-            if (call == "Remove") there.Add(File.Exists(file));
+            if (call == "Remove") fileExisted.Add(File.Exists(file));
         };
-        _rig.GiveUp(1);
+        _rig.Release(1);
         _rig.Queue.Start(_rig.Content.Entry.ModelId, 0);
         // Nothing of the model remains, so the fetch starts from scratch and fails: the model is not in this catalogue.
-        await _rig.SeesAsync("core: failed 0");
+        await _rig.WaitForStepAsync("core: failed 0");
         _rig.AssertOrder("core: held [1]", "core: trash []", "engine: Remove", "core: failed 0");
         // Remove is called a second time when the folder is deleted.
-        Assert.True(there[0]);
+        Assert.True(fileExisted[0]);
         Assert.False(File.Exists(file));
         Assert.DoesNotContain("the daemon stops", _rig.Steps);
     }
 
     /// <summary>Otherwise later fetches would exceed the quota.</summary>
     [Fact]
-    public async Task WhatAnEndedFetchLeaves_IsCounted()
+    public async Task LeftoversOfCancelledFetch_CountAsUsed()
     {
-        const int Left = 100_000;
+        const int LeftoverBytes = 100_000;
         await using var rig = new ReplicaRig();
-        DonationStatus Donation() => rig.Get<DonationLedger>().GetStatus(rig.Donation.Id)!;
+        DonationStatus GetStatus() => rig.Get<DonationLedger>().GetStatus(rig.Donation.Id)!;
         await rig.RecordAsync(1);
-        using (var file = File.OpenWrite(rig.FileOf("a"))) file.WriteByte(0);
+        using (var file = File.OpenWrite(rig.GetFilePath("a"))) file.WriteByte(0);
         await rig.ResumeAsync();
-        var before = Donation();
+        var before = GetStatus();
         rig.Queue.Start(rig.Content.Entry.ModelId, 0);
-        await rig.UntilAsync(() => Donation().ReservedBytes > 0, "a reservation for the slice");
-        File.WriteAllBytes(Path.Combine(rig.Key.Folder, ".n.parts"), new byte[Left]);
+        await rig.WaitUntilAsync(() => GetStatus().ReservedBytes > 0, "a reservation for the slice");
+        File.WriteAllBytes(Path.Combine(rig.Key.Folder, ".n.parts"), new byte[LeftoverBytes]);
         rig.Queue.Stop(rig.Content.Entry.ModelId, 0);
         rig.Queue.Post(new FetchQueue.Refresh());
-        await rig.UntilAsync(() => Donation().ReservedBytes == 0, "the reservation to be released");
-        Assert.InRange(Donation().UsedBytes - before.UsedBytes, Left, 2 * Left);
+        await rig.WaitUntilAsync(() => GetStatus().ReservedBytes == 0, "the reservation to be released");
+        Assert.InRange(GetStatus().UsedBytes - before.UsedBytes, LeftoverBytes, 2 * LeftoverBytes);
     }
 }

@@ -20,30 +20,30 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     public async Task StoredEntry_LoadsTheModel_AndOnlyAListingSharesIt()
     {
         await _rig.RecordAsync(0, 1);
-        await _rig.ListAsync(ListingState.Local);
+        await _rig.SetListingAsync(ListingState.Local);
         Assert.Empty(_rig.Get<IHeldModels>().List());
 
         _rig.Store.Entries.Save(_rig.Content.Entry);
         await _rig.TickAsync();
         Assert.Equal(2, Assert.Single(_rig.Get<IHeldModels>().List()).Held.Count);
-        Assert.All(await _rig.StepsSoFarAsync(), step => Assert.Equal("core: dropped", step));
-        Assert.Equal((false, false), _rig.StateOf(0));
+        Assert.All(await _rig.GetStepsAsync(), step => Assert.Equal("core: dropped", step));
+        Assert.Equal((false, false), _rig.GetSliceState(0));
 
-        await _rig.ListAsync(ListingState.Proposed);
-        await _rig.SeesAsync("core: held [0 1]");
-        Assert.Equal((true, false), _rig.StateOf(0));
+        await _rig.SetListingAsync(ListingState.Proposed);
+        await _rig.WaitForStepAsync("core: held [0 1]");
+        Assert.Equal((true, false), _rig.GetSliceState(0));
     }
 
     [Fact]
-    public async Task Withdrawal_StopsSeeding_OnlyIfItIsTheFounders()
+    public async Task Withdrawal_StopsSeeding_OnlyIfByFounder()
     {
         await _rig.HoldAsync(0, 1);
-        await _rig.ListAsync(ListingState.WithdrawnByCurator);
-        Assert.DoesNotContain("engine: Remove", await _rig.StepsSoFarAsync());
+        await _rig.SetListingAsync(ListingState.WithdrawnByCurator);
+        Assert.DoesNotContain("engine: Remove", await _rig.GetStepsAsync());
 
-        await _rig.ListAsync(ListingState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ListingState.WithdrawnByFounder);
         await _rig.TickAsync();
-        await _rig.StepsSoFarAsync();
+        await _rig.GetStepsAsync();
         _rig.AssertOrder("core: dropped", "engine: Remove");
         Assert.Equal(("", "", 2), (_rig.Loaded.Key, _rig.Loaded.V1Key, _rig.Loaded.Held.Count));
     }
@@ -59,14 +59,14 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
             MetainfoHash = Hash256.Compute(torrent),
             MetainfoBytes = torrent.Length,
         };
-        await _rig.ListAsync(ListingState.Catalogued, entry);
+        await _rig.SetListingAsync(ListingState.Catalogued, entry);
         var stored = _rig.Store.Entries.Get(entry.ModelId)!;
         Assert.Equal(("other/name", _rig.Content.Entry.MetainfoHash), (stored.Model, stored.MetainfoHash));
 
         _rig.Store.Content.Put(torrent);
         await _rig.TickAsync();
         Assert.Equal(entry.MetainfoHash, _rig.Store.Entries.Get(entry.ModelId)!.MetainfoHash);
-        Assert.DoesNotContain("core: dropped", await _rig.StepsSoFarAsync());
+        Assert.DoesNotContain("core: dropped", await _rig.GetStepsAsync());
     }
 
     [Theory]
@@ -76,18 +76,18 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     public async Task OtherSliceSize_HoldsOnlyCoveredSlices_AndLosesNothing(int piecesPerSlice, string held)
     {
         await _rig.RecordAsync(1);
-        await using (var file = File.OpenWrite(_rig.FileOf("a"))) file.Write(new byte[4 * ScrubbedModel.Piece]);
+        await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.Write(new byte[4 * ScrubbedModel.Piece]);
         await _rig.ResumeAsync();
 
-        await _rig.ListAsync(ListingState.Catalogued, Reslice(piecesPerSlice));
-        await _rig.UntilAsync(() => !_rig.Loaded.IsScanningForStrays, "the scan");
-        await _rig.StepsSoFarAsync();
+        await _rig.SetListingAsync(ListingState.Catalogued, Reslice(piecesPerSlice));
+        await _rig.WaitUntilAsync(() => !_rig.Loaded.IsScanningForStrays, "the scan");
+        await _rig.GetStepsAsync();
         _rig.AssertOrder("core: held [1]", "core: dropped", $"core: held [{held}]");
         // Unsharing immediately deletes a folder that has no slices; a new entry must not make this one appear empty.
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: false);
 
-        await _rig.ListAsync(ListingState.Catalogued);
-        await _rig.UntilAsync(() => _rig.StateOf(1).Held, "the original slice");
+        await _rig.SetListingAsync(ListingState.Catalogued);
+        await _rig.WaitUntilAsync(() => _rig.GetSliceState(1).Held, "the original slice");
         Assert.Equal([1], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
     }
 
@@ -106,8 +106,8 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         Directory.CreateDirectory(_rig.Key.Folder);
         DiskFiles.PinCut(_rig.Key.Folder, 4);
         DiskFiles.PinCut(_rig.Key.Folder, 2);
-        var files = DiskFiles.Open(_rig.Content with { Entry = Reslice(1) }, areCut: true, _rig.Key.Folder);
-        Assert.Equal<DiskFile>(DiskFiles.Create(_rig.Content, areCut: true).All, files.All);
+        var files = DiskFiles.Open(_rig.Content with { Entry = Reslice(1) }, perSlice: true, _rig.Key.Folder);
+        Assert.Equal<DiskFile>(DiskFiles.Create(_rig.Content, perSlice: true).All, files.All);
     }
 
     [Fact]
@@ -116,34 +116,34 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         await _rig.HoldAsync(0, 1);
         await Assert.ThrowsAsync<TimeoutException>(() => _rig.Queue.ReplaceNetworkAsync(() =>
         {
-            _rig.GiveUp(0);
+            _rig.Release(0);
             throw new TimeoutException();
         }));
         await _rig.TickAsync();
-        await _rig.SeesAsync("core: held [0 1]", times: 2);
-        Assert.Equal((true, false), _rig.StateOf(0));
+        await _rig.WaitForStepAsync("core: held [0 1]", times: 2);
+        Assert.Equal((true, false), _rig.GetSliceState(0));
     }
 
     [Fact]
     public async Task InterruptedScan_ResumesWithoutANetwork_AndAdoptsOnlyIntactSlices()
     {
         await _rig.RecordAsync();
-        File.Delete(_rig.FileOf("b"));
+        File.Delete(_rig.GetFilePath("b"));
         _rig.Store.Models.Marks.Set(_rig.Key, FolderMark.Scan);
         _rig.Store.Entries.Save(_rig.Content.Entry);
-        await _rig.ListAsync(ListingState.Local);
-        await _rig.UntilAsync(() => !_rig.Loaded.Held.IsEmpty, "the scan");
+        await _rig.SetListingAsync(ListingState.Local);
+        await _rig.WaitUntilAsync(() => !_rig.Loaded.Held.IsEmpty, "the scan");
         await _rig.TickAsync();
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
         Assert.Empty(_rig.Store.Models.Marks.List(FolderMark.Scan));
-        Assert.DoesNotContain("core: verified 0", await _rig.StepsSoFarAsync());
+        Assert.DoesNotContain("core: verified 0", await _rig.GetStepsAsync());
     }
 
     [Fact]
     public async Task SlicesOnASecondDisk_AreImported_OnceThereIsSpace()
     {
         await _rig.HoldAsync(0);
-        File.Delete(_rig.FileOf("b"));
+        File.Delete(_rig.GetFilePath("b"));
         var ledger = _rig.Get<DonationLedger>();
         var second = ledger.Donate(10_000_000, _rig.At("second")).Donation!;
         var key = _rig.Key with { Folder = DonationFolder.GetModelFolder(second.Path, _rig.Key.Model) };
@@ -153,8 +153,8 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
             var local = new LocalModel(key, second.Id, SliceSet.Empty, []);
             _rig.Queue.Post(new FetchQueue.Rebuild(local, _rig.Content.Entry));
             await _rig.TickAsync();
-            await _rig.UntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count > 0, "the warning");
-            Assert.False(File.Exists(_rig.FileOf("b")));
+            await _rig.WaitUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count > 0, "the warning");
+            Assert.False(File.Exists(_rig.GetFilePath("b")));
         }
         await _rig.TickUntilAsync("core: verified 1");
         _rig.AssertIntact();

@@ -47,17 +47,18 @@ internal sealed class ReplicaRig : IAsyncDisposable
     {
         (_engine, _seeder) = (new SimulatedTorrentEngine(_swarm), new SimulatedTorrentEngine(_swarm));
         var options = new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback };
-        _services = new ServiceCollection().AddLogging().AddSingleton<IHostApplicationLifetime>(new Lifetime(_steps))
+        _services = new ServiceCollection().AddLogging()
+            .AddSingleton<IHostApplicationLifetime>(new RecordingLifetime(_steps))
             .AddPlatform(options).AddState(NodeSettings.Read(SettingInput.Empty)).AddNetworking(options).AddStorage()
             .AddCatalogue().AddImport().AddExport().AddHosting().AddBackgroundServices(options)
             .AddSingleton<TimeProvider>(new JumpingTime(1_800_000_000_000))
             .AddSingleton<IVolumes>(new FakeVolumes())
-            .AddSingleton<IEngineFactory>(new Engines(this))
+            .AddSingleton<IEngineFactory>(new RecordingEngineFactory(this))
             .AddSingleton(provider => new Listings(provider.GetRequiredService<SwarmInbox>(), (_, _) => Listing))
             .BuildServiceProvider();
         _ = ServeAsync(Get<SwarmInbox>());
         Donation = Get<DonationLedger>().Donate(quota, _folder.At("donation")).Donation!;
-        var content = ScrubbedModel.At(_folder.Root).Content;
+        var content = ScrubbedModel.CreateHeld(_folder.Root).Content;
         var torrent = content.Metainfo.ToEngineBytes();
         Store.Content.Put(content.Manifest.ToBytes().Span);
         Content = content with
@@ -92,16 +93,16 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public IReadOnlyList<string> Steps => [.. _steps];
 
     /// <summary>Returns the steps, including those still queued for the core.</summary>
-    public async Task<IReadOnlyList<string>> StepsSoFarAsync() =>
+    public async Task<IReadOnlyList<string>> GetStepsAsync() =>
         await Get<SwarmInbox>().QueryAsync(_ => Steps, _stop.Token);
 
     /// <summary>Invoked before each recorded engine call.</summary>
-    public Action<string> Called { get; set; } = _ => { };
+    public Action<string> OnEngineCall { get; set; } = _ => { };
 
     public T Get<T>() where T : notnull => _services.GetRequiredService<T>();
 
     /// <summary>Returns the path of one of the model's files in the donation.</summary>
-    public string FileOf(string path) => Path.Combine(Key.Folder, Content.Metainfo.Name, path);
+    public string GetFilePath(string path) => Path.Combine(Key.Folder, Content.Metainfo.Name, path);
 
     /// <summary>Returns a path in the test's temporary folder.</summary>
     public string At(string name) => _folder.At(name);
@@ -147,21 +148,22 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Releases a slice, as the planner does when enough other nodes hold it.</summary>
-    public void GiveUp(int slice, ReleaseReason reason = ReleaseReason.Trim) => Queue.MoveToTrash(
+    public void Release(int slice, ReleaseReason reason = ReleaseReason.Trim) => Queue.MoveToTrash(
         new CoreOutput.MoveToTrash(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
 
     /// <summary>Returns a slice's state as seen by the rest of the daemon.</summary>
-    public (bool Held, bool Trash) StateOf(int slice) =>
+    public (bool Held, bool Trash) GetSliceState(int slice) =>
         Get<ReplicaTable>().GetSliceState(Content.Entry.ModelId, slice);
 
     /// <summary>Waits until a step has occurred at least <paramref name="times"/> times.</summary>
-    public Task SeesAsync(string step, int times = 1) => UntilAsync(() => _steps.Count(s => s == step) >= times, step);
+    public Task WaitForStepAsync(string step, int times = 1) =>
+        WaitUntilAsync(() => _steps.Count(s => s == step) >= times, step);
 
     /// <summary>Advances time one second at a time until a step occurs.</summary>
-    public Task TickUntilAsync(string step) => UntilAsync(
+    public Task TickUntilAsync(string step) => WaitUntilAsync(
         () =>
         {
-            ((JumpingTime)Get<TimeProvider>()).Take(1_000);
+            ((JumpingTime)Get<TimeProvider>()).Advance(1_000);
             Queue.Post(new FetchQueue.Refresh());
             return _steps.Contains(step);
         },
@@ -170,13 +172,13 @@ internal sealed class ReplicaRig : IAsyncDisposable
     /// <summary>Runs the periodic update once, and waits for it.</summary>
     public Task TickAsync(long afterMs = 1_000)
     {
-        ((JumpingTime)Get<TimeProvider>()).Take(afterMs);
+        ((JumpingTime)Get<TimeProvider>()).Advance(afterMs);
         Queue.Post(new FetchQueue.Refresh());
         return Queue.ReconcileAsync();
     }
 
     /// <summary>Changes the model's listing and waits until the replica loop has applied it.</summary>
-    public Task ListAsync(ListingState state, Entry? entry = null)
+    public Task SetListingAsync(ListingState state, Entry? entry = null)
     {
         Listing = new Listing(state, state == ListingState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
         return ResumeAsync();
@@ -184,9 +186,9 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     /// <summary>Asserts that the donation has every byte of the model.</summary>
     public void AssertIntact() =>
-        Assert.All(ScrubbedModel.Files, file => Assert.Equal(file.Content, File.ReadAllBytes(FileOf(file.Path))));
+        Assert.All(ScrubbedModel.Files, file => Assert.Equal(file.Content, File.ReadAllBytes(GetFilePath(file.Path))));
 
-    public Task UntilAsync(Func<bool> condition, string what) =>
+    public Task WaitUntilAsync(Func<bool> condition, string what) =>
         Eventually.True(condition, _timeout, () => $"no '{what}' in\n{string.Join('\n', _steps)}");
 
     /// <summary>Asserts that the steps occurred in this order, ignoring any others.</summary>
@@ -220,13 +222,13 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private async Task ServeAsync(SwarmInbox inbox)
     {
         await foreach (var work in inbox.Reader.ReadAllAsync(_stop.Token))
-            if (work is SwarmInbox.Query question) question.Run(null);
+            if (work is SwarmInbox.Query query) query.Run(null);
             else if (work is SwarmInbox.Input { Value: var input } && Describe(input) is { } step) _steps.Enqueue(step);
     }
 
     private string? Describe(CoreInput input) => input switch
     {
-        CoreInput.SliceVerified i => $"core: verified {i.Slice}{Recorded(i.Slice)}",
+        CoreInput.SliceVerified i => $"core: verified {i.Slice}{FormatUnrecordedSuffix(i.Slice)}",
         CoreInput.SliceLost i => $"core: lost {i.Slice}",
         CoreInput.ModelDropped => "core: dropped",
         CoreInput.FetchFailed i => $"core: failed {i.Slice}",
@@ -235,31 +237,31 @@ internal sealed class ReplicaRig : IAsyncDisposable
         _ => null,
     };
 
-    private string Recorded(int slice) =>
+    private string FormatUnrecordedSuffix(int slice) =>
         Store.Models.Find(Key)?.Verified.Contains(slice) == true ? "" : " without a record of it";
 
-    private sealed class Engines(ReplicaRig rig) : IEngineFactory
+    private sealed class RecordingEngineFactory(ReplicaRig rig) : IEngineFactory
     {
         public ITorrentEngine Create(TorrentEngineOptions options)
         {
             var engine = DispatchProxy.Create<ITorrentEngine, EngineRecorder>();
-            ((EngineRecorder)engine).Begin(rig._engine, call =>
+            ((EngineRecorder)engine).Attach(rig._engine, call =>
             {
-                rig.Called(call);
+                rig.OnEngineCall(call);
                 // Go through the core's inbox, so that this step is ordered relative to the core's inputs.
-                _ = rig.Get<SwarmInbox>().QueryAsync(_ => Note($"engine: {call}"), rig._stop.Token);
+                _ = rig.Get<SwarmInbox>().QueryAsync(_ => RecordStep($"engine: {call}"), rig._stop.Token);
             });
             return engine;
         }
 
-        private bool Note(string step)
+        private bool RecordStep(string step)
         {
             rig._steps.Enqueue(step);
             return true;
         }
     }
 
-    private sealed class Lifetime(ConcurrentQueue<string> steps) : IHostApplicationLifetime
+    private sealed class RecordingLifetime(ConcurrentQueue<string> steps) : IHostApplicationLifetime
     {
         public CancellationToken ApplicationStarted => default;
         public CancellationToken ApplicationStopping => default;
@@ -273,15 +275,15 @@ internal sealed class ReplicaRig : IAsyncDisposable
 public class EngineRecorder : DispatchProxy
 {
     private ITorrentEngine? _engine;
-    private Action<string>? _tell;
+    private Action<string>? _onCall;
 
-    internal void Begin(ITorrentEngine engine, Action<string> tell) => (_engine, _tell) = (engine, tell);
+    internal void Attach(ITorrentEngine engine, Action<string> onCall) => (_engine, _onCall) = (engine, onCall);
 
     /// <inheritdoc/>
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
         if (targetMethod!.Name is "AddAsync" or "RemoveAsync" or "FlushAsync")
-            _tell!(targetMethod.Name.Replace("Async", "", StringComparison.Ordinal));
+            _onCall!(targetMethod.Name.Replace("Async", "", StringComparison.Ordinal));
         return targetMethod.Invoke(_engine, BindingFlags.DoNotWrapExceptions, null, args, null);
     }
 }

@@ -21,7 +21,7 @@ public sealed class DiskHealthMonitorTests : IDisposable
     private readonly FakeVolumes _volumes = new();
     private readonly NodeStore _store;
     private readonly DonationLedger _ledger;
-    private readonly DiskHealthMonitor _watch;
+    private readonly DiskHealthMonitor _monitor;
     private readonly HeldModel _model;
 
     public DiskHealthMonitorTests()
@@ -29,13 +29,13 @@ public sealed class DiskHealthMonitorTests : IDisposable
         _store = NodeStore.Open(_folder.Root, _time);
         _volumes.Add(_disk.Root, device: 1, total: 100 * Giga, free: 50 * Giga);
         _volumes.Add(_other.Root, device: 2, total: 100 * Giga, free: 50 * Giga);
-        _ledger = NewLedger();
-        _watch = new DiskHealthMonitor(
+        _ledger = CreateLedger();
+        _monitor = new DiskHealthMonitor(
             _store.Scrubs, _ledger, new Clock(_time), NullLogger<DiskHealthMonitor>.Instance);
         var donation = Donate(_disk.At("a"));
         Donate(_disk.At("b"));
         Donate(_other.At("c"));
-        _model = ScrubbedModel.At(Path.Combine(donation.Path, "models", "m", "n"), donation.Id);
+        _model = ScrubbedModel.CreateHeld(Path.Combine(donation.Path, "models", "m", "n"), donation.Id);
     }
 
     public void Dispose()
@@ -47,16 +47,16 @@ public sealed class DiskHealthMonitorTests : IDisposable
     }
 
     [Fact]
-    public void ThreeBadPieces_WithinADay_DrainEveryDonationOfTheVolume_AndOfNoOther()
+    public void ThreeBadPieces_WithinADay_DrainOnlyThatVolumesDonations()
     {
-        Assert.False(Found(PieceFault.HashMismatch, 0));
+        Assert.False(RecordBadPieces(PieceFault.HashMismatch, 0));
         _time.UnixMs += Day / 3;
-        Assert.False(Found(PieceFault.HashMismatch, 1));
+        Assert.False(RecordBadPieces(PieceFault.HashMismatch, 1));
         _time.UnixMs += Day / 3;
-        Assert.Equal("present present present", States(_ledger));
-        Assert.True(Found(PieceFault.HashMismatch, 5));
-        Assert.Equal("draining draining present", States(_ledger));
-        Assert.Equal("draining draining present", States(NewLedger()));
+        Assert.Equal("present present present", FormatStates(_ledger));
+        Assert.True(RecordBadPieces(PieceFault.HashMismatch, 5));
+        Assert.Equal("draining draining present", FormatStates(_ledger));
+        Assert.Equal("draining draining present", FormatStates(CreateLedger()));
         Assert.Contains("3 bad pieces within a day", _ledger.GetStatus()[1].Reason, StringComparison.Ordinal);
     }
 
@@ -65,81 +65,81 @@ public sealed class DiskHealthMonitorTests : IDisposable
     {
         for (var piece = 0; piece < 3; piece++)
         {
-            Assert.False(Found(PieceFault.HashMismatch, piece));
+            Assert.False(RecordBadPieces(PieceFault.HashMismatch, piece));
             _time.UnixMs += Day * 2 / 3;
         }
-        Assert.Equal("present present present", States(_ledger));
+        Assert.Equal("present present present", FormatStates(_ledger));
     }
 
     [Fact]
-    public void AReadThatTheDiskRefuses_DrainsAtOnce()
+    public void ReadError_DrainsImmediately()
     {
-        Assert.True(Found(PieceFault.Unreadable, 3));
-        Assert.Equal("draining draining present", States(_ledger));
+        Assert.True(RecordBadPieces(PieceFault.Unreadable, 3));
+        Assert.Equal("draining draining present", FormatStates(_ledger));
         Assert.Contains("cannot be read", _ledger.GetStatus()[0].Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.Choose(Giga / 2, [_model.Donation!.Value]) is { } d && d.Path == _disk.At("a") ? d : null);
         Assert.Null(_ledger.TryReserve(_model.Donation!.Value, 1));
     }
 
     [Fact]
-    public void FilesThatAreGoneCutOrHollow_AreNotTheDisksDoing()
+    public void MissingTruncatedOrSparseFiles_DoNotCountAgainstDisk()
     {
-        Found(PieceFault.Missing, 0, 1, 2, 3);
-        Found(PieceFault.Truncated, 0, 1, 2, 3);
-        Found(PieceFault.Hole, 0, 1, 2, 3);
-        Found(PieceFault.NotAFile, 0, 1, 2, 3);
-        Assert.Equal("present present present", States(_ledger));
+        RecordBadPieces(PieceFault.Missing, 0, 1, 2, 3);
+        RecordBadPieces(PieceFault.Truncated, 0, 1, 2, 3);
+        RecordBadPieces(PieceFault.Hole, 0, 1, 2, 3);
+        RecordBadPieces(PieceFault.NotAFile, 0, 1, 2, 3);
+        Assert.Equal("present present present", FormatStates(_ledger));
         Assert.Equal(4, _store.Scrubs.GetFaultsSince(0).Count);
     }
 
     [Fact]
-    public void AFileOfWhichEveryPieceIsAnother_CountsOnce_InHoweverManySlices()
+    public void FileWithAllPiecesBad_CountsOnce_AcrossSlices()
     {
         for (var slice = 0; slice < 4; slice++)
         {
             // The first bad piece is reported immediately, and all of them at the end of the slice.
-            Assert.False(Found(isWhole: false, PieceFault.HashMismatch, 0));
-            Assert.False(Found(isWhole: true, PieceFault.HashMismatch, 0, 1, 2, 3));
+            Assert.False(RecordBadPieces(isComplete: false, PieceFault.HashMismatch, 0));
+            Assert.False(RecordBadPieces(isComplete: true, PieceFault.HashMismatch, 0, 1, 2, 3));
         }
         Assert.Equal(1, _store.Scrubs.GetFaultsSince(0).Sum(fault => fault.BadPieces));
-        Assert.Equal("present present present", States(_ledger));
+        Assert.Equal("present present present", FormatStates(_ledger));
     }
 
     [Fact]
-    public void ThreePieces_OfAFileWhoseFourthIsRight_CountThree()
+    public void ThreeBadPieces_InPartlyIntactFile_CountSeparately()
     {
-        Assert.False(Found(isWhole: false, PieceFault.HashMismatch, 0));
-        Assert.True(Found(isWhole: true, PieceFault.HashMismatch, 0, 1, 3));
-        Assert.Equal("draining draining present", States(_ledger));
+        Assert.False(RecordBadPieces(isComplete: false, PieceFault.HashMismatch, 0));
+        Assert.True(RecordBadPieces(isComplete: true, PieceFault.HashMismatch, 0, 1, 3));
+        Assert.Equal("draining draining present", FormatStates(_ledger));
     }
 
     [Fact]
-    public void AReadThatTheDiskRefuses_DrainsBeforeTheSliceIsRead()
+    public void ReadError_DrainsBeforeSliceIsFullyRead()
     {
-        Assert.True(Found(isWhole: false, PieceFault.Unreadable, 0));
-        Assert.Equal("draining draining present", States(_ledger));
+        Assert.True(RecordBadPieces(isComplete: false, PieceFault.Unreadable, 0));
+        Assert.Equal("draining draining present", FormatStates(_ledger));
     }
 
     [Fact]
-    public void AnOwnersFiles_AreJudged_AndNothingIsDrained()
+    public void InPlaceFault_IsRecorded_AndNothingIsDrained()
     {
-        var inPlace = ScrubbedModel.At(_other.At("owner"));
-        Assert.False(_watch.RecordFinding(inPlace, Finding(true, PieceFault.Unreadable, 0), Timings.Real));
+        var inPlace = ScrubbedModel.CreateHeld(_other.At("owner"));
+        Assert.False(_monitor.RecordFinding(inPlace, CreateFinding(true, PieceFault.Unreadable, 0), Timings.Real));
         Assert.Equal(_other.At("owner"), Assert.Single(_store.Scrubs.GetFaultsSince(0)).Folder);
-        Assert.Equal("present present present", States(_ledger));
+        Assert.Equal("present present present", FormatStates(_ledger));
     }
 
     [Fact]
-    public void ADonationMadeAgain_IsTrustedAgain()
+    public void DonatingAgain_EndsDrain()
     {
-        Found(PieceFault.Unreadable, 3);
-        var sums = _ledger.DonatedBytes;
+        RecordBadPieces(PieceFault.Unreadable, 3);
+        var donatedBefore = _ledger.DonatedBytes;
         Assert.True(_ledger.Donate(Giga, _disk.At("a")).Accepted);
-        Assert.Equal("present draining present", States(_ledger));
-        Assert.Equal(sums + Giga, _ledger.DonatedBytes);
+        Assert.Equal("present draining present", FormatStates(_ledger));
+        Assert.Equal(donatedBefore + Giga, _ledger.DonatedBytes);
     }
 
-    private DonationLedger NewLedger() =>
+    private DonationLedger CreateLedger() =>
         new(_store.Donations, NodeId.FromPublicKey("self"u8), _folder.Root, _volumes, _time);
 
     private Donation Donate(string path)
@@ -150,21 +150,22 @@ public sealed class DiskHealthMonitorTests : IDisposable
         return result.Donation!;
     }
 
-    private static string States(DonationLedger ledger) =>
+    private static string FormatStates(DonationLedger ledger) =>
         string.Join(' ', ledger.GetStatus().Select(d => d.State.ToString().ToLowerInvariant()));
 
-    private bool Found(PieceFault fault, params int[] pieces) => Found(isWhole: true, fault, pieces);
+    private bool RecordBadPieces(PieceFault fault, params int[] pieces) =>
+        RecordBadPieces(isComplete: true, fault, pieces);
 
-    private bool Found(bool isWhole, PieceFault fault, params int[] pieces)
+    private bool RecordBadPieces(bool isComplete, PieceFault fault, params int[] pieces)
     {
         _ledger.GetStatus();
-        return _watch.RecordFinding(_model, Finding(isWhole, fault, pieces), Timings.Real);
+        return _monitor.RecordFinding(_model, CreateFinding(isComplete, fault, pieces), Timings.Real);
     }
 
-    private SliceFinding Finding(bool isWhole, PieceFault fault, params int[] pieces) =>
-        new(_model.Key, 0, [.. pieces.Select(piece => Bad(fault, piece))], isWhole);
+    private SliceFinding CreateFinding(bool isComplete, PieceFault fault, params int[] pieces) =>
+        new(_model.Key, 0, [.. pieces.Select(piece => CreateBadPiece(fault, piece))], isComplete);
 
-    private BadPiece Bad(PieceFault fault, int piece)
+    private BadPiece CreateBadPiece(PieceFault fault, int piece)
     {
         var path = piece < 5 ? "a" : "b";
         return new BadPiece(piece, fault, path, $"{Path.Combine(_model.Root, path)} is bad");

@@ -27,7 +27,7 @@ internal sealed class JumpingTime(long unixMs) : TimeProvider
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(UnixMs);
 
     /// <summary>Advances the clock without firing timers, to simulate a slow operation.</summary>
-    public void Take(long ms)
+    public void Advance(long ms)
     {
         lock (_lock) _now += ms;
     }
@@ -43,18 +43,18 @@ internal sealed class JumpingTime(long unixMs) : TimeProvider
             stopped = [.. _stopped];
             _stopped.Clear();
         }
-        foreach (var timer in stopped) Set(timer);
+        foreach (var timer in stopped) Schedule(timer);
         return _reached.Task;
     }
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         var timer = new StoppedTimer(callback, state, (long)dueTime.TotalMilliseconds);
-        if (dueTime >= TimeSpan.Zero) Set(timer);
+        if (dueTime >= TimeSpan.Zero) Schedule(timer);
         return timer;
     }
 
-    private void Set(StoppedTimer timer)
+    private void Schedule(StoppedTimer timer)
     {
         lock (_lock)
         {

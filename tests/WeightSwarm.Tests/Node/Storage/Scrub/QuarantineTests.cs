@@ -28,7 +28,7 @@ public sealed class QuarantineTests : IDisposable
             _store.Donations, NodeId.FromPublicKey("self"u8), _state.Root, new FakeVolumes(), _time);
         var donation = _ledger.Donate(3 * 10 * Piece, _disk.At("d")).Donation!;
         _quarantine = new Quarantine(_ledger, _time, NullLogger<Quarantine>.Instance);
-        _model = ScrubbedModel.At(_disk.At("d", "models", "m", "n"), donation.Id);
+        _model = ScrubbedModel.CreateHeld(_disk.At("d", "models", "m", "n"), donation.Id);
         _folder = DonationFolder.GetQuarantineFolder(donation.Path);
         ScrubbedModel.Write(_model.Root);
     }
@@ -41,71 +41,71 @@ public sealed class QuarantineTests : IDisposable
     }
 
     [Fact]
-    public void Keep_ABadPiece_KeepsItsBytes_AndCountsThem()
+    public void Add_BadPiece_KeepsAndCountsItsBytes()
     {
         var used = _ledger.GetStatus()[0].UsedBytes;
-        Keep(PieceFault.HashMismatch, 2, "a");
-        var kept = Assert.Single(Kept());
-        Assert.Equal(ScrubbedModel.Files[0].Content[(2 * Piece)..(3 * Piece)], File.ReadAllBytes(kept));
+        QuarantinePiece(PieceFault.HashMismatch, 2, "a");
+        var quarantined = Assert.Single(ListQuarantined());
+        Assert.Equal(ScrubbedModel.Files[0].Content[(2 * Piece)..(3 * Piece)], File.ReadAllBytes(quarantined));
         Assert.Equal(used + Piece, _ledger.GetStatus()[0].UsedBytes);
     }
 
     [Fact]
-    public void Keep_TheLastPieceOfAFile_KeepsWhatItHas()
+    public void Add_LastPieceOfFile_KeepsItsActualLength()
     {
-        Keep(PieceFault.HashMismatch, 6, "b");
-        Assert.Equal(Piece / 2, new System.IO.FileInfo(Assert.Single(Kept())).Length);
+        QuarantinePiece(PieceFault.HashMismatch, 6, "b");
+        Assert.Equal(Piece / 2, new System.IO.FileInfo(Assert.Single(ListQuarantined())).Length);
     }
 
     [Fact]
-    public void Keep_WhatHasNoBytes_KeepsNothing()
+    public void Add_PieceWithoutData_KeepsNothing()
     {
         File.Delete(Path.Combine(_model.Root, "b"));
-        Keep(PieceFault.Missing, 5, "b");
-        Keep(PieceFault.HashMismatch, 5, "b");
-        Keep(PieceFault.Unreadable, 1, "a");
-        Keep(PieceFault.Hole, 1, "a");
-        Assert.Empty(Kept());
+        QuarantinePiece(PieceFault.Missing, 5, "b");
+        QuarantinePiece(PieceFault.HashMismatch, 5, "b");
+        QuarantinePiece(PieceFault.Unreadable, 1, "a");
+        QuarantinePiece(PieceFault.Hole, 1, "a");
+        Assert.Empty(ListQuarantined());
     }
 
     [Fact]
-    public void Keep_SomethingThatIsNoFile_MovesItOutOfTheWay_AndNotWhatALinkLeadsTo()
+    public void Add_SymbolicLink_MovesLinkButNotTarget()
     {
         var path = Path.Combine(_model.Root, "b");
         File.Move(path, _disk.At("somebodys"));
         File.CreateSymbolicLink(path, _disk.At("somebodys"));
-        Keep(PieceFault.NotAFile, 5, "b");
-        Keep(PieceFault.NotAFile, 6, "b");
+        QuarantinePiece(PieceFault.NotAFile, 5, "b");
+        QuarantinePiece(PieceFault.NotAFile, 6, "b");
         Assert.False(Path.Exists(path));
-        Assert.Equal(_disk.At("somebodys"), new System.IO.FileInfo(Assert.Single(Kept())).LinkTarget);
+        Assert.Equal(_disk.At("somebodys"), new System.IO.FileInfo(Assert.Single(ListQuarantined())).LinkTarget);
         Assert.True(File.Exists(_disk.At("somebodys")));
     }
 
     [Fact]
-    public void Keep_MoreThanATenthOfTheDonation_LetsTheOldestGo()
+    public void Add_OverATenthOfQuota_EvictsOldest()
     {
         var used = _ledger.GetStatus()[0].UsedBytes;
         for (var piece = 0; piece < 5; piece++)
         {
-            Keep(PieceFault.HashMismatch, piece, "a");
+            QuarantinePiece(PieceFault.HashMismatch, piece, "a");
             _time.UnixMs++;
         }
-        Assert.Equal(["0000002", "0000003", "0000004"], Kept().Select(path => path[^7..]));
+        Assert.Equal(["0000002", "0000003", "0000004"], ListQuarantined().Select(path => path[^7..]));
         Assert.Equal(used + 3 * Piece, _ledger.GetStatus()[0].UsedBytes);
     }
 
     [Fact]
-    public void Keep_AnOwnersBytes_TouchesNothing()
+    public void Add_InPlaceModel_TouchesNothing()
     {
         _quarantine.Add(_model with { Donation = null }, [new BadPiece(1, PieceFault.NotAFile, "a", "bad piece")]);
-        Assert.Empty(Kept());
+        Assert.Empty(ListQuarantined());
         Assert.True(File.Exists(Path.Combine(_model.Root, "a")));
     }
 
-    private void Keep(PieceFault fault, int piece, string path) =>
+    private void QuarantinePiece(PieceFault fault, int piece, string path) =>
         _quarantine.Add(_model, [new BadPiece(piece, fault, path, "bad piece")]);
 
-    private List<string> Kept() => Directory.Exists(_folder)
+    private List<string> ListQuarantined() => Directory.Exists(_folder)
         ? [.. Directory.EnumerateFileSystemEntries(_folder).Order(StringComparer.Ordinal)]
         : [];
 }

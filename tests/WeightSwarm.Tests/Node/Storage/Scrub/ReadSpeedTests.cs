@@ -9,24 +9,24 @@ public sealed class ReadSpeedTests
     private readonly ReadSpeed _speed = new();
 
     [Fact]
-    public void Speed_IsSaid_WhenEnoughWasRead_AndFollowsTheDisk()
+    public void Speed_IsReportedAfterEnoughReads_AndTracksChanges()
     {
-        Read(pieces: 15, MiB, ms: 1000);
+        RecordReads(pieces: 15, MiB, ms: 1000);
         Assert.Empty(_speed.All);
-        Read(pieces: 1, MiB, ms: 1000);
+        RecordReads(pieces: 1, MiB, ms: 1000);
         Assert.Equal(("/disk", MiB), Assert.Single(_speed.All));
-        Read(pieces: 1000, MiB, ms: 10);
+        RecordReads(pieces: 1000, MiB, ms: 10);
         Assert.InRange(Assert.Single(_speed.All).BytesPerSecond, 90 * MiB, 100 * MiB);
     }
 
     [Fact]
-    public void SmallPieces_SayNothing()
+    public void SmallPieces_AreIgnored()
     {
-        Read(pieces: 10_000, 16 * 1024, ms: 20);
+        RecordReads(pieces: 10_000, 16 * 1024, ms: 20);
         Assert.Empty(_speed.All);
     }
 
-    private void Read(int pieces, long bytes, long ms)
+    private void RecordReads(int pieces, long bytes, long ms)
     {
         for (var n = 0; n < pieces; n++) _speed.Add("/disk", bytes, ms);
     }

@@ -35,12 +35,12 @@ public sealed class ScrubLoopTests : IDisposable
     public ScrubLoopTests()
     {
         _store = NodeStore.Open(_state.Root, _time);
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
         Assert.True(_ledger.Donate(1_000_000, _disk.At("d")).Accepted);
         _reader.Fault = (path, offset) =>
         {
             _reads.Add((Path.GetRelativePath(_disk.Root, path), offset, _time.UnixMs));
-            _time.Take(BusyMs);
+            _time.Advance(BusyMs);
             return null;
         };
     }
@@ -53,9 +53,9 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task AYear_ReadsEveryPieceEvery25To35Days_AndLeavesTheDiskAlone()
+    public async Task OverAYear_ReadsEveryPieceEvery25To35Days_WithPausesBetweenReads()
     {
-        for (var n = 0; n < 12; n++) Hold($"m{n}");
+        for (var n = 0; n < 12; n++) AddHeldModel($"m{n}");
         await RunAsync(365 * Day);
         var pieces = _reads.GroupBy(read => (read.Path, read.Offset)).ToList();
         Assert.Equal(12 * ScrubbedModel.Pieces, pieces.Count);
@@ -72,9 +72,9 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task ARestart_GoesOnWithTheNextPiece()
+    public async Task Restart_ResumesAtNextPiece()
     {
-        Hold("m");
+        AddHeldModel("m");
         _store.Scrubs.Save([(_holder.Models[0].Key, 1, Start)], [new ScrubCursor(_holder.Models[0].Key, 0, 2, Start)]);
         Restart();
         _time.StopWhen = () => _reads.Count == 2;
@@ -84,9 +84,9 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task StoppedInTheMiddle_GoesOnThereInTheNextRun()
+    public async Task StoppedMidSlice_ResumesThereInNextRun()
     {
-        Hold("m");
+        AddHeldModel("m");
         _time.StopWhen = () => _reads.Count == 2;
         await RunAsync(31 * Day);
         _time.StopWhen = () => _reads.Count == 4;
@@ -99,9 +99,9 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task UnderLoad_NothingIsRead_UntilItIsLate()
+    public async Task UnderLoad_NothingIsRead_UntilOverdue()
     {
-        Hold("m");
+        AddHeldModel("m");
         _load.IsBusy = true;
         var items = _store.Scrubs.ListReadTimes()
             .Select(r => new ScrubItem(r.Key, r.Slice, ScrubbedModel.Piece, r.VerifiedMs, r.ReadMs)).ToList();
@@ -112,11 +112,11 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task ABadPiece_IsToldAtOnce_AndTheWholeSliceAtItsEnd()
+    public async Task BadPiece_IsReportedImmediately_AndAgainAtEndOfSlice()
     {
-        Hold("m");
-        Spoil(_disk.At("m", "a"), ScrubbedModel.Piece);
-        Spoil(_disk.At("m", "a"), 3 * ScrubbedModel.Piece);
+        AddHeldModel("m");
+        FlipBit(_disk.At("m", "a"), ScrubbedModel.Piece);
+        FlipBit(_disk.At("m", "a"), 3 * ScrubbedModel.Piece);
         await RunAsync(31 * Day);
         Assert.Equal(
             [(0, "1", false), (0, "1 3", true)],
@@ -127,9 +127,9 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task ADiskThatCannotRead_IsTold()
+    public async Task ReadError_IsReported()
     {
-        Hold("m");
+        AddHeldModel("m");
         var count = _reader.Fault;
         _reader.Fault = (path, offset) => count(path, offset)
             ?? (offset == 2 * ScrubbedModel.Piece ? new IOException("EIO", FaultyReader.InputOutput) : null);
@@ -139,21 +139,21 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task ASliceInDoubt_IsReadAtOnce_EvenUnderLoad_AndTold()
+    public async Task SuspectSlice_IsReadAndReportedImmediately_EvenUnderLoad()
     {
-        Hold("m");
+        AddHeldModel("m");
         _load.IsBusy = true;
         _holder.Models[0] = _holder.Models[0] with { Held = SliceSet.Create([1]), Suspect = SliceSet.Create([0]) };
-        _holder.Found = finding => _holder.Models[0] = _holder.Models[0] with { Suspect = SliceSet.Empty };
+        _holder.OnFinding = finding => _holder.Models[0] = _holder.Models[0] with { Suspect = SliceSet.Empty };
         await RunAsync(Hour);
         Assert.Equal(4, _reads.Count);
         Assert.True(Assert.Single(_holder.Findings) is { Slice: 0, IsComplete: true, Bad.IsEmpty: true });
     }
 
     [Fact]
-    public async Task AFileThatIsGone_IsToldWithoutReading_AndOnAVolumeThatIsAwayNothingIs()
+    public async Task MissingFile_IsReportedWithoutReading_UnlessVolumeIsUnavailable()
     {
-        Hold("m", _ledger.GetStatus()[0].Donation.Id);
+        AddHeldModel("m", _ledger.GetStatus()[0].Donation.Id);
         File.Delete(_disk.At("m", "b"));
         Directory.Move(_disk.At("d"), _disk.At("away"));
         await RunAsync(7 * Hour);
@@ -164,33 +164,33 @@ public sealed class ScrubLoopTests : IDisposable
         Assert.False(_holder.Findings[0].IsComplete);
     }
 
-    private DonationLedger NewLedger() =>
+    private DonationLedger CreateLedger() =>
         new(_store.Donations, NodeId.FromPublicKey("self"u8), _state.Root, _volumes, _time);
 
-    private void Hold(string folder, Guid? donation = null)
+    private void AddHeldModel(string folder, Guid? donation = null)
     {
         ScrubbedModel.Write(_disk.At(folder));
-        var model = ScrubbedModel.At(_disk.At(folder), donation);
+        var model = ScrubbedModel.CreateHeld(_disk.At(folder), donation);
         _store.Models.Add(model.Key, donation, []);
         for (var slice = 0; slice < ScrubbedModel.Slices; slice++) _store.Models.MarkSliceVerified(model.Key, slice);
         _holder.Models.Add(model);
         _holder.Reads = () => _reads.Count;
     }
 
-    private static void Spoil(string path, long at)
+    private static void FlipBit(string path, long at)
     {
         using var file = File.Open(path, FileMode.Open);
         file.Position = at;
-        var was = file.ReadByte();
+        var original = file.ReadByte();
         file.Position = at;
-        file.WriteByte((byte)(was ^ 1));
+        file.WriteByte((byte)(original ^ 1));
     }
 
     private void Restart()
     {
         _store.Dispose();
         _store = NodeStore.Open(_state.Root, _time);
-        _ledger = NewLedger();
+        _ledger = CreateLedger();
     }
 
     private async Task RunAsync(long ms)
@@ -212,7 +212,7 @@ public sealed class ScrubLoopTests : IDisposable
         public List<SliceFinding> Findings { get; } = [];
         public List<int> ReadsBefore { get; } = [];
         public Func<int> Reads { get; set; } = () => 0;
-        public Action<SliceFinding>? Found { get; set; }
+        public Action<SliceFinding>? OnFinding { get; set; }
 
         public IReadOnlyList<HeldModel> List() => [.. Models];
 
@@ -220,7 +220,7 @@ public sealed class ScrubLoopTests : IDisposable
         {
             Findings.Add(finding);
             ReadsBefore.Add(Reads());
-            if (Found is not null) Found(finding);
+            if (OnFinding is not null) OnFinding(finding);
             else Withdraw(finding);
             return Task.CompletedTask;
         }

@@ -29,9 +29,9 @@ internal static class ScrubbedModel
     }
 
     /// <summary>Describes the model as fully held in <paramref name="root"/>.</summary>
-    public static HeldModel At(string root, Guid? donation = null)
+    public static HeldModel CreateHeld(string root, Guid? donation = null)
     {
-        var metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", Piece, Files));
+        var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", Piece, Files));
         Assert.Equal(Pieces, metainfo.Pieces);
         var manifest = Manifest.Create(metainfo, [.. Files.Select(f => new Hash256(SHA256.HashData(f.Content)))]);
         var layout = SliceLayout.Compute(metainfo, 4 * Piece);
@@ -74,7 +74,7 @@ internal sealed class FaultyReader(IScrubReader inner) : IScrubReader
     public Func<string, long, Exception?> Fault { get; set; } = (_, _) => null;
 
     /// <summary>Number of upcoming reads to corrupt.</summary>
-    public int SpoiltReads { get; set; }
+    public int CorruptReads { get; set; }
 
     public List<(string Path, long Offset)> Reads { get; } = [];
 
@@ -85,16 +85,16 @@ internal sealed class FaultyReader(IScrubReader inner) : IScrubReader
 
     private sealed class FaultyFile(FaultyReader reader, string path, IScrubFile inner) : IScrubFile
     {
-        public ReadOnlySpan<byte> Read(long offset, int most)
+        public ReadOnlySpan<byte> Read(long offset, int maxBytes)
         {
             reader.Reads.Add((path, offset));
             if (reader.Fault(path, offset) is { } fault) throw fault;
-            var bytes = inner.Read(offset, most);
-            if (reader.SpoiltReads == 0) return bytes;
-            reader.SpoiltReads--;
-            var spoilt = bytes.ToArray();
-            spoilt[^1] ^= 1;
-            return spoilt;
+            var bytes = inner.Read(offset, maxBytes);
+            if (reader.CorruptReads == 0) return bytes;
+            reader.CorruptReads--;
+            var corrupted = bytes.ToArray();
+            corrupted[^1] ^= 1;
+            return corrupted;
         }
 
         public void Dispose() => inner.Dispose();

@@ -15,13 +15,13 @@ public sealed class SliceVerifierTests : IDisposable
     public SliceVerifierTests()
     {
         ScrubbedModel.Write(_folder.Root);
-        _model = ScrubbedModel.At(_folder.Root, Guid.NewGuid());
+        _model = ScrubbedModel.CreateHeld(_folder.Root, Guid.NewGuid());
     }
 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Next_IntactFiles_FindsNothing_AndReadsEveryByteOnce()
+    public void Verify_IntactFiles_FindsNothing_AndReadsEveryByteOnce()
     {
         Assert.Empty(ReadAll());
         Assert.Equal(ScrubbedModel.Pieces, _reader.Reads.Count);
@@ -29,7 +29,7 @@ public sealed class SliceVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Next_AFlippedBit_FindsThatPieceAlone()
+    public void Verify_FlippedBit_ReportsOnlyThatPiece()
     {
         Change("a", bytes => bytes[2 * Piece + 17] ^= 4);
         Change("d/c", bytes => bytes[99] ^= 1);
@@ -37,29 +37,29 @@ public sealed class SliceVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Next_AHole_IsToldFromOtherBytes()
+    public void Verify_ZeroedPiece_ReportsHole()
     {
         Change("a", bytes => bytes.AsSpan(Piece, 2 * Piece).Clear());
         Assert.Equal([(1, PieceFault.Hole), (2, PieceFault.Hole)], ReadAll());
     }
 
     [Fact]
-    public void Next_ACutFile_LosesThePiecesBehindTheCut()
+    public void Verify_TruncatedFile_ReportsPiecesPastTheEnd()
     {
-        Cut("a", 3 * Piece + 1);
-        Cut("b", Piece);
+        Truncate("a", 3 * Piece + 1);
+        Truncate("b", Piece);
         Assert.Equal([(3, PieceFault.Truncated), (4, PieceFault.Truncated), (6, PieceFault.Truncated)], ReadAll());
     }
 
     [Fact]
-    public void Next_AFileThatHasGrown_IsStillRight()
+    public void Verify_GrownFile_Passes()
     {
         File.AppendAllText(_folder.At("b"), "more");
         Assert.Empty(ReadAll());
     }
 
     [Fact]
-    public void Next_AMissingFile_LosesItsPieces()
+    public void Verify_MissingFile_ReportsItsPieces()
     {
         File.Delete(_folder.At("b"));
         Directory.Delete(_folder.At("d"), recursive: true);
@@ -68,7 +68,7 @@ public sealed class SliceVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Next_ALinkOrAFolderInPlaceOfAFile_IsNoFile()
+    public void Verify_LinkOrFolderInPlaceOfFile_ReportsNotAFile()
     {
         File.Move(_folder.At("b"), _folder.At("aside"));
         File.CreateSymbolicLink(_folder.At("b"), _folder.At("aside"));
@@ -79,7 +79,7 @@ public sealed class SliceVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Next_ALinkAmongAnOwnersFiles_IsFollowed()
+    public void Verify_LinkInOwnersFiles_IsFollowed()
     {
         File.Move(_folder.At("b"), _folder.At("aside"));
         File.CreateSymbolicLink(_folder.At("b"), _folder.At("aside"));
@@ -87,7 +87,7 @@ public sealed class SliceVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Next_AReadThatFails_IsUnreadable_AndTheRestIsRead()
+    public void Verify_ReadError_ReportsUnreadable_AndContinues()
     {
         _reader.Fault = (path, offset) => path.EndsWith("/a", StringComparison.Ordinal) && offset == Piece
             ? new IOException("Input/output error", FaultyReader.InputOutput) : null;
@@ -95,7 +95,7 @@ public sealed class SliceVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Next_AFileThatMayNotBeRead_IsRefused_AndNotTheDisksFault()
+    public void Verify_NoReadPermission_ReportsAccessDenied()
     {
         _reader.Fault = (path, _) => path.EndsWith("/d/c", StringComparison.Ordinal)
             ? new UnauthorizedAccessException("Access to the path is denied.") : null;
@@ -103,27 +103,27 @@ public sealed class SliceVerifierTests : IDisposable
     }
 
     [Fact]
-    public void Next_BytesThatAreRightTheSecondTime_AreRight()
+    public void Verify_CorrectOnSecondRead_Passes()
     {
-        _reader.SpoiltReads = 1;
+        _reader.CorruptReads = 1;
         Assert.Empty(ReadAll());
         Assert.Equal(ScrubbedModel.Pieces + 1, _reader.Reads.Count);
     }
 
     [Fact]
-    public void From_ACursor_GoesOnThere()
+    public void Resume_WithCursor_ContinuesAtItsPiece()
     {
-        var reading = SliceVerifier.Resume(_model, 0, new ScrubCursor(_model.Key, 0, 3, 77), _reader, nowMs: 99);
-        Assert.Equal((3, 77L), (reading.Piece, reading.StartedMs));
+        var verifier = SliceVerifier.Resume(_model, 0, new ScrubCursor(_model.Key, 0, 3, 77), _reader, nowMs: 99);
+        Assert.Equal((3, 77L), (verifier.Piece, verifier.StartedMs));
         var other = SliceVerifier.Resume(_model, 1, new ScrubCursor(_model.Key, 1, 9, 77), _reader, nowMs: 99);
         Assert.Equal((4, 99L), (other.Piece, other.StartedMs));
     }
 
     [Fact]
-    public void Absent_LooksAtSizesAlone()
+    public void FindAbsent_ChecksOnlyFileSizes()
     {
         Change("a", bytes => bytes[0] ^= 1);
-        Cut("a", 4 * Piece);
+        Truncate("a", 4 * Piece);
         File.Delete(_folder.At("b"));
         var found = FileSizeCheck.FindAbsent(_model, _reader);
         Assert.Equal([1], found.Select(finding => finding.Slice));
@@ -137,10 +137,10 @@ public sealed class SliceVerifierTests : IDisposable
         var found = new List<(int, PieceFault)>();
         foreach (var slice in Enumerable.Range(0, ScrubbedModel.Slices))
         {
-            var reading = SliceVerifier.Resume(model ?? _model, slice, cursor: null, _reader, nowMs: 1);
-            while (!reading.IsDone) reading.VerifyNextPiece();
-            Assert.True(reading.Finding.IsComplete);
-            found.AddRange(reading.Finding.Bad.Select(bad => (bad.Piece, bad.Fault)));
+            var verifier = SliceVerifier.Resume(model ?? _model, slice, cursor: null, _reader, nowMs: 1);
+            while (!verifier.IsDone) verifier.VerifyNextPiece();
+            Assert.True(verifier.Finding.IsComplete);
+            found.AddRange(verifier.Finding.Bad.Select(bad => (bad.Piece, bad.Fault)));
         }
         return found;
     }
@@ -152,7 +152,7 @@ public sealed class SliceVerifierTests : IDisposable
         File.WriteAllBytes(_folder.At(file), bytes);
     }
 
-    private void Cut(string file, long bytes)
+    private void Truncate(string file, long bytes)
     {
         using var stream = File.OpenWrite(_folder.At(file));
         stream.SetLength(bytes);

@@ -8,48 +8,48 @@ public sealed class CorrelatedFailuresTests
 {
     private const long Window = 1_000;
 
-    private static string Struck(int present, params long[] sinceMs) => StruckWithin(Window, present, sinceMs);
+    private static string Mark(int present, params long[] sinceMs) => MarkWithin(Window, present, sinceMs);
 
-    private static string StruckWithin(long windowMs, int present, long[] sinceMs)
+    private static string MarkWithin(long windowMs, int present, long[] sinceMs)
     {
-        var struck = new bool[sinceMs.Length];
-        CorrelatedFailures.Mark(sinceMs, present, windowMs, struck);
-        return string.Concat(struck.Select(s => s ? 'x' : '.'));
+        var affected = new bool[sinceMs.Length];
+        CorrelatedFailures.Mark(sinceMs, present, windowMs, affected);
+        return string.Concat(affected.Select(s => s ? 'x' : '.'));
     }
 
     [Fact]
-    public void Mark_FiveInOneWindow_AreABlow_AndFourAreNot()
+    public void Mark_RequiresFiveNodesInOneWindow()
     {
-        Assert.Equal("xxxxx", Struck(10, 0, 250, 500, 750, 1_000));
-        Assert.Equal(".....", Struck(10, 0, 250, 500, 750, 1_001));
-        Assert.Equal("....", Struck(10, 0, 0, 0, 0));
+        Assert.Equal("xxxxx", Mark(10, 0, 250, 500, 750, 1_000));
+        Assert.Equal(".....", Mark(10, 0, 250, 500, 750, 1_001));
+        Assert.Equal("....", Mark(10, 0, 0, 0, 0));
     }
 
     [Fact]
-    public void Mark_AnEighthOfThoseWhoWereThere_IsABlow_AndLessIsNot()
+    public void Mark_RequiresAnEighthOfTheOnlineNodes()
     {
-        Assert.Equal("xxxxx", Struck(35, 0, 0, 0, 0, 0));
-        Assert.Equal(".....", Struck(36, 0, 0, 0, 0, 0));
+        Assert.Equal("xxxxx", Mark(35, 0, 0, 0, 0, 0));
+        Assert.Equal(".....", Mark(36, 0, 0, 0, 0, 0));
     }
 
     [Fact]
-    public void Mark_WhoWentBefore_WasNotThere_AndWhoWentLaterWas()
+    public void Mark_CountsLaterDeparturesAsOnline_ButNotEarlierOnes()
     {
-        Assert.Equal("....xxxxx", Struck(35, 0, 2_000, 4_000, 6_000, 9_000, 9_000, 9_000, 9_000, 9_000));
-        Assert.Equal("......", Struck(35, 0, 0, 0, 0, 0, 6_000));
+        Assert.Equal("....xxxxx", Mark(35, 0, 2_000, 4_000, 6_000, 9_000, 9_000, 9_000, 9_000, 9_000));
+        Assert.Equal("......", Mark(35, 0, 0, 0, 0, 0, 6_000));
     }
 
     [Fact]
-    public void Mark_AnEveningInWhichMachinesGoOut_IsNoBlow()
+    public void Mark_GradualEveningShutdown_IsNotCorrelated()
     {
         // 1,200 of 2,000 nodes go offline over four hours. Times are in seconds; the window is 15 minutes.
         var sinceMs = Enumerable.Range(0, 1_200).Select(i => i * 12L).ToArray();
-        Assert.DoesNotContain('x', StruckWithin(900, 800, sinceMs));
+        Assert.DoesNotContain('x', MarkWithin(900, 800, sinceMs));
     }
 
     /// <summary>Compares with a literal implementation of the definition.</summary>
     [Fact]
-    public void Mark_AnyAbsences_AreThoseOfSomeWindowThatIsFullEnough()
+    public void Mark_RandomAbsences_MatchTheDefinition()
     {
         const ulong seed = 20_261_122;
         var random = new SplitMix64(seed);
@@ -59,21 +59,21 @@ public sealed class CorrelatedFailuresTests
             for (var i = 0; i < sinceMs.Length; i++) sinceMs[i] = (long)random.NextBelow(6 * Window);
             Array.Sort(sinceMs);
             var present = (int)random.NextBelow(60);
-            var expected = string.Concat(sinceMs.Select(at => IsIn(sinceMs, present, at) ? 'x' : '.'));
-            Assert.True(expected == Struck(present, sinceMs), $"seed {seed}, round {round}: {expected}");
+            var expected = string.Concat(sinceMs.Select(at => IsCorrelated(sinceMs, present, at) ? 'x' : '.'));
+            Assert.True(expected == Mark(present, sinceMs), $"seed {seed}, round {round}: {expected}");
         }
     }
 
-    private static bool IsIn(long[] sinceMs, int present, long atMs) => sinceMs.Any(begin =>
-        begin <= atMs && atMs <= begin + Window &&
-        sinceMs.Count(s => s >= begin && s <= begin + Window) is var together && together >= 5 &&
-        together * 8 >= present + sinceMs.Count(s => s >= begin));
+    private static bool IsCorrelated(long[] sinceMs, int present, long atMs) => sinceMs.Any(start =>
+        start <= atMs && atMs <= start + Window &&
+        sinceMs.Count(s => s >= start && s <= start + Window) is var together && together >= 5 &&
+        together * 8 >= present + sinceMs.Count(s => s >= start));
 
-    private static SwarmFixture Blow(long absentMs, int struck, int present)
+    private static SwarmFixture CreateOutage(long absentMs, int affected, int present)
     {
-        var swarm = new SwarmFixture().Wanting(5).With(SwarmFixture.Model(0, 1));
+        var swarm = new SwarmFixture().WithCopies(5).With(SwarmFixture.Model(0, 1));
         for (var node = 1; node <= present; node++) swarm.Node(node);
-        for (var node = 0; node < struck; node++) swarm.Node(present + 1 + node, absentMs: absentMs + node);
+        for (var node = 0; node < affected; node++) swarm.Node(present + 1 + node, absentMs: absentMs + node);
         swarm.Holds(1, 0);
         for (var node = 0; node < 4; node++) swarm.Holds(present + 1 + node, 0);
         return swarm;
@@ -86,9 +86,9 @@ public sealed class CorrelatedFailuresTests
     }
 
     [Fact]
-    public void Count_OneHolderLeftByABlow_WantsOneCopyMore_AtOnce()
+    public void Count_OneHolderLeftAfterCorrelatedFailure_UrgentlyNeedsACopy()
     {
-        var count = Count(Blow(absentMs: 3_500, struck: 5, present: 6));
+        var count = Count(CreateOutage(absentMs: 3_500, affected: 5, present: 6));
         Assert.Equal((5, 5, 1, 1, Urgency.U0),
             (count.Durable, count.Recent, count.Online, count.Need, count.Urgency));
         Assert.Equal(4, count.Copies.Count(c =>
@@ -99,9 +99,9 @@ public sealed class CorrelatedFailuresTests
     [InlineData(3_500, 4, 6)] // too few nodes
     [InlineData(3_500, 5, 36)] // too small a fraction
     [InlineData(2_500, 5, 6)] // absent so briefly that they still count as online
-    public void Count_OneHolderLeft_ButNotByABlow_WaitsForTheOthers(long absentMs, int struck, int present)
+    public void Count_OneHolderLeftWithoutCorrelatedFailure_WaitsForTheOthers(long absentMs, int affected, int present)
     {
-        var count = Count(Blow(absentMs, struck, present));
+        var count = Count(CreateOutage(absentMs, affected, present));
         Assert.Equal((5, 0), (count.Recent, count.Need));
         Assert.DoesNotContain(count.Copies, c => c.Reason.Contains("many other nodes", StringComparison.Ordinal));
     }

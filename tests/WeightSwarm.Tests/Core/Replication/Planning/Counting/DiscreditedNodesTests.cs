@@ -20,58 +20,61 @@ public sealed class DiscreditedNodesTests
     [InlineData(2, 1, 5, 0)]
     [InlineData(2, 2, 4, 1)]
     [InlineData(4, 4, 4, 1)]
-    public void Count_OfASliceOnDiscreditedNodes_CountsOneOfThem(int first, int second, int counted, int need)
+    public void Count_CopiesOnDiscreditedNodes_CountsOnlyOne(int first, int second, int counted, int need)
     {
-        var view = Held(takers: 3).SeenBy(9).Failing([.. Failed(1, first), .. Failed(2, second)]);
+        var view = CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, first), .. Failed(2, second)]);
         var count = SliceCounter.Count(view.Models[0], Slice, view, SwarmFixture.Now);
         Assert.Equal((counted, need), (count.Durable, count.Need));
     }
 
     /// <summary>When no other node can replace them, discredited copies are better than none.</summary>
     [Fact]
-    public void Count_WhereNobodyElseHasRoom_CountsThemAll()
+    public void Count_WhenNoOtherNodeHasSpace_CountsThemAll()
     {
-        var view = Held(takers: 0).SeenBy(9).Failing([.. Failed(1, 2), .. Failed(2, 2)]);
+        var view = CreateSwarm(candidates: 0).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)]);
         var count = SliceCounter.Count(view.Models[0], Slice, view, SwarmFixture.Now);
         Assert.Equal((5, 0), (count.Durable, count.Need));
     }
 
     [Fact]
-    public void Explain_OfACopyThatDoesNotCountForThis_SaysWhy()
+    public void Explain_UncountedCopyOnDiscreditedNode_GivesTheReason()
     {
-        var view = Held(takers: 3).SeenBy(9).Failing([.. Failed(1, 2), .. Failed(2, 2)]);
+        var view = CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)]);
         var copies = SliceCounter.Explain(view.Models[0], Slice, view, SwarmFixture.Now).Copies;
-        var left = Assert.Single(copies, copy => !copy.Counted);
+        var excluded = Assert.Single(copies, copy => !copy.Counted);
         Assert.Equal(
             "not counted: on probation because other parts on this node failed audits; at most 1 of 5 copies may be " +
-            "on such nodes", left.Reason);
+            "on such nodes", excluded.Reason);
     }
 
     [Fact]
-    public void Release_RelyingOnDiscreditedNodes_ReliesOnOneOfThem()
+    public void Release_ReliesOnAtMostOneDiscreditedNode()
     {
-        Assert.Equal(5, Relied(Held(takers: 3).SeenBy(9).Failing([.. Failed(1, 2), .. Failed(2, 1)])));
-        Assert.Equal(4, Relied(Held(takers: 3).SeenBy(9).Failing([.. Failed(1, 2), .. Failed(2, 2)])));
+        Assert.Equal(
+            5, CountRelied(CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 1)])));
+        Assert.Equal(
+            4, CountRelied(CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)])));
 
-        static int Relied(SwarmView view) => ReleaseRule.CountSeen(
+        static int CountRelied(SwarmView view) => ReleaseRule.CountSeen(
             new ReleaseFactsReader(view, SwarmFixture.Id(9), SwarmFixture.Now)
                 .Read(view.Models[0].Entry.ModelId, Slice)!);
     }
 
     /// <summary>A discredited node is still assigned audits: a bad disk does not make its reports unreliable.</summary>
     [Fact]
-    public void NodeIndex_OfADiscreditedNode_IsOnProbationAndNotYoung()
+    public void NodeIndex_DiscreditedNode_IsOnProbationButNotYoung()
     {
-        var nodes = new NodeIndex(Held(takers: 3).SeenBy(9).Failing([.. Failed(1, 2)]), SwarmFixture.Now);
+        var nodes = new NodeIndex(
+            CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2)]), SwarmFixture.Now);
         var at = nodes.Find(SwarmFixture.Id(1));
         Assert.Equal((true, false), (nodes.OnProbation[at], nodes.Young[at]));
     }
 
-    private static SwarmFixture Held(int takers)
+    private static SwarmFixture CreateSwarm(int candidates)
     {
-        var swarm = new SwarmFixture().Wanting(5).With(SwarmFixture.Model(0, Slice + 1));
+        var swarm = new SwarmFixture().WithCopies(5).With(SwarmFixture.Model(0, Slice + 1));
         for (var node = 1; node <= 5; node++) swarm.Node(node, free: 0).Holds(node, 0, 1, 2, 3, Slice);
-        for (var node = 0; node < takers; node++) swarm.Node(10 + node);
+        for (var node = 0; node < candidates; node++) swarm.Node(10 + node);
         return swarm;
     }
 

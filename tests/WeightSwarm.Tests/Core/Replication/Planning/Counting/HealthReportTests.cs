@@ -16,13 +16,13 @@ public sealed class HealthReportTests
     [InlineData(5, 5, Risk.Safe)]
     [InlineData(9, 5, Risk.Safe)]
     [InlineData(0, 5, Risk.Lost)]
-    public void RiskOf_ByExample_IsTheWordOfTheDesign(int copies, int target, Risk risk) =>
+    public void GetRisk_MatchesTheExamples(int copies, int target, Risk risk) =>
         Assert.Equal(risk, HealthReport.GetRisk(copies, target));
 
     [Fact]
-    public void Of_SlicesThatDiffer_GoesByTheWorst()
+    public void FromView_UsesTheWorstSlice()
     {
-        var view = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, 3)).With(SwarmFixture.Model(1, 1))
+        var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, 3)).With(SwarmFixture.Model(1, 1))
             .Nodes(1, 4)
             .Holds(1, 0, 1, 2).Holds(2, 0, 2).Holds(3, 0).Node(3, absentMs: 5_000).Claims(4, 1).Claims(4, 2)
             .SeenBy(1);
@@ -35,9 +35,9 @@ public sealed class HealthReportTests
     }
 
     [Fact]
-    public void Of_ClaimsOnEverySlice_ReportsTheFewest()
+    public void FromView_ClaimsOnEverySlice_ReportsTheMinimum()
     {
-        var view = new SwarmFixture().Wanting(4).With(SwarmFixture.Model(0, 2)).Nodes(1, 4).Holds(1, 0, 1)
+        var view = new SwarmFixture().WithCopies(4).With(SwarmFixture.Model(0, 2)).Nodes(1, 4).Holds(1, 0, 1)
             .Claims(2, 0).Claims(3, 0).Claims(2, 1).SeenBy(1);
         Assert.Equal(1, HealthReport.FromView(view, SwarmFixture.Now).Models[0].Fetching);
     }

@@ -24,7 +24,7 @@ public sealed class NeedRuleTests
     [InlineData(5, 2, 2, 2, 2, 1)]
     [InlineData(5, 7, 7, 7, 0, 0)]
     [InlineData(5, 0, 0, 0, 0, 5)]
-    public void Need_ByExample_IsAsTheReferenceSays(int n, int d, int r, int o, int p, int need) =>
+    public void Need_MatchesTheExamples(int n, int d, int r, int o, int p, int need) =>
         Assert.Equal(need, NeedRule.ComputeNeed(new CopyCounts(n, d, r, o, p, d, r)));
 
     [Fact]
@@ -42,10 +42,10 @@ public sealed class NeedRuleTests
     [InlineData(1, 5, 2, 0, 0, Urgency.U2)] // two others are only offline for the night
     [InlineData(2, 5, 3, 0, 0, Urgency.U1)] // two are online
     [InlineData(1, 5, 4, 1, 0, Urgency.U0)] // a fetch is in progress
-    public void Need_AfterABlow_IsOneMore_WhereOneIsWithinReach(
-        int online, int recent, int struck, int claims, int need, Urgency urgency)
+    public void Need_AfterCorrelatedFailure_IsOneMoreIfOnlyOneIsOnline(
+        int online, int recent, int correlated, int claims, int need, Urgency urgency)
     {
-        var counts = new CopyCounts(5, 5, recent, online, claims, 5, recent) { Correlated = struck };
+        var counts = new CopyCounts(5, 5, recent, online, claims, 5, recent) { Correlated = correlated };
         Assert.Equal((need, urgency), (NeedRule.ComputeNeed(counts), NeedRule.GetClass(counts)));
     }
 
@@ -59,19 +59,19 @@ public sealed class NeedRuleTests
     }
 
     [Fact]
-    public void Need_AnyCounts_StaysWithinTargetLessOnlineLessClaims()
+    public void Need_NeverExceedsTargetMinusOnlineMinusClaims()
     {
         foreach (var c in AllCounts())
         {
             var need = NeedRule.ComputeNeed(c);
-            var atMost = Math.Max(0, c.Target - c.Online - c.Claims);
-            Assert.True(need >= 0 && need <= atMost, $"{c}: need {need}, at most {atMost}");
+            var max = Math.Max(0, c.Target - c.Online - c.Claims);
+            Assert.True(need >= 0 && need <= max, $"{c}: need {need}, at most {max}");
             Assert.True(need >= c.Target - c.Durable - c.Claims, $"{c}: need {need} does not reach the target");
         }
     }
 
     [Fact]
-    public void Need_OneCopyMoreOnline_NeverGrows()
+    public void Need_WithOneMoreOnlineCopy_NeverGrows()
     {
         foreach (var c in AllCounts())
         {
@@ -88,11 +88,11 @@ public sealed class NeedRuleTests
     [InlineData(5, 3, Urgency.U2)]
     [InlineData(9, 3, Urgency.U2)]
     [InlineData(10, 3, Urgency.U1)]
-    public void ClassOf_ByExample_FollowsTheRecentCopies(int target, int recent, Urgency urgency) =>
+    public void GetClass_DependsOnRecentCopies(int target, int recent, Urgency urgency) =>
         Assert.Equal(urgency, NeedRule.GetClass(target, recent));
 
     [Fact]
-    public void UrgencyOf_EnoughCopiesButOneDomain_IsU3()
+    public void GetUrgency_EnoughCopiesButSharedDomain_IsU3()
     {
         var counts = new CopyCounts(5, 4, 4, 4, 0, 4, 4);
         Assert.Equal(Urgency.U3, NeedRule.GetUrgency(counts, 1, physical: 5));

@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Core.Replication.Planning.Counting;
 public sealed class SliceCounterTests
 {
     private static SwarmFixture OneModel(int copies = 3, DomainRule domains = DomainRule.Node) =>
-        new SwarmFixture().Wanting(copies, domains).With(SwarmFixture.Model(0, 4));
+        new SwarmFixture().WithCopies(copies, domains).With(SwarmFixture.Model(0, 4));
 
     private static SliceCount Explain(SwarmFixture swarm, int viewer = 1, int slice = 0)
     {
@@ -45,14 +45,14 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_EntryWithItsOwnTarget_GoesByIt()
+    public void Count_EntryWithItsOwnTarget_UsesIt()
     {
-        var swarm = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, 1, copies: 1)).Node(1).Holds(1, 0);
+        var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, 1, copies: 1)).Node(1).Holds(1, 0);
         Assert.Equal((1, 0), (Explain(swarm).Target, Explain(swarm).Need));
     }
 
     [Fact]
-    public void Count_OtherSlices_AreNotThisOne()
+    public void Count_IgnoresOtherSlices()
     {
         var count = Explain(OneModel().Node(1).Holds(1, 1, 2, 3).Node(2).Claims(2, 1));
         Assert.Equal((0, 0), (count.Durable, count.Claims));
@@ -82,7 +82,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_SliceThatItsOwnerWantsBack_CountsAndWantsOneMore()
+    public void Count_CopyBeingReleased_CountsButNeedsAReplacement()
     {
         var swarm = OneModel(2).Node(1).Holds(1, 0, 1).Node(2).Holding(2, [0, 1], [0]);
         Assert.Equal((2, 1), (Explain(swarm).Durable, Explain(swarm).Need));
@@ -92,7 +92,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_OneOfADomainLeaves_TheOtherCounts()
+    public void Count_OneCopyInADomainIsReleasing_CountsTheOther()
     {
         var swarm = OneModel(1, DomainRule.Subnet)
             .Node(1, site: "attic").Holding(1, [0], [0]).Node(2, site: "attic").Holds(2, 0);
@@ -101,7 +101,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_SliceInATrash_CountsForNothing()
+    public void Count_TrashedCopy_IsNotCounted()
     {
         var count = Explain(OneModel().Node(1).Node(2).Trashes(2, 0));
         Assert.Equal((0, 3), (count.Durable, count.Need));
@@ -109,7 +109,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_OnVolumesThatAreAway_CountsLikeTheCopiesOfAbsentNodes()
+    public void Count_CopiesOnUnavailableVolumes_CountLikeOfflineNodes()
     {
         var count = Explain(OneModel(5)
             .Node(1).Holds(1, 0).Node(2).HoldsAway(2, 2_900, 0).Node(3).HoldsAway(3, 7_000, 0)
@@ -130,7 +130,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_OneOfADomainIsAway_TheOtherCounts()
+    public void Count_OneCopyInADomainIsUnavailable_CountsTheOther()
     {
         var swarm = OneModel(1, DomainRule.Subnet)
             .Node(1, site: "attic").HoldsAway(1, 30_500, 0).Node(2, site: "attic").Holds(2, 0);
@@ -138,7 +138,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_DrainingHolder_CountsAndWantsOneMore()
+    public void Count_DrainingHolder_CountsButNeedsAReplacement()
     {
         var swarm = OneModel(2).Node(1).Holds(1, 0).Node(2, draining: true).Holds(2, 0);
         Assert.Equal((2, 1), (Explain(swarm).Durable, Explain(swarm).Need));
@@ -179,7 +179,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_OverGraceInOneDomainWithGraced_TakesNoPlace()
+    public void Count_HolderPastGrace_DoesNotOccupyItsDomain()
     {
         var count = Explain(OneModel(3, DomainRule.Subnet)
             .Node(1, absentMs: 25_000, site: "attic").Holds(1, 0).Node(2, absentMs: 10_000, site: "attic").Holds(2, 0),
@@ -209,7 +209,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_ClaimWithoutProgress_EndsAfterTheTimeOfItsClass()
+    public void Count_StalledClaim_ExpiresAfterItsUrgencyTimeout()
     {
         // One recent copy means urgency U0, whose timeout is 10 s with drill timings.
         var count = Explain(OneModel().Node(1).Holds(1, 0).Node(2).Claims(2, 0, progress: 40, quietMs: 10_001));
@@ -219,7 +219,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_ClaimOfTheAbsentOrUnknown_IsNotCounted()
+    public void Count_ClaimByOfflineOrUnknownNode_IsNotCounted()
     {
         var count = Explain(OneModel().Node(1).Node(2, absentMs: 2_000).Claims(2, 0).Claims(3, 0));
         Assert.Equal(0, count.Claims);
@@ -229,7 +229,7 @@ public sealed class SliceCounterTests
     }
 
     [Fact]
-    public void Count_ClaimOfAHolder_IsNotCountedTwice()
+    public void Count_ClaimByAHolder_IsNotCountedTwice()
     {
         var count = Explain(OneModel().Node(1).Holds(1, 0).Claims(1, 0));
         Assert.Equal((1, 0), (count.Durable, count.Claims));

@@ -9,42 +9,43 @@ public sealed class NextCopyEstimatorTests
     private const long Mebibyte = 1 << 20;
 
     private static SwarmFixture TwoSlices =>
-        new SwarmFixture().Wanting(2, timings: Timings.Real).With(SwarmFixture.Model(0, slices: 2))
+        new SwarmFixture().WithCopies(2, timings: Timings.Real).With(SwarmFixture.Model(0, slices: 2))
         .Nodes(1, 3).Holds(1, 0, 1);
 
     [Fact]
-    public void Copy_ThatIsFetched_EndsAsItWentOn()
+    public void CopyInProgress_EndIsExtrapolatedFromItsRate()
     {
         // Half of one of the two slices took a minute, so three minutes remain.
-        var next = Of(TwoSlices.Claims(2, 0, progress: 50, quietMs: 60_000).SeenBy(1));
+        var next = Estimate(TwoSlices.Claims(2, 0, progress: 50, quietMs: 60_000).SeenBy(1));
         Assert.Equal((128 * Mebibyte, 32 * Mebibyte), (next!.Bytes, next.BytesDone));
         Assert.Equal((0, 180_000L, "", true), (next.StartsInMs, next.EndsInMs, next.WaitReason, next.IsExpected));
-        Assert.Null(Of(TwoSlices.Claims(2, 0).SeenBy(1))!.EndsInMs);
+        Assert.Null(Estimate(TwoSlices.Claims(2, 0).SeenBy(1))!.EndsInMs);
     }
 
     [Fact]
     public void Copy_WaitsForNodesThatHaveJustStarted()
     {
-        var next = Of(Started(TwoSlices.SeenBy(1), agoMs: 60_000))!;
+        var next = Estimate(WithNodesStarted(TwoSlices.SeenBy(1), agoMs: 60_000))!;
         Assert.InRange(next.StartsInMs, 4 * 60_000, 8 * 60_000);
         Assert.Contains("just started", next.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Copy_ThatShouldHaveBegun_IsNotExpected() =>
-        Assert.False(Of(Started(TwoSlices.SeenBy(1), agoMs: 3_600_000))!.IsExpected);
+    public void OverdueCopy_IsNotExpected() =>
+        Assert.False(Estimate(WithNodesStarted(TwoSlices.SeenBy(1), agoMs: 3_600_000))!.IsExpected);
 
     [Fact]
-    public void Copy_IsNoneToCome_WhereAllAreThere_OrNone()
+    public void Estimate_AtTargetOrWithNoCopies_IsNull()
     {
-        Assert.Null(Of(TwoSlices.Holds(2, 0, 1).SeenBy(1)));
-        Assert.Null(Of(new SwarmFixture().Wanting(2).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 2).SeenBy(1)));
+        Assert.Null(Estimate(TwoSlices.Holds(2, 0, 1).SeenBy(1)));
+        Assert.Null(
+            Estimate(new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 2).SeenBy(1)));
     }
 
-    private static NextCopyEstimate? Of(SwarmView view) =>
+    private static NextCopyEstimate? Estimate(SwarmView view) =>
         new NextCopyEstimator(view, SwarmFixture.Now).Estimate(view.Models[0]);
 
-    private static SwarmView Started(SwarmView view, long agoMs) => view with
+    private static SwarmView WithNodesStarted(SwarmView view, long agoMs) => view with
     {
         Nodes = view.Nodes.SetItems(view.Nodes.Select(node => KeyValuePair.Create(
             node.Key, node.Value with { StartedMs = SwarmFixture.Now.UnixMs - agoMs }))),

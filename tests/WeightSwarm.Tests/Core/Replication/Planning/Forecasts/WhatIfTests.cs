@@ -9,7 +9,7 @@ public sealed class WhatIfTests
     private const long Slice = 64 << 20;
 
     [Fact]
-    public void Parse_OfTheForms_ReadsThem()
+    public void Parse_ValidForms_Succeeds()
     {
         Assert.Equal(new WhatIf.Lose(30), WhatIf.Parse("lose 30%"));
         Assert.Equal(new WhatIf.Lose(1), WhatIf.Parse(" LOSE 1 % "));
@@ -32,57 +32,58 @@ public sealed class WhatIfTests
     [InlineData("leave")]
     [InlineData("leave a b")]
     [InlineData("what")]
-    public void Parse_OfAnythingElse_IsNull(string text) => Assert.Null(WhatIf.Parse(text));
+    public void Parse_InvalidText_ReturnsNull(string text) => Assert.Null(WhatIf.Parse(text));
 
-    private static SwarmFixture Held(int copies, int nodes, int slices = 2, long free = 100 * SwarmFixture.Gigabyte)
+    private static SwarmFixture CreateSwarm(
+        int copies, int nodes, int slices = 2, long free = 100 * SwarmFixture.Gigabyte)
     {
-        var swarm = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, slices)).Nodes(1, nodes, free);
+        var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices)).Nodes(1, nodes, free);
         for (var node = 1; node <= copies; node++) swarm.Holds(node, [.. Enumerable.Range(0, slices)]);
         return swarm;
     }
 
     [Fact]
-    public void Leave_OfAHolder_IsRepairedByTheOthers()
+    public void HolderLeaves_OthersRepairTheModel()
     {
-        var report = WhatIfReport.ForLeaving(Held(3, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
+        var report = WhatIfReport.ForLeaving(CreateSwarm(3, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
         var model = Assert.Single(report.Models);
-        Assert.Equal((3, 2, 3, Risk.Thin, 2 * Slice, 0L), Figures(model));
+        Assert.Equal((3, 2, 3, Risk.Thin, 2 * Slice, 0L), Summarise(model));
         Assert.Equal((1, 1, 1), (report.Draws, report.NodesGone, report.Worst.Thin));
     }
 
     [Fact]
-    public void Leave_OfTheOnlyHolder_LosesIt_AndNothingIsCopied()
+    public void OnlyHolderLeaves_ModelIsLostAndNothingIsCopied()
     {
-        var report = WhatIfReport.ForLeaving(Held(1, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
-        Assert.Equal((1, 0, 0, Risk.Lost, 0L, 6 * Slice), Figures(Assert.Single(report.Models)));
+        var report = WhatIfReport.ForLeaving(CreateSwarm(1, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
+        Assert.Equal((1, 0, 0, Risk.Lost, 0L, 6 * Slice), Summarise(Assert.Single(report.Models)));
     }
 
     [Fact]
-    public void Leave_WithoutRoomElsewhere_SaysWhatIsNotPlaced()
+    public void HolderLeaves_WithoutSpaceElsewhere_ReportsUnplacedBytes()
     {
         // One other node, with space for one of the two slices.
-        var swarm = Held(3, 3, free: 0).Node(4, free: Slice);
+        var swarm = CreateSwarm(3, 3, free: 0).Node(4, free: Slice);
         var report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
-        Assert.Equal((3, 2, 2, Risk.Thin, Slice, Slice), Figures(Assert.Single(report.Models)));
+        Assert.Equal((3, 2, 2, Risk.Thin, Slice, Slice), Summarise(Assert.Single(report.Models)));
         swarm.Declining(4, new DeclineRule { Licence = "MIT" });
         report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
-        Assert.Equal((3, 2, 2, Risk.Thin, 0L, 2 * Slice), Figures(Assert.Single(report.Models)));
+        Assert.Equal((3, 2, 2, Risk.Thin, 0L, 2 * Slice), Summarise(Assert.Single(report.Models)));
     }
 
     [Fact]
-    public void Copies_More_AreCopied_AndEntriesKeepTheirOwn()
+    public void HigherTarget_AddsCopies_ExceptForEntriesWithTheirOwnTarget()
     {
-        var swarm = Held(3, 6).With(SwarmFixture.Model(1, 1, copies: 1)).Holding(1, [0], [], model: 1);
+        var swarm = CreateSwarm(3, 6).With(SwarmFixture.Model(1, 1, copies: 1)).Holding(1, [0], [], model: 1);
         var report = WhatIfReport.ForCopies(swarm.SeenBy(1), 5, SwarmFixture.Now);
-        Assert.Equal((3, 3, 5, Risk.Thin, 4 * Slice, 0L), Figures(report.Models[0]));
-        Assert.Equal((1, 1, 1, Risk.Safe, 0L, 0L), Figures(report.Models[1]));
+        Assert.Equal((3, 3, 5, Risk.Thin, 4 * Slice, 0L), Summarise(report.Models[0]));
+        Assert.Equal((1, 1, 1, Risk.Safe, 0L, 0L), Summarise(report.Models[1]));
         Assert.Equal(0, WhatIfReport.ForCopies(swarm.SeenBy(1), 2, SwarmFixture.Now).Worst.BytesToCopy);
     }
 
     [Fact]
-    public void Lose_DrawsAreTheSameForASeed_AndTakeThePercentageRoundedUp()
+    public void Lose_IsDeterministicPerSeed_AndRoundsThePercentageUp()
     {
-        var view = Held(3, 10).SeenBy(1);
+        var view = CreateSwarm(3, 10).SeenBy(1);
         var first = WhatIf.DrawLostNodes(view, 25, seed: 7, draw: 0, SwarmFixture.Now);
         Assert.Equal(3, first.Length);
         Assert.Equal(first.ToArray(), WhatIf.DrawLostNodes(view, 25, 7, 0, SwarmFixture.Now).ToArray());
@@ -98,7 +99,7 @@ public sealed class WhatIfTests
     [Fact]
     public void Lose_ReportsTheMedianAndTheWorstDraw()
     {
-        var report = WhatIfReport.ForLoss(Held(3, 10).SeenBy(1), 30, seed: 1, SwarmFixture.Now);
+        var report = WhatIfReport.ForLoss(CreateSwarm(3, 10).SeenBy(1), 30, seed: 1, SwarmFixture.Now);
         var model = Assert.Single(report.Models);
         Assert.Equal((100, 3), (report.Draws, report.NodesGone));
         Assert.Equal((3, 2, 3, Risk.Thin), (model.Now, model.Median.Copies, model.Median.Repaired, model.Median.Risk));
@@ -113,30 +114,30 @@ public sealed class WhatIfTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Outlook_OfOneHolder_IsWhatTheClosedLoopEndsIn(ulong seed)
+    public void Forecast_FromOneHolder_MatchesTheClosedLoop(ulong seed)
     {
-        var setting = new LoopSetting { Seed = seed, Nodes = 12, Slices = 6, LongestDelayMs = 0 };
-        var loop = new ClosedLoop(setting);
-        var outlook = Assert.Single(RepairForecast.Compute(loop.ViewOfAll(), new(loop.StartMs, loop.StartMs)));
+        var options = new LoopOptions { Seed = seed, Nodes = 12, Slices = 6, MaxDelayMs = 0 };
+        var loop = new ClosedLoop(options);
+        var forecast = Assert.Single(RepairForecast.Compute(loop.GetFirstNodeView(), new(loop.StartMs, loop.StartMs)));
         loop.Run(120_000);
         Assert.Equal(0, loop.OpenClaims);
-        Assert.Equal(loop.CopiesBySlice.Min(), outlook.Repaired);
-        Assert.Equal((loop.CopiesBySlice.Sum() - 6) * setting.SliceBytes, outlook.BytesToCopy);
-        Assert.Equal(0, outlook.BytesUnplaced);
+        Assert.Equal(loop.CopiesBySlice.Min(), forecast.Repaired);
+        Assert.Equal((loop.CopiesBySlice.Sum() - 6) * options.SliceBytes, forecast.BytesToCopy);
+        Assert.Equal(0, forecast.BytesUnplaced);
     }
 
     [Fact]
-    public void Outlook_ShortOfRoom_PlacesEverySlicesSecondCopyBeforeAnyThird()
+    public void Forecast_WithScarceSpace_PlacesAllSecondCopiesBeforeAnyThird()
     {
         // Three slices need six more copies, and five fit: each slice gets a second copy, and two get a third.
-        var swarm = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, 3)).Node(9, free: 0).Holds(9, 0, 1, 2)
+        var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, 3)).Node(9, free: 0).Holds(9, 0, 1, 2)
             .Node(1, free: 3 * Slice).Node(2, free: 2 * Slice);
-        var outlook = Assert.Single(RepairForecast.Compute(swarm.SeenBy(9), SwarmFixture.Now));
+        var forecast = Assert.Single(RepairForecast.Compute(swarm.SeenBy(9), SwarmFixture.Now));
         Assert.Equal((1, 2, 5 * Slice, Slice),
-            (outlook.Copies, outlook.Repaired, outlook.BytesToCopy, outlook.BytesUnplaced));
+            (forecast.Copies, forecast.Repaired, forecast.BytesToCopy, forecast.BytesUnplaced));
     }
 
-    private static (int, int, int, Risk, long, long) Figures(ModelWhatIf model) => (
+    private static (int, int, int, Risk, long, long) Summarise(ModelWhatIf model) => (
         model.Now, model.Median.Copies, model.Median.Repaired, model.Median.Risk, model.Median.BytesToCopy,
         model.Median.BytesUnplaced);
 }

@@ -16,14 +16,14 @@ public sealed class NegLog2Tests
     [InlineData(1UL << 32, 32)]
     [InlineData(1UL, 64)]
     [InlineData(0UL, 64)]
-    public void Of_PowerOfTwo_IsExact(ulong uniform, int bits) =>
+    public void Compute_PowerOfTwo_IsExact(ulong uniform, int bits) =>
         Assert.Equal((ulong)bits << NegLog2.FractionBits, NegLog2.Compute(uniform));
 
     [Fact]
-    public void Of_LargestInput_IsAboveZero() => Assert.InRange(NegLog2.Compute(ulong.MaxValue), 1UL, 2UL);
+    public void Compute_LargestInput_IsAboveZero() => Assert.InRange(NegLog2.Compute(ulong.MaxValue), 1UL, 2UL);
 
     [Fact]
-    public void Of_AnyInput_StaysWithinTheDocumentedError()
+    public void Compute_AnyInput_StaysWithinTheDocumentedError()
     {
         const ulong Seed = 20_260_101;
         var random = new SplitMix64(Seed);
@@ -31,14 +31,14 @@ public sealed class NegLog2Tests
         {
             // The shift spreads inputs over all magnitudes. The error is largest midway between two points.
             var uniform = (random.Next() | 1) >> (int)random.NextBelow(40);
-            var error = (BigInteger)NegLog2.Compute(uniform) - Exact(uniform);
+            var error = (BigInteger)NegLog2.Compute(uniform) - ComputeExact(uniform);
             Assert.True(error >= -RoundingError && error <= LineError + RoundingError,
                 $"seed {Seed}: -log2({uniform}) is off by {error} * 2^-40");
         }
     }
 
     [Fact]
-    public void Of_GrowingInputs_NeverGrows()
+    public void Compute_IsNonIncreasing()
     {
         const ulong Seed = 7;
         var random = new SplitMix64(Seed);
@@ -52,12 +52,12 @@ public sealed class NegLog2Tests
     }
 
     /// <summary>64 * 2^40 - log2(uniform) * 2^40, by squaring a 200-bit mantissa once for each digit.</summary>
-    private static BigInteger Exact(ulong uniform)
+    private static BigInteger ComputeExact(ulong uniform)
     {
         const int Bits = 200;
-        var whole = BitOperations.Log2(uniform);
-        var mantissa = (BigInteger)uniform << (Bits - whole);
-        BigInteger log = whole;
+        var integerPart = BitOperations.Log2(uniform);
+        var mantissa = (BigInteger)uniform << (Bits - integerPart);
+        BigInteger log = integerPart;
         for (var digit = 0; digit < NegLog2.FractionBits; digit++)
         {
             mantissa = (mantissa * mantissa) >> Bits;

@@ -16,7 +16,7 @@ public sealed class RendezvousTests
         for (var draw = 0; draw < Draws; draw++)
         {
             var order = Rendezvous.ComputeOrderDigest(_salt, Hash256.Compute(BitConverter.GetBytes(draw)));
-            wins[Best(order, weights)]++;
+            wins[FindBest(order, weights)]++;
         }
         var total = weights.Aggregate(0UL, (a, b) => a + b);
         double chiSquare = 0;
@@ -30,7 +30,7 @@ public sealed class RendezvousTests
     }
 
     [Fact]
-    public void Score_SecondPlaces_FollowTheWeightsOfThoseLeft()
+    public void Score_SecondPlaces_FollowTheRemainingWeights()
     {
         ulong[] weights = [4, 4, 8, 16];
         const int Draws = 40_000;
@@ -39,9 +39,9 @@ public sealed class RendezvousTests
         for (var draw = 0; draw < Draws; draw++)
         {
             var order = Rendezvous.ComputeOrderDigest(_salt, Hash256.Compute(BitConverter.GetBytes(draw)));
-            if (Best(order, weights) != 3) continue;
+            if (FindBest(order, weights) != 3) continue;
             firsts++;
-            seconds[Best(order, weights.AsSpan(0, 3))]++;
+            seconds[FindBest(order, weights.AsSpan(0, 3))]++;
         }
         double chiSquare = 0;
         for (var i = 0; i < 3; i++)
@@ -53,17 +53,17 @@ public sealed class RendezvousTests
     }
 
     [Fact]
-    public void Score_OneWayOrDigests_IsTheSame()
+    public void Score_DirectOrFromDigests_IsTheSame()
     {
         var key = Rendezvous.GetGroupKey(SwarmFixture.Model(3, 20), 11);
-        var whole = Rendezvous.ComputeScore(_salt, key, SwarmFixture.Id(5), 9);
-        var parts = Rendezvous.ComputeScore(
+        var direct = Rendezvous.ComputeScore(_salt, key, SwarmFixture.Id(5), 9);
+        var fromDigests = Rendezvous.ComputeScore(
             Rendezvous.ComputeOrderDigest(_salt, key), Rendezvous.ComputeNodeDigest(SwarmFixture.Id(5)), 9);
-        Assert.Equal(whole, parts);
+        Assert.Equal(direct, fromDigests);
     }
 
     [Fact]
-    public void Score_AnotherSaltGroupOrNode_IsAnother()
+    public void Score_DifferentSaltGroupOrNode_Differs()
     {
         var model = SwarmFixture.Model(3, 20);
         var scores = new[]
@@ -112,7 +112,7 @@ public sealed class RendezvousTests
     }
 
     [Fact]
-    public void Weight_GrowingRoom_GrowsInStepsOfTheRootOfTwo()
+    public void Weight_GrowsWithFreeSpaceInStepsOfRootTwo()
     {
         Assert.Equal(1UL, Rendezvous.GetWeight(0));
         Assert.Equal(256UL, Rendezvous.GetWeight(350_000_000));
@@ -122,7 +122,7 @@ public sealed class RendezvousTests
     }
 
     [Fact]
-    public void Weight_AnyRoom_IsWithinARootOfTwoBelowIt()
+    public void Weight_IsAtMostRootTwoBelowTheFreeSpace()
     {
         var random = new SplitMix64(11);
         for (var i = 0; i < 10_000; i++)
@@ -136,7 +136,7 @@ public sealed class RendezvousTests
 
     // Two views' ranks of a node differ by at most the number of candidates that only one of them has.
     [Fact]
-    public void RankOf_ViewsThatDiffer_DiffersByAtMostTheirDifference()
+    public void GetRank_DifferentViews_DiffersByAtMostTheirDifference()
     {
         for (ulong seed = 1; seed <= 300; seed++)
         {
@@ -154,7 +154,7 @@ public sealed class RendezvousTests
     }
 
     [Fact]
-    public void RankOf_EqualScores_GoesByNodeOrder()
+    public void GetRank_EqualScores_UsesNodeOrder()
     {
         bool[] all = [true, true, true];
         Assert.Equal(0, Rank(0, [5, 5, 5], all));
@@ -165,7 +165,7 @@ public sealed class RendezvousTests
     private static int Rank(int self, ulong[] scores, bool[] eligible) =>
         Rendezvous.GetRank(scores[self], self, scores, [.. Enumerable.Range(0, scores.Length)], eligible);
 
-    private static int Best(ulong order, ReadOnlySpan<ulong> weights)
+    private static int FindBest(ulong order, ReadOnlySpan<ulong> weights)
     {
         var best = 0;
         var bestScore = ulong.MaxValue;

@@ -16,7 +16,7 @@ public sealed class ClaimBudgetTests
     [Fact]
     public void TryOpen_FirstClaim_IsAllowedHoweverLarge()
     {
-        var budget = Of(roomGiB: 10);
+        var budget = CreateBudget(freeGiB: 10);
 
         Assert.True(budget.TryOpen(50 * GiB, Urgency.U2));
         Assert.False(budget.TryOpen(1, Urgency.U2));
@@ -27,20 +27,20 @@ public sealed class ClaimBudgetTests
     [InlineData(250, false, 3)]
     [InlineData(2_000, false, 4)]
     [InlineData(2_000, true, 1)]
-    public void TryOpen_SlicesOfAGibibyte_AsManyAsTheRoomAndTheStormAllow(int roomGiB, bool storm, int expected) =>
-        Assert.Equal(expected, CountOpened(Of(roomGiB, storm), Urgency.U1, GiB));
+    public void TryOpen_LargeSlices_AreLimitedByFreeSpaceAndTheBreaker(int freeGiB, bool breakerOpen, int expected) =>
+        Assert.Equal(expected, CountOpened(CreateBudget(freeGiB, breakerOpen), Urgency.U1, GiB));
 
     [Fact]
-    public void TryOpen_SmallSlices_FourTimesAsMany() =>
-        Assert.Equal(16, CountOpened(Of(2_000), Urgency.U2, GiB / 100));
+    public void TryOpen_SmallSlices_AllowsFourTimesAsMany() =>
+        Assert.Equal(16, CountOpened(CreateBudget(2_000), Urgency.U2, GiB / 100));
 
     [Theory]
     [InlineData(10, false, 1)]
     [InlineData(2_000, false, 4)]
     [InlineData(2_000, true, 4)]
-    public void TryOpen_LastCopies_AreHeldBackByThemselvesAlone(int roomGiB, bool storm, int expected)
+    public void TryOpen_LastCopies_AreLimitedOnlyByEachOther(int freeGiB, bool breakerOpen, int expected)
     {
-        var budget = Of(roomGiB, storm);
+        var budget = CreateBudget(freeGiB, breakerOpen);
         CountOpened(budget, Urgency.U1, GiB);
 
         Assert.Equal(expected, CountOpened(budget, Urgency.U0, GiB));
@@ -50,16 +50,16 @@ public sealed class ClaimBudgetTests
     [Fact]
     public void TryOpen_AfterLastCopies_OthersWaitForThem()
     {
-        var budget = Of(roomGiB: 10);
+        var budget = CreateBudget(freeGiB: 10);
         budget.Add(GiB, Urgency.U0);
 
         Assert.False(budget.TryOpen(GiB, Urgency.U1));
     }
 
     [Fact]
-    public void TryOpen_ClaimLimitOfNone_OpensNothing()
+    public void TryOpen_ZeroClaimLimit_OpensNothing()
     {
-        var budget = new ClaimBudget(_policy, Own(100, storm: true) with { ClaimLimit = 0 });
+        var budget = new ClaimBudget(_policy, CreateSituation(100, breakerOpen: true) with { ClaimLimit = 0 });
 
         Assert.False(budget.TryOpen(1, Urgency.U0));
         Assert.False(budget.TryOpen(1, Urgency.U1));
@@ -72,14 +72,15 @@ public sealed class ClaimBudgetTests
         return opened;
     }
 
-    private static ClaimBudget Of(int roomGiB, bool storm = false) => new(_policy, Own(roomGiB, storm));
+    private static ClaimBudget CreateBudget(int freeGiB, bool breakerOpen = false) =>
+        new(_policy, CreateSituation(freeGiB, breakerOpen));
 
-    private static LocalSituation Own(int roomGiB, bool storm) => new()
+    private static LocalSituation CreateSituation(int freeGiB, bool breakerOpen) => new()
     {
-        FreeBytes = roomGiB * GiB,
-        DonatedBytes = roomGiB * GiB,
+        FreeBytes = freeGiB * GiB,
+        DonatedBytes = freeGiB * GiB,
         Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
         Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
-        CircuitBreakerOpen = storm,
+        CircuitBreakerOpen = breakerOpen,
     };
 }

@@ -15,7 +15,7 @@ public sealed class ModelSectionsTests
     [InlineData("https://hub.example/org/model", true)]
     [InlineData("javascript:alert(1)", false)]
     [InlineData(Hostile, false)]
-    public void Source_IsALink_OnlyWhereItIsAnAddress(string source, bool isLink)
+    public void Source_IsALink_OnlyForWebUrls(string source, bool isLink)
     {
         var page = OriginSection.Render(
             new ShowReply { Model = new ModelInfo { Source = source, Licence = Hostile } }, proof: null,
@@ -25,7 +25,7 @@ public sealed class ModelSectionsTests
     }
 
     [Fact]
-    public void Parts_OfALargeModel_AreDrawnInAFewStrokes()
+    public void PartRow_LargeModel_IsMergedIntoRuns()
     {
         var why = new WhyReply { Model = new ModelInfo { TargetCopies = 2 } };
         for (uint part = 0; part < 5000; part++)
@@ -46,20 +46,21 @@ public sealed class ModelSectionsTests
     [InlineData("Steady at 3.", 3, 3)]
     [InlineData("3 now; the lowest was 1 (5 June).", 3, 2, 1, 3)]
     [InlineData("1 now, fewer than before.", 1, 3, 2)]
-    public void History_BeginsWithWhatItShows(string words, int copies, params int[] past)
+    public void History_StartsWithASummary(string summary, int copies, params int[] past)
     {
         var page = HistorySection.Render(
-            [.. past.Select((count, at) => Past(count, daysAgo: 11 - at))], copies, target: 3, _now).ToString();
-        Assert.Contains(words, page, StringComparison.Ordinal);
+            [.. past.Select((count, at) => CreateEntry(count, daysAgo: 11 - at))], copies, target: 3, _now).ToString();
+        Assert.Contains(summary, page, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void History_HasAGap_WhereNobodyLooked()
+    public void History_HasAGap_WhereNothingWasRecorded()
     {
-        var page = HistorySection.Render([Past(3, daysAgo: 300), Past(2, daysAgo: 10)], 2, target: 3, _now).ToString();
+        var page = HistorySection.Render(
+            [CreateEntry(3, daysAgo: 300), CreateEntry(2, daysAgo: 10)], 2, target: 3, _now).ToString();
         Assert.Equal(2, page.Split("class=\"line\" d=\"")[1].Split('"')[0].Count(c => c == 'M'));
     }
 
-    private static CopyHistoryEntry Past(int copies, int daysAgo) =>
+    private static CopyHistoryEntry CreateEntry(int copies, int daysAgo) =>
         new(Hash256.Compute([1]), _now.AddDays(-daysAgo).ToUnixTimeMilliseconds(), copies);
 }

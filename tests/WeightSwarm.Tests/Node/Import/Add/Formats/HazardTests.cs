@@ -11,7 +11,7 @@ namespace WeightSwarm.Tests.Node.Import.Add.Formats;
 /// <summary>Hazard labels are derived from file contents, regardless of file names.</summary>
 public sealed class HazardTests : IDisposable
 {
-    private static readonly byte[] _evil = WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR.");
+    private static readonly byte[] _maliciousPickle = WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR.");
     private static readonly byte[] _numbers = [.. Enumerable.Range(0, 5000).Select(i => (byte)(i * 37 % 251))];
 
     private readonly TempFolder _folder = new();
@@ -21,24 +21,24 @@ public sealed class HazardTests : IDisposable
     [Fact]
     public void FilesWithoutCode_AreSafe()
     {
-        Put("model.safetensors", WeightBytes.SmallSafetensors());
-        Put("README.md", "caf\u00e9"u8.ToArray()[..^1]);
-        Put("LICENSE", "(c) Copyright 2020\nSomebody\nAll rights.\n"u8.ToArray());
-        Put("tokenizer.model", [0x0A, 0x0E, 0, 1, 2, 3]);
-        Put("picture.png", [0x89, .. "PNG\r\n"u8, .. _numbers]);
-        Put("w.npz", ZipBytes.Archive(true, ("a.npy", Npy("<f4", new byte[16]))));
-        Put("checkpoint", WeightBytes.SmallSafetensors());
-        Labels([HazardLabels.SafeFormatsOnly]);
+        WriteFile("model.safetensors", WeightBytes.SmallSafetensors());
+        WriteFile("README.md", "caf\u00e9"u8.ToArray()[..^1]);
+        WriteFile("LICENSE", "(c) Copyright 2020\nSomebody\nAll rights.\n"u8.ToArray());
+        WriteFile("tokenizer.model", [0x0A, 0x0E, 0, 1, 2, 3]);
+        WriteFile("picture.png", [0x89, .. "PNG\r\n"u8, .. _numbers]);
+        WriteFile("w.npz", ZipBytes.Archive(true, ("a.npy", Npy("<f4", new byte[16]))));
+        WriteFile("checkpoint", WeightBytes.SmallSafetensors());
+        AssertLabels([HazardLabels.SafeFormatsOnly]);
     }
 
     [Theory]
     [InlineData("params_shard_0.bin")]
     [InlineData("model.xyz")]
     [InlineData("weights")]
-    public void BytesThatNobodyUnderstands_AreUnknown(string path)
+    public void UnrecognisedContent_IsUnknown(string path)
     {
-        Put(path, _numbers);
-        Labels([HazardLabels.Unknown]);
+        WriteFile(path, _numbers);
+        AssertLabels([HazardLabels.Unknown]);
     }
 
     [Theory]
@@ -47,86 +47,88 @@ public sealed class HazardTests : IDisposable
     [InlineData("a.dat")]
     public void Pickles_AreFoundUnderAnyName(string path)
     {
-        Put(path, WeightBytes.TorchPickle());
-        Labels([HazardLabels.ContainsPickle]);
-        Put(path, ZipBytes.Archive(false));
-        Labels([HazardLabels.ContainsPickle]);
-        Put(path, ZipBytes.Archive(false, ("m/data.pkl", _evil)));
-        Labels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
+        WriteFile(path, WeightBytes.TorchPickle());
+        AssertLabels([HazardLabels.ContainsPickle]);
+        WriteFile(path, ZipBytes.Archive(false));
+        AssertLabels([HazardLabels.ContainsPickle]);
+        WriteFile(path, ZipBytes.Archive(false, ("m/data.pkl", _maliciousPickle)));
+        AssertLabels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
     }
 
     [Fact]
     public void ArraysOfObjects_ArePickles()
     {
-        Put("w.npy", Npy("|O", WeightBytes.TorchPickle()));
-        Labels([HazardLabels.ContainsPickle]);
+        WriteFile("w.npy", Npy("|O", WeightBytes.TorchPickle()));
+        AssertLabels([HazardLabels.ContainsPickle]);
         _folder.Write("w.npy", Npy("<f4", new byte[16]));
         foreach (var deflated in (bool[])[false, true])
         {
-            Put("w.npz", ZipBytes.Archive(
+            WriteFile("w.npz", ZipBytes.Archive(
                 deflated, ("a.npy", Npy("<f4", new byte[16])), ("b.npy", Npy("|O", WeightBytes.TorchPickle()))));
-            Labels([HazardLabels.ContainsPickle]);
-            Put("w.npz", ZipBytes.Archive(deflated, ("b.npy", Npy("|O", _evil))));
-            Labels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
+            AssertLabels([HazardLabels.ContainsPickle]);
+            WriteFile("w.npz", ZipBytes.Archive(deflated, ("b.npy", Npy("|O", _maliciousPickle))));
+            AssertLabels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
         }
     }
 
     [Fact]
-    public void TarOfTorch_IsLookedInto()
+    public void TorchTarArchive_IsInspected()
     {
-        Put("model.pth", Tar(("sys_info", WeightBytes.Pickle(0x80, 2, "}.")), ("pickle", WeightBytes.TorchPickle())));
-        Labels([HazardLabels.ContainsPickle]);
-        Put("model.pth", Tar(("pickle", WeightBytes.Pickle(0x80, 2, "cos\nsystem\n(S'id'\ntR."))));
-        Labels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
-        Put("model.pth", Tar(("weights.ckpt", ZipBytes.Archive(false)))[..700]);
+        WriteFile(
+            "model.pth", Tar(("sys_info", WeightBytes.Pickle(0x80, 2, "}.")), ("pickle", WeightBytes.TorchPickle())));
+        AssertLabels([HazardLabels.ContainsPickle]);
+        WriteFile("model.pth", Tar(("pickle", WeightBytes.Pickle(0x80, 2, "cos\nsystem\n(S'id'\ntR."))));
+        AssertLabels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
+        WriteFile("model.pth", Tar(("weights.ckpt", ZipBytes.Archive(false)))[..700]);
         Assert.Contains("truncated", Assert.Single(Inspect().Errors).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void CompressedPickles_AreInflated()
     {
-        Put("m.joblib", ZLib(WeightBytes.TorchPickle()));
-        Labels([HazardLabels.ContainsPickle]);
-        Put("m.joblib", ZLib(_evil));
-        Labels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
-        Put("m.joblib", [.. "BZh91AY&SY"u8, .. _numbers]);
-        Labels([HazardLabels.ContainsPickle, HazardLabels.Unknown]);
+        WriteFile("m.joblib", ZLib(WeightBytes.TorchPickle()));
+        AssertLabels([HazardLabels.ContainsPickle]);
+        WriteFile("m.joblib", ZLib(_maliciousPickle));
+        AssertLabels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
+        WriteFile("m.joblib", [.. "BZh91AY&SY"u8, .. _numbers]);
+        AssertLabels([HazardLabels.ContainsPickle, HazardLabels.Unknown]);
     }
 
     [Fact]
-    public void ArrayWithinAPickleOfJoblib_EndsWhatIsKnownAndIsNoFault()
+    public void JoblibPickleWithEmbeddedArray_IsUnknownButNotAnError()
     {
-        Put("m.joblib", WeightBytes.Pickle(
+        WriteFile("m.joblib", WeightBytes.Pickle(
             0x80, 3, "cjoblib.numpy_pickle\nNumpyArrayWrapper\n", "q", 0, ")", 0x81, "}(X", 1, 0, 0, 0, "aK", 1, "ub",
             0xFF, 0xFF, 0xFF, 0xFF));
         Assert.Empty(Inspect().Errors);
-        Labels([HazardLabels.ContainsPickle, HazardLabels.Unknown]);
+        AssertLabels([HazardLabels.ContainsPickle, HazardLabels.Unknown]);
     }
 
     [Fact]
-    public void KerasWithAModuleOfTorch_IsDangerous()
+    public void KerasWithTorchModule_IsDangerous()
     {
-        Put("m.keras", ZipBytes.Archive(true, ("config.json", """{"class_name": "TorchModuleWrapper"}"""u8.ToArray())));
-        Labels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
+        WriteFile(
+            "m.keras", ZipBytes.Archive(true, ("config.json", """{"class_name": "TorchModuleWrapper"}"""u8.ToArray())));
+        AssertLabels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
     }
 
     [Fact]
-    public void SettingsOfATrainer_AreAPickleThatIsNamedAndNoDanger()
+    public void TrainingArguments_AreAHarmlessPickle()
     {
         _folder.Write("model.safetensors", WeightBytes.SmallSafetensors());
-        Put("training_args.bin", ZipBytes.Archive(false, ("a/data.pkl", WeightBytes.Pickle(
+        WriteFile("training_args.bin", ZipBytes.Archive(false, ("a/data.pkl", WeightBytes.Pickle(
             0x80, 2, "cmy.project\nMyTrainingArguments\n)", 0x81, "}(U", 1, "s",
             "ctransformers.trainer_utils\nIntervalStrategy\nU", 5, "steps", 0x85, "RU", 1, "d",
             "ctorch\ndevice\nU", 3, "cpu", 0x85, "Rub."))));
-        Labels([HazardLabels.ContainsPickle]);
+        AssertLabels([HazardLabels.ContainsPickle]);
         Assert.Equal("training_args.bin", Assert.Single(Inspect().Hazards).File);
     }
 
-    private void Put(string path, byte[] content) => _folder.Write(path, content);
+    private void WriteFile(string path, byte[] content) => _folder.Write(path, content);
 
     private ModelInspection Inspect() => ModelInspector.Inspect(FolderScan.Run(_folder.Root));
 
-    private void Labels(string[] expected) => Assert.Equal(expected, Inspect().Facts.Hazards.AsEnumerable());
+    private void AssertLabels(string[] expected) => Assert.Equal(expected, Inspect().Facts.Hazards.AsEnumerable());
 
     private static byte[] Npy(string dtype, byte[] data)
     {

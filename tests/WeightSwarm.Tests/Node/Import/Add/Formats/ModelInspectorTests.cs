@@ -15,16 +15,16 @@ public sealed class ModelInspectorTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Inspect_WholeModel_SaysWhatItIs()
+    public void Inspect_CompleteModel_ReportsFacts()
     {
-        Put("model-00001-of-00002.safetensors", WeightBytes.SmallSafetensors());
-        Put("model-00002-of-00002.safetensors", WeightBytes.Safetensors(("c", "BF16", [100], 200)));
-        Put("model.safetensors.index.json", """
+        WriteFile("model-00001-of-00002.safetensors", WeightBytes.SmallSafetensors());
+        WriteFile("model-00002-of-00002.safetensors", WeightBytes.Safetensors(("c", "BF16", [100], 200)));
+        WriteFile("model.safetensors.index.json", """
             {"weight_map":{"a.weight":"model-00001-of-00002.safetensors","b":"model-00001-of-00002.safetensors",
             "c":"model-00002-of-00002.safetensors"}}
             """);
-        Put("config.json", """{"architectures":["LlamaForCausalLM"]}""");
-        Put("README.md", "# a model");
+        WriteFile("config.json", """{"architectures":["LlamaForCausalLM"]}""");
+        WriteFile("README.md", "# a model");
         var facts = Inspect();
         Assert.Empty(facts.Errors);
         Assert.Empty(facts.Notes);
@@ -34,40 +34,40 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     [Fact]
-    public void Inspect_Gguf_SaysWhatItIs()
+    public void Inspect_Gguf_ReportsFacts()
     {
-        Put("m.gguf", GgufWriter.Small(3, false));
+        WriteFile("m.gguf", GgufWriter.Small(3, false));
         var facts = Inspect();
         Assert.Equal((515, "llama"), (facts.Facts.Parameters, facts.Facts.Architecture));
     }
 
     [Fact]
-    public void Check_TruncatedSafetensors_IsRefusedWithFileOffsetAndWhat()
+    public void Check_TruncatedSafetensors_IsRejectedWithFileOffsetAndReason()
     {
-        var whole = WeightBytes.SmallSafetensors();
-        Put("d/model.safetensors", whole[..^1]);
+        var complete = WeightBytes.SmallSafetensors();
+        WriteFile("d/model.safetensors", complete[..^1]);
         var error = Assert.Throws<ControlException>(() => WeightCheck.Run(Scan(), force: false));
         Assert.Equal((ControlExit.VerificationFailed, "broken-weights"), (error.Exit, error.Code));
         Assert.Contains(
-            $"'d/model.safetensors', offset {whole.Length - 1}: the file is truncated", error.Message,
+            $"'d/model.safetensors', offset {complete.Length - 1}: the file is truncated", error.Message,
             StringComparison.Ordinal);
         Assert.Contains("--force", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Check_TruncatedSafetensorsByForce_IsTakenAndCounted()
+    public void Check_TruncatedSafetensorsWithForce_IsAcceptedAndCounted()
     {
-        Put("model.safetensors", WeightBytes.SmallSafetensors()[..^1]);
-        Put("other.safetensors", WeightBytes.SmallSafetensors());
+        WriteFile("model.safetensors", WeightBytes.SmallSafetensors()[..^1]);
+        WriteFile("other.safetensors", WeightBytes.SmallSafetensors());
         var facts = WeightCheck.Run(Scan(), force: true);
         Assert.Equal((1, 2), (facts.Facts.BrokenFiles, facts.Facts.ShardsPresent));
         Assert.Equal("model.safetensors", Assert.Single(facts.Errors).File);
     }
 
     [Fact]
-    public void Inspect_PointerOfGitLfs_IsAFault()
+    public void Inspect_GitLfsPointer_IsAnError()
     {
-        Put("model.safetensors", "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 5\n");
+        WriteFile("model.safetensors", "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 5\n");
         Assert.Contains("git lfs pull", Assert.Single(Inspect().Errors).Message, StringComparison.Ordinal);
     }
 
@@ -81,18 +81,18 @@ public sealed class ModelInspectorTests : IDisposable
     [InlineData("tokenizer.json", "{\"error\": \"Repository not found\"}")]
     [InlineData("pytorch_model.bin", "Sorry, we can't find the page you are looking for.")]
     [InlineData("modeling.py", "<!DOCTYPE html><html></html>")]
-    public void Inspect_WhatStandsInAFilesPlace_IsAFault(string path, string content)
+    public void Inspect_PlaceholderContent_IsAnError(string path, string content)
     {
-        Put("model.safetensors", WeightBytes.SmallSafetensors());
-        Put(path, content);
+        WriteFile("model.safetensors", WeightBytes.SmallSafetensors());
+        WriteFile(path, content);
         Assert.Equal(path, Assert.Single(Inspect().Errors).File);
     }
 
     [Fact]
-    public void Inspect_NotesOfADownloaderBesideAFile_AreAFault()
+    public void Inspect_DownloaderControlFile_IsAnError()
     {
-        Put("model.safetensors", WeightBytes.SmallSafetensors());
-        Put("model.safetensors.aria2", "\0\u0001");
+        WriteFile("model.safetensors", WeightBytes.SmallSafetensors());
+        WriteFile("model.safetensors.aria2", "\0\u0001");
         Assert.Contains("model.safetensors.aria2", Assert.Single(Inspect().Errors).Message, StringComparison.Ordinal);
         var alone = FolderScan.Run(_folder.Path("model.safetensors"));
         Assert.Equal("model.safetensors", Assert.Single(ModelInspector.Inspect(alone).Errors).File);
@@ -101,11 +101,11 @@ public sealed class ModelInspectorTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Inspect_CheckpointOfTorch_IsAPickleAndNoDanger(bool deflated)
+    public void Inspect_TorchCheckpoint_IsAHarmlessPickle(bool deflated)
     {
-        Put("pytorch_model.bin", ZipBytes.Archive(deflated));
-        Put("old.pt", WeightBytes.TorchPickle());
-        Put("raw.bin", Encoding.UTF8.GetBytes("no pickle at all, but a vocabulary"));
+        WriteFile("pytorch_model.bin", ZipBytes.Archive(deflated));
+        WriteFile("old.pt", WeightBytes.TorchPickle());
+        WriteFile("raw.bin", Encoding.UTF8.GetBytes("no pickle at all, but a vocabulary"));
         var facts = Inspect();
         Assert.Empty(facts.Errors);
         Assert.Equal([HazardLabels.ContainsPickle], facts.Facts.Hazards.AsEnumerable());
@@ -117,34 +117,35 @@ public sealed class ModelInspectorTests : IDisposable
     [InlineData(true)]
     public void Inspect_MaliciousPickleInAnArchive_IsDangerous(bool deflated)
     {
-        Put("model.pt", ZipBytes.Archive(deflated, ("m/data.pkl", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR."))));
+        WriteFile(
+            "model.pt", ZipBytes.Archive(deflated, ("m/data.pkl", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR."))));
         var facts = Inspect();
         Assert.Equal([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle], facts.Facts.Hazards.AsEnumerable());
         Assert.Contains(facts.Hazards, h => h.Reason == "contains the pickle m/data.pkl, and it imports os.system");
     }
 
     [Fact]
-    public void Inspect_PickleOfTextWithABinsName_IsDangerous()
+    public void Inspect_TextPickleInBinFile_IsDangerous()
     {
-        Put("pytorch_model.bin", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR", 0xFF, 0xFF));
+        WriteFile("pytorch_model.bin", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR", 0xFF, 0xFF));
         Assert.Contains(HazardLabels.DangerousPickle, Inspect().Facts.Hazards);
     }
 
     [Fact]
-    public void Inspect_EndlessOpcodesWithABinsName_AreNotReadToTheEnd()
+    public void Inspect_EndlessOpcodesInBinFile_AreNotReadToTheEnd()
     {
         var opcodes = new byte[(64 << 20) + 5];
         opcodes.AsSpan().Fill((byte)'N');
-        Put("raw.bin", opcodes);
+        WriteFile("raw.bin", opcodes);
         Assert.Contains(HazardLabels.DangerousPickle, Inspect().Facts.Hazards);
     }
 
     [Fact]
-    public void Inspect_InflatingBomb_StopsAtALimit()
+    public void Inspect_ZipBomb_StopsAtALimit()
     {
         var bomb = new byte[300 << 20];
         WeightBytes.Pickle(0x80, 4, 0x8E, 0, 0, 0, 0x20, 0, 0, 0, 0).CopyTo(bomb, 0);
-        Put("model.pt", ZipBytes.Archive(true, ("m/data.pkl", bomb)));
+        WriteFile("model.pt", ZipBytes.Archive(true, ("m/data.pkl", bomb)));
         var before = GC.GetAllocatedBytesForCurrentThread();
         var facts = Inspect();
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 << 20);
@@ -152,31 +153,31 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     [Fact]
-    public void Inspect_DamagedArchives_AreFaults()
+    public void Inspect_DamagedArchives_AreErrors()
     {
         var archive = ZipBytes.Archive(true);
-        Fault("ends with its directory", archive[..^10]);
+        AssertError("ends with its directory", archive[..^10]);
         var damaged = (byte[])archive.Clone();
         damaged[0] = (byte)'P';
         damaged.AsSpan(40, 20).Fill(0xFF);
-        Fault("is damaged", damaged);
+        AssertError("is damaged", damaged);
         var cut = archive.AsSpan().IndexOf("PK\u0001\u0002"u8);
-        Fault("part of the archive is missing|directory", [.. archive[..20], .. archive[(cut - 20)..]]);
+        AssertError("part of the archive is missing|directory", [.. archive[..20], .. archive[(cut - 20)..]]);
         var pickle = WeightBytes.TorchPickle()[..^1];
-        Fault("the pickle ends before its STOP", ZipBytes.Archive(false, ("m/data.pkl", pickle)));
+        AssertError("the pickle ends before its STOP", ZipBytes.Archive(false, ("m/data.pkl", pickle)));
     }
 
     [Fact]
     public void Inspect_Code_IsNamed()
     {
-        Put("config.json", """{"auto_map":{"AutoModel":"modeling.X"}}""");
-        Put("modeling.py", "class X: pass");
-        Put("run", "\u007fELF....");
-        Put("llama.llamafile", "MZqFpD='\n");
-        Put("start", "#!/bin/sh\n");
-        Put("model.keras", ZipBytes.Archive(true, ("config.json", """{"class_name": "Lambda"}"""u8.ToArray())));
-        Put("old.h5", "\u0089HDF\r\n\u001a\n" + new string(' ', 5000) + """ "class_name": "Lambda" """);
-        Put("script.pt", ZipBytes.Archive(
+        WriteFile("config.json", """{"auto_map":{"AutoModel":"modeling.X"}}""");
+        WriteFile("modeling.py", "class X: pass");
+        WriteFile("run", "\u007fELF....");
+        WriteFile("llama.llamafile", "MZqFpD='\n");
+        WriteFile("start", "#!/bin/sh\n");
+        WriteFile("model.keras", ZipBytes.Archive(true, ("config.json", """{"class_name": "Lambda"}"""u8.ToArray())));
+        WriteFile("old.h5", "\u0089HDF\r\n\u001a\n" + new string(' ', 5000) + """ "class_name": "Lambda" """);
+        WriteFile("script.pt", ZipBytes.Archive(
             false, ("m/code/__torch__.py", [1]), ("m/constants.pkl", WeightBytes.Pickle(0x80, 2, ")."))));
         var facts = Inspect();
         Assert.Equal(
@@ -187,24 +188,24 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     [Fact]
-    public void Inspect_BrokenConfig_IsANoteAndNoFault()
+    public void Inspect_BrokenConfig_IsOnlyANote()
     {
-        Put("config.json", "{\"architectures\": [");
+        WriteFile("config.json", "{\"architectures\": [");
         var facts = Inspect();
         Assert.Empty(facts.Errors);
         Assert.Contains("'config.json' cannot be read", Assert.Single(facts.Notes), StringComparison.Ordinal);
     }
 
-    private void Fault(string what, byte[] archive)
+    private void AssertError(string alternatives, byte[] archive)
     {
-        Put("model.pt", archive);
+        WriteFile("model.pt", archive);
         var fault = Assert.Single(Inspect().Errors);
-        Assert.Contains(what.Split('|'), part => fault.Message.Contains(part, StringComparison.Ordinal));
+        Assert.Contains(alternatives.Split('|'), part => fault.Message.Contains(part, StringComparison.Ordinal));
     }
 
-    private void Put(string path, byte[] content) => _folder.Write(path, content);
+    private void WriteFile(string path, byte[] content) => _folder.Write(path, content);
 
-    private void Put(string path, string content) => Put(path, Encoding.Latin1.GetBytes(content));
+    private void WriteFile(string path, string content) => WriteFile(path, Encoding.Latin1.GetBytes(content));
 
     private FolderScanResult Scan() => FolderScan.Run(_folder.Root);
 

@@ -22,8 +22,8 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     public async Task Hash_FilesOfOddSizes_EqualsTheNaiveReference(int workers)
     {
         int[] sizes = [0, 1, K - 1, K, K + 1, (2 * K) - 1, 2 * K, (2 * K) + 1, 3 * K, 4 * K, (9 * K) + 7, 64 * K, 0];
-        var files = sizes.Select((size, i) => ($"d{i % 3}/f{i:00}", NaiveTorrent.Content(i, size))).ToArray();
-        await HashLikeNaive(files, 2 * K, workers);
+        var files = sizes.Select((size, i) => ($"d{i % 3}/f{i:00}", NaiveTorrent.CreateContent(i, size))).ToArray();
+        await AssertMatchesReferenceAsync(files, 2 * K, workers);
     }
 
     [Fact]
@@ -35,9 +35,9 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
         for (var round = 0; round < 25; round++)
         {
             var files = Enumerable.Range(0, random.Next(1, 9))
-                .Select(i => ($"r{round}/f{i}", NaiveTorrent.Content(random.Next(), random.Next(0, 10 * K))))
+                .Select(i => ($"r{round}/f{i}", NaiveTorrent.CreateContent(random.Next(), random.Next(0, 10 * K))))
                 .Append(($"r{round}/z", [1])).ToArray();
-            await HashLikeNaive(files, K << random.Next(4), random.Next(1, 4));
+            await AssertMatchesReferenceAsync(files, K << random.Next(4), random.Next(1, 4));
         }
     }
 
@@ -46,20 +46,20 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     [InlineData(2 * K)]
     [InlineData((5 * K) + 3)]
     public async Task Hash_SingleFile_HasNoPadding(int bytes) =>
-        await HashLikeNaive([("only.bin", NaiveTorrent.Content(5, bytes))], 2 * K, 2);
+        await AssertMatchesReferenceAsync([("only.bin", NaiveTorrent.CreateContent(5, bytes))], 2 * K, 2);
 
     [Fact]
     public async Task Hash_FiveThousandSmallFiles_EqualsTheNaiveReference()
     {
         var files = Enumerable.Range(0, 5000)
-            .Select(i => ($"s{i % 70}/{i}.json", NaiveTorrent.Content(i, i % 50))).ToArray();
-        await HashLikeNaive(files, 2 * K, 2);
+            .Select(i => ($"s{i % 70}/{i}.json", NaiveTorrent.CreateContent(i, i % 50))).ToArray();
+        await AssertMatchesReferenceAsync(files, 2 * K, 2);
     }
 
     [Fact]
     public async Task Hash_DefaultPieceLength_FollowsTheRule()
     {
-        _folder.Write("a", NaiveTorrent.Content(1, (3 << 20) + 1));
+        _folder.Write("a", NaiveTorrent.CreateContent(1, (3 << 20) + 1));
         var model = await Hash();
         Assert.Equal(1 << 20, model.Metainfo.PieceLength);
         Assert.Equal(4, model.Metainfo.Pieces);
@@ -68,8 +68,8 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Hash_Progress_GrowsToTheTotal()
     {
-        _folder.Write("a", NaiveTorrent.Content(1, 20 * K));
-        _folder.Write("b", NaiveTorrent.Content(1, (3 * K) + 1));
+        _folder.Write("a", NaiveTorrent.CreateContent(1, 20 * K));
+        _folder.Write("b", NaiveTorrent.CreateContent(1, (3 * K) + 1));
         var seen = new List<WeightProgress>();
         await new ModelHasher(2).HashAsync(FolderScan.Run(_folder.Root), "n", new Sink(seen.Add), K);
         Assert.Equal(seen.OrderBy(p => p.Bytes), seen);
@@ -80,21 +80,21 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Hash_FileChangedSinceTheScan_NamesIt()
     {
-        _folder.Write("a", NaiveTorrent.Content(1, 3 * K));
-        var path = _folder.Write("b", NaiveTorrent.Content(2, 3 * K));
+        _folder.Write("a", NaiveTorrent.CreateContent(1, 3 * K));
+        var path = _folder.Write("b", NaiveTorrent.CreateContent(2, 3 * K));
         var scan = FolderScan.Run(_folder.Root);
-        File.WriteAllBytes(path, NaiveTorrent.Content(3, 3 * K));
-        await Changes(scan, path, null);
+        File.WriteAllBytes(path, NaiveTorrent.CreateContent(3, 3 * K));
+        await AssertChangeDetectedAsync(scan, path, null);
     }
 
     [Fact]
-    public async Task Hash_FileGoneSinceTheScan_NamesIt()
+    public async Task Hash_FileDeletedSinceTheScan_NamesIt()
     {
         _folder.Write("a", [1]);
         var path = _folder.Write("b", [2]);
         var scan = FolderScan.Run(_folder.Root);
         File.Delete(path);
-        await Changes(scan, path, null);
+        await AssertChangeDetectedAsync(scan, path, null);
     }
 
     [Theory]
@@ -106,10 +106,10 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     public async Task Hash_FileChangedWhileItIsRead_NamesIt(string how)
     {
         // With one worker and few buffers, the reader is far from the end of the file at the first progress report.
-        var path = _folder.Write("w", NaiveTorrent.Content(1, 200 * K));
+        var path = _folder.Write("w", NaiveTorrent.CreateContent(1, 200 * K));
         var scan = FolderScan.Run(_folder.Root);
         var changed = false;
-        await Changes(scan, path, new Sink(_ =>
+        await AssertChangeDetectedAsync(scan, path, new Sink(_ =>
         {
             if (changed) return;
             changed = true;
@@ -120,7 +120,7 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Hash_Cancelled_EndsWithoutAResult()
     {
-        _folder.Write("w", NaiveTorrent.Content(1, 200 * K));
+        _folder.Write("w", NaiveTorrent.CreateContent(1, 200 * K));
         using var cancellation = new CancellationTokenSource();
         var sink = new Sink(_ => cancellation.Cancel());
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
@@ -130,17 +130,17 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Hash_ProgressThatThrows_IsNotSwallowed()
     {
-        _folder.Write("w", NaiveTorrent.Content(1, 200 * K));
+        _folder.Write("w", NaiveTorrent.CreateContent(1, 200 * K));
         var sink = new Sink(_ => throw new InvalidOperationException("a bug"));
         await Assert.ThrowsAsync<InvalidOperationException>(() =>
             new ModelHasher(2).HashAsync(FolderScan.Run(_folder.Root), "n", sink, K));
     }
 
     [Fact]
-    public async Task Hash_FailedScan_IsABug() => await Assert.ThrowsAsync<ArgumentException>(() =>
+    public async Task Hash_FailedScan_Throws() => await Assert.ThrowsAsync<ArgumentException>(() =>
         new ModelHasher().HashAsync(FolderScan.Run(_folder.Path("none")), "n"));
 
-    private async Task HashLikeNaive((string Path, byte[] Content)[] files, int pieceLength, int workers)
+    private async Task AssertMatchesReferenceAsync((string Path, byte[] Content)[] files, int pieceLength, int workers)
     {
         var root = _folder.Path(Guid.NewGuid().ToString("N"));
         foreach (var (path, content) in files) _folder.Write(Path.Combine(root, path), content);
@@ -163,7 +163,8 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
         return result.Model;
     }
 
-    private static async Task Changes(FolderScanResult scan, string path, IProgress<WeightProgress>? progress)
+    private static async Task AssertChangeDetectedAsync(
+        FolderScanResult scan, string path, IProgress<WeightProgress>? progress)
     {
         var result = await new ModelHasher(1).HashAsync(scan, "n", progress, K);
         Assert.Equal(HashOutcome.Changed, result.Outcome);

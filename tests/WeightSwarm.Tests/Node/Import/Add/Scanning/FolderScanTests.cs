@@ -50,7 +50,7 @@ public sealed class FolderScanTests : IDisposable
     }
 
     [Fact]
-    public void Run_FoldersOfTools_AreSkippedAndNamed()
+    public void Run_ToolFolders_AreSkippedAndListed()
     {
         _folder.Write("w", [1]);
         _folder.Write(".git/HEAD", [1]);
@@ -62,7 +62,7 @@ public sealed class FolderScanTests : IDisposable
     }
 
     [Fact]
-    public void Run_LitterAndSecretsAtEveryDepth_AreLeftOutAndKeptInSight()
+    public void Run_JunkAndSecretsAtAnyDepth_AreSkippedAndListed()
     {
         _folder.Write("w", [1]);
         _folder.Write("sub/.DS_Store", [1, 2]);
@@ -82,7 +82,7 @@ public sealed class FolderScanTests : IDisposable
     }
 
     [Fact]
-    public void Run_WhatCannotBeReadButIsLeftOut_DoesNotMatter()
+    public void Run_UnreadableSkippedFile_IsIgnored()
     {
         _folder.Write("w", [1]);
         File.CreateSymbolicLink(_folder.Path(".lock"), "nowhere");
@@ -101,31 +101,32 @@ public sealed class FolderScanTests : IDisposable
     }
 
     [Fact]
-    public void Run_SecretAlone_IsRefusedByName() => Fails(ScanOutcome.Empty, _folder.Write("id_rsa", [1]), "'id_rsa'");
+    public void Run_SingleSecretFile_IsRejectedByName() =>
+        AssertFails(ScanOutcome.Empty, _folder.Write("id_rsa", [1]), "'id_rsa'");
 
     [Fact]
-    public void Run_Nothing_IsMissing() => Fails(ScanOutcome.Missing, "none", "check the path");
+    public void Run_NonexistentPath_IsMissing() => AssertFails(ScanOutcome.Missing, "none", "check the path");
 
     [Fact]
     public void Run_NoFile_IsEmpty()
     {
         Directory.CreateDirectory(_folder.Path("sub"));
-        Fails(ScanOutcome.Empty, "", "there are no files");
+        AssertFails(ScanOutcome.Empty, "", "there are no files");
     }
 
     [Fact]
     public void Run_NoBytes_IsEmpty()
     {
         _folder.Write("a", []);
-        Fails(ScanOutcome.Empty, "", "every file in");
+        AssertFails(ScanOutcome.Empty, "", "every file in");
     }
 
     [Fact]
-    public void Run_DanglingLink_IsRefused()
+    public void Run_DanglingLink_IsRejected()
     {
         _folder.Write("a", [1]);
         File.CreateSymbolicLink(_folder.Path("b"), "nowhere");
-        Fails(ScanOutcome.Unsuitable, "", "broken symbolic link");
+        AssertFails(ScanOutcome.Unsuitable, "", "broken symbolic link");
     }
 
     [Fact]
@@ -143,66 +144,66 @@ public sealed class FolderScanTests : IDisposable
     }
 
     [Fact]
-    public void Run_LinkLoops_AreRefused()
+    public void Run_LinkLoops_AreRejected()
     {
         _folder.Write("a", [1]);
         File.CreateSymbolicLink(_folder.Path("b"), ".");
-        Fails(ScanOutcome.Unsuitable, "", "symbolic link to a folder");
+        AssertFails(ScanOutcome.Unsuitable, "", "symbolic link to a folder");
         File.Delete(_folder.Path("b"));
         File.CreateSymbolicLink(_folder.Path("b"), "b");
-        Fails(ScanOutcome.Unsuitable, "", "/b'");
+        AssertFails(ScanOutcome.Unsuitable, "", "/b'");
     }
 
     [Fact]
-    public void Run_Socket_IsRefused()
+    public void Run_Socket_IsRejected()
     {
         _folder.Write("a", [1]);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(_folder.Path("s")));
-        Fails(ScanOutcome.Unsuitable, "", "device, socket or pipe");
-        Fails(ScanOutcome.Unsuitable, "s", "device, socket or pipe");
+        AssertFails(ScanOutcome.Unsuitable, "", "device, socket or pipe");
+        AssertFails(ScanOutcome.Unsuitable, "s", "device, socket or pipe");
     }
 
     [Fact]
-    public void Run_Pipe_IsRefusedWithoutWaitingForItsWriter()
+    public void Run_Pipe_IsRejectedWithoutBlocking()
     {
-        using var made = Process.Start("mkfifo", _folder.Path("p"));
-        made.WaitForExit();
-        Assert.Equal(0, made.ExitCode);
-        Fails(ScanOutcome.Unsuitable, "", "device, socket or pipe");
+        using var process = Process.Start("mkfifo", _folder.Path("p"));
+        process.WaitForExit();
+        Assert.Equal(0, process.ExitCode);
+        AssertFails(ScanOutcome.Unsuitable, "", "device, socket or pipe");
     }
 
     [Theory]
     [InlineData("a\\b", "U+005C")]
     [InlineData("a\nb", "U+000A")]
-    public void Run_NameThatEnginesChange_IsRefusedByName(string name, string because)
+    public void Run_NameThatTorrentEnginesAlter_IsRejected(string name, string reason)
     {
         _folder.Write(name, [1]);
-        Fails(ScanOutcome.Unsuitable, "", because);
+        AssertFails(ScanOutcome.Unsuitable, "", reason);
     }
 
     [Fact]
-    public void Run_NameThatIsNotUtf8_IsRefused()
+    public void Run_NonUtf8Name_IsRejected()
     {
-        using var made = Process.Start("sh", ["-c", "printf x > \"$1/$(printf 'a\\377b')\"", "sh", _folder.Root]);
-        made.WaitForExit();
-        Assert.Equal(0, made.ExitCode);
-        Fails(ScanOutcome.Unsuitable, "", "not plain UTF-8");
+        using var process = Process.Start("sh", ["-c", "printf x > \"$1/$(printf 'a\\377b')\"", "sh", _folder.Root]);
+        process.WaitForExit();
+        Assert.Equal(0, process.ExitCode);
+        AssertFails(ScanOutcome.Unsuitable, "", "not plain UTF-8");
         File.Delete(_folder.Path("nothing"));
         using var removed = Process.Start("sh", ["-c", "rm \"$1\"/*", "sh", _folder.Root]);
         removed.WaitForExit();
     }
 
     [Fact]
-    public void Run_NamesThatDifferInCase_AreRefusedByName()
+    public void Run_NamesDifferingOnlyInCase_AreRejected()
     {
         _folder.Write("Config.json", [1]);
         _folder.Write("config.json", [1]);
-        Fails(ScanOutcome.Unsuitable, "", "'config.json' and 'Config.json' differ only");
+        AssertFails(ScanOutcome.Unsuitable, "", "'config.json' and 'Config.json' differ only");
     }
 
     [Fact]
-    public void Run_FileWithoutReadRight_IsUnreadable()
+    public void Run_FileWithoutReadPermission_IsUnreadable()
     {
         // Permissions do not apply to root, so for root use a file that the kernel makes write-only.
         _folder.Write("a", [1]);
@@ -211,14 +212,14 @@ public sealed class FolderScanTests : IDisposable
             File.SetUnixFileMode(_folder.Write("secret", [1]), UnixFileMode.None);
         else
             File.CreateSymbolicLink(_folder.Path("secret"), WriteOnly);
-        Fails(ScanOutcome.Unreadable, "", "secret' cannot be read");
+        AssertFails(ScanOutcome.Unreadable, "", "secret' cannot be read");
     }
 
-    private void Fails(ScanOutcome outcome, string path, string because)
+    private void AssertFails(ScanOutcome outcome, string path, string reason)
     {
         var scan = FolderScan.Run(_folder.Path(path));
         Assert.Equal(outcome, scan.Outcome);
-        Assert.Contains(because, scan.Reason, StringComparison.Ordinal);
+        Assert.Contains(reason, scan.Reason, StringComparison.Ordinal);
         Assert.Empty(scan.Files);
     }
 }

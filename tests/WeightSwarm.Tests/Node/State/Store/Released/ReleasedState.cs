@@ -27,7 +27,7 @@ internal static class ReleasedState
     internal const string Schema16Lapsed = "d34b1fd-lapsed";
 
     /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
-    private const string WrittenIn = "/tmp/weightswarm-released";
+    private const string OriginalFolder = "/tmp/weightswarm-released";
 
     /// <summary>
     /// Unpacks a fixture into an empty folder, rewrites the database's paths, and returns the state folder.
@@ -44,13 +44,14 @@ internal static class ReleasedState
         File.CreateSymbolicLink(Path.Combine(links, "org--own"), own);
         using var connection = new SqliteConnection($"Data Source={state}/weightswarm.db;Pooling=False");
         connection.Open();
-        Run(connection, "UPDATE donation SET path = replace(path, $old, $new)", ("$old", WrittenIn), ("$new", folder));
-        Run(connection, "UPDATE local_model SET folder = replace(folder, $old, $new)",
-            ("$old", WrittenIn), ("$new", folder));
+        Execute(connection, "UPDATE donation SET path = replace(path, $old, $new)", ("$old", OriginalFolder),
+            ("$new", folder));
+        Execute(connection, "UPDATE local_model SET folder = replace(folder, $old, $new)",
+            ("$old", OriginalFolder), ("$new", folder));
         // Unpacking changes inodes and times. Update the stamps so that the files do not appear replaced.
         foreach (var path in Directory.EnumerateFiles(own, "*", SearchOption.AllDirectories))
             if (FileStamp.Read(path) is { } stamp)
-                Run(connection, "UPDATE local_file SET mtime_ns = $ns, inode = $inode WHERE path = $path",
+                Execute(connection, "UPDATE local_file SET mtime_ns = $ns, inode = $inode WHERE path = $path",
                     ("$ns", stamp.ModifiedNs), ("$inode", unchecked((long)stamp.Inode)),
                     ("$path", Path.GetRelativePath(own, path)));
         return state;
@@ -62,11 +63,11 @@ internal static class ReleasedState
         File.Delete($"{state}/weightswarm.db.copy");
         using var connection = new SqliteConnection($"Data Source={state}/weightswarm.db;Pooling=False");
         connection.Open();
-        if (dropCharter) Run(connection, "DELETE FROM record WHERE kind = 1; UPDATE membership SET charter = x''");
-        Run(connection, "VACUUM");
+        if (dropCharter) Execute(connection, "DELETE FROM record WHERE kind = 1; UPDATE membership SET charter = x''");
+        Execute(connection, "VACUUM");
     }
 
-    private static void Run(SqliteConnection connection, string sql, params (string Name, object Value)[] values)
+    private static void Execute(SqliteConnection connection, string sql, params (string Name, object Value)[] values)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;

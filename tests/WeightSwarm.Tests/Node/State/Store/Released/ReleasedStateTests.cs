@@ -15,7 +15,7 @@ public sealed class ReleasedStateTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Keys_OfTheReleasedProgram_AreTheSameIdentity()
+    public void Keys_KeepTheirIdentity()
     {
         using var state = StateFolder.Acquire(_state);
         using var key = NodeKey.LoadOrCreate(state.NodeKeyPath);
@@ -27,7 +27,7 @@ public sealed class ReleasedStateTests : IDisposable
     }
 
     [Fact]
-    public void Store_OfTheReleasedProgram_HoldsWhatItHeld()
+    public void Store_KeepsModelsRecordsAndContent()
     {
         using var store = NodeStore.Open(_state, StoreFiles.Time);
         Assert.True(store.ClosedCleanly);
@@ -43,7 +43,7 @@ public sealed class ReleasedStateTests : IDisposable
     }
 
     [Fact]
-    public void Donation_OfTheReleasedProgram_IsPresent()
+    public void Donation_IsPresent()
     {
         using var key = NodeKey.LoadOrCreate(Path.Combine(_state, "node.key"));
         using var store = NodeStore.Open(_state, StoreFiles.Time);
@@ -57,7 +57,7 @@ public sealed class ReleasedStateTests : IDisposable
     }
 
     [Fact]
-    public void Settings_OfTheReleasedProgram_AreKept()
+    public void Settings_AreKept()
     {
         using var store = NodeStore.Open(_state, StoreFiles.Time);
         Assert.Equal(

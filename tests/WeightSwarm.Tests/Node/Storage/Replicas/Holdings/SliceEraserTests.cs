@@ -20,7 +20,7 @@ public sealed class SliceEraserTests : IDisposable
 
     private DiskFiles Files => DiskFiles.CreateUncut(_model.Metainfo);
 
-    private string PathOf(int file) => Path.Combine(Root, _model.Metainfo.Name, _model.Metainfo.Files[file].Path);
+    private string GetPath(int file) => Path.Combine(Root, _model.Metainfo.Name, _model.Metainfo.Files[file].Path);
 
     private string Root => _folder.At("save");
 
@@ -28,10 +28,10 @@ public sealed class SliceEraserTests : IDisposable
     {
         Directory.CreateDirectory(Path.Combine(Root, _model.Metainfo.Name));
         for (var file = 0; file < _model.Metainfo.Files.Length; file++)
-            File.WriteAllBytes(PathOf(file), _model.ContentOf(file));
+            File.WriteAllBytes(GetPath(file), _model.GetContent(file));
     }
 
-    private void AssertWhole(int slice)
+    private void AssertIntact(int slice)
     {
         var (first, count) = _model.Entry.GetPieceRange(slice);
         for (var piece = first; piece < first + count; piece++)
@@ -40,61 +40,64 @@ public sealed class SliceEraserTests : IDisposable
             var at = (int)((piece - _model.Metainfo.Files[index].FirstPiece) * _model.Metainfo.PieceLength);
             var bytes = (int)_model.Metainfo.GetPieceBytes(piece);
             Assert.True(
-                File.ReadAllBytes(PathOf(index)).AsSpan(at, bytes).SequenceEqual(
-                    _model.ContentOf(index).Slice(at, bytes)), $"piece {piece} of slice {slice} has changed");
+                File.ReadAllBytes(GetPath(index)).AsSpan(at, bytes).SequenceEqual(
+                    _model.GetContent(index).Slice(at, bytes)), $"piece {piece} of slice {slice} has changed");
         }
     }
 
     [Fact]
-    public void Erase_AnySlices_LeavesTheOthersWhole()
+    public void Erase_AnySlices_LeavesOthersIntact()
     {
         const ulong seed = 11;
         var random = new SplitMix64(seed);
         for (var round = 0; round < 60; round++)
         {
             WriteAll();
-            var gone = SliceSet.Create(Enumerable.Range(0, _model.Entry.Slices).Where(_ => random.NextBelow(2) == 0));
-            var kept = SliceSet.Create(Enumerable.Range(0, _model.Entry.Slices).Except(gone.Slices));
-            Assert.Equal(0, SliceEraser.Erase(Content, Files, Root, gone, kept));
-            foreach (var slice in kept.Slices) AssertWhole(slice);
+            var erased = SliceSet.Create(Enumerable.Range(0, _model.Entry.Slices).Where(_ => random.NextBelow(2) == 0));
+            var kept = SliceSet.Create(Enumerable.Range(0, _model.Entry.Slices).Except(erased.Slices));
+            Assert.Equal(0, SliceEraser.Erase(Content, Files, Root, erased, kept));
+            foreach (var slice in kept.Slices) AssertIntact(slice);
         }
     }
 
     [Fact]
-    public void Erase_OneSliceOfALargeFile_GivesItsBlocksBack()
+    public void Erase_OneSliceOfLargeFile_FreesItsBlocks()
     {
         WriteAll();
         const int large = 6;
-        var before = FileMetadata.Read(PathOf(large))!;
+        var before = FileMetadata.Read(GetPath(large))!;
         var file = _model.Metainfo.Files[large];
-        var own = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.GetSliceIndex).Distinct().ToList();
-        Assert.True(own.Count > 1);
+        var fileSlices = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.GetSliceIndex).Distinct()
+            .ToList();
+        Assert.True(fileSlices.Count > 1);
         SliceEraser.Erase(
-            Content, Files, Root, SliceSet.Create([own[1]]), SliceSet.Create(own.Where(s => s != own[1])));
-        var after = FileMetadata.Read(PathOf(large))!;
+            Content, Files, Root, SliceSet.Create([fileSlices[1]]),
+            SliceSet.Create(fileSlices.Where(s => s != fileSlices[1])));
+        var after = FileMetadata.Read(GetPath(large))!;
         Assert.Equal(before.Bytes, after.Bytes);
         Assert.True(after.AllocatedBytes <= before.AllocatedBytes - AuditedModel.PieceBytes,
             $"{before.AllocatedBytes} bytes before, {after.AllocatedBytes} after");
     }
 
     [Fact]
-    public void Erase_FileThatAnotherProgramHas_LeavesItWholeThere()
+    public void Erase_HardLinkedFile_LeavesOtherLinkIntact()
     {
         WriteAll();
         const int large = 6;
         var other = Path.Combine(Root, "other program's");
-        Assert.Equal(LinkOutcome.Created, HardLink.Create(PathOf(large), other, out _));
+        Assert.Equal(LinkOutcome.Created, HardLink.Create(GetPath(large), other, out _));
         var file = _model.Metainfo.Files[large];
-        var own = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.GetSliceIndex).Distinct().ToList();
-        var kept = SliceSet.Create(own.Where(slice => slice != own[1]));
-        Assert.True(SliceEraser.Erase(Content, Files, Root, SliceSet.Create([own[1]]), kept) > 0);
-        SliceEraser.Erase(Content, Files, Root, SliceSet.Create(own), SliceSet.Empty);
-        Assert.False(File.Exists(PathOf(large)));
-        Assert.True(File.ReadAllBytes(other).AsSpan().SequenceEqual(_model.ContentOf(large)));
+        var fileSlices = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.GetSliceIndex).Distinct()
+            .ToList();
+        var kept = SliceSet.Create(fileSlices.Where(slice => slice != fileSlices[1]));
+        Assert.True(SliceEraser.Erase(Content, Files, Root, SliceSet.Create([fileSlices[1]]), kept) > 0);
+        SliceEraser.Erase(Content, Files, Root, SliceSet.Create(fileSlices), SliceSet.Empty);
+        Assert.False(File.Exists(GetPath(large)));
+        Assert.True(File.ReadAllBytes(other).AsSpan().SequenceEqual(_model.GetContent(large)));
     }
 
     [Fact]
-    public void Erase_FileOfWhichNothingIsKept_IsDeleted()
+    public void Erase_FileWithNoKeptSlices_IsDeleted()
     {
         WriteAll();
         var all = SliceSet.All(_model.Entry.Slices);
@@ -109,11 +112,11 @@ public sealed class SliceEraserTests : IDisposable
         WriteAll();
         var all = SliceSet.All(_model.Entry.Slices);
         SliceEraser.Erase(Content, Files, Root, all, all);
-        foreach (var slice in all.Slices) AssertWhole(slice);
+        foreach (var slice in all.Slices) AssertIntact(slice);
     }
 
     [Fact]
-    public void EraseAll_LeavesNothingOfItsOwnAndEverythingElse()
+    public void EraseAll_DeletesOwnFiles_AndKeepsForeignOnes()
     {
         WriteAll();
         File.WriteAllText(Path.Combine(Root, ".abc.parts"), "parts");

@@ -8,11 +8,11 @@ public class SliceStatesTests
     private const int Slices = 12;
 
     [Fact]
-    public void Move_AgainstTheArrows_NamesModelSliceAndBothStates()
+    public void SetState_InvalidTransition_ReportsModelSliceAndStates()
     {
-        var states = Of(held: [3]);
-        var fault = Assert.Throws<InvalidOperationException>(() => states.SetState(3, SliceState.Fetching));
-        Assert.Equal("org/model: slice 3 cannot go from Held to Fetching", fault.Message);
+        var states = CreateStates(held: [3]);
+        var error = Assert.Throws<InvalidOperationException>(() => states.SetState(3, SliceState.Fetching));
+        Assert.Equal("org/model: slice 3 cannot go from Held to Fetching", error.Message);
         Assert.Equal(SliceState.Held, states[3]);
     }
 
@@ -20,29 +20,29 @@ public class SliceStatesTests
     /// A slice is advertised only after it has been flushed to disk, or restored intact from the trash.
     /// </summary>
     [Fact]
-    public void Held_IsReached_FromSecuringAndTrashAlone() => Assert.Equal(
-        [SliceState.Securing, SliceState.Trash],
+    public void Held_IsReachableOnlyFromSecuringAndTrash() => Assert.Equal(
+        [SliceState.Flushing, SliceState.Trash],
         Enum.GetValues<SliceState>().Where(from => SliceStates.CanTransition(from, SliceState.Held)));
 
     /// <summary>Only released slices can be deleted, and only held slices can be released.</summary>
     [Fact]
-    public void Trash_IsReached_FromHeldAlone() => Assert.Equal(
+    public void Trash_IsReachableOnlyFromHeld() => Assert.Equal(
         [SliceState.Held],
         Enum.GetValues<SliceState>().Where(from => SliceStates.CanTransition(from, SliceState.Trash)));
 
     [Fact]
-    public void New_SliceThatIsNamedTwice_IsHeldBeforeItIsAnythingElse()
+    public void Constructor_SliceInSeveralSets_PrefersHeldThenTrash()
     {
-        var states = Of(held: [1], trash: [1, 2], doubted: [1, 2, 3]);
+        var states = CreateStates(held: [1], trash: [1, 2], suspect: [1, 2, 3]);
         Assert.Equal(
-            [SliceState.Missing, SliceState.Held, SliceState.Trash, SliceState.Doubted],
+            [SliceState.Missing, SliceState.Held, SliceState.Trash, SliceState.Suspect],
             Enumerable.Range(0, 4).Select(slice => states[slice]));
     }
 
     [Fact]
-    public void Move_AnyWay_LeavesEachSliceInExactlyOneState()
+    public void RandomTransitions_LeaveEachSliceInExactlyOneState()
     {
-        var (states, random) = (Of(held: [0, 5], trash: [1], doubted: [7]), new Random(1));
+        var (states, random) = (CreateStates(held: [0, 5], trash: [1], suspect: [7]), new Random(1));
         for (var step = 0; step < 2000; step++)
         {
             var (slice, to) = (random.Next(Slices), (SliceState)random.Next(7));
@@ -54,6 +54,6 @@ public class SliceStatesTests
         }
     }
 
-    private static SliceStates Of(int[]? held = null, int[]? trash = null, int[]? doubted = null) => new(
-        "org/model", Slices, SliceSet.Create(held ?? []), SliceSet.Create(trash ?? []), SliceSet.Create(doubted ?? []));
+    private static SliceStates CreateStates(int[]? held = null, int[]? trash = null, int[]? suspect = null) => new(
+        "org/model", Slices, SliceSet.Create(held ?? []), SliceSet.Create(trash ?? []), SliceSet.Create(suspect ?? []));
 }

@@ -18,10 +18,10 @@ public sealed class InPlaceMonitorTests : IDisposable
     private readonly TempFolder _state = new();
     private readonly TempFolder _owner = new();
     private readonly NodeStore _store;
-    private readonly FetchQueue _replica = new();
+    private readonly FetchQueue _queue = new();
     private readonly InPlaceFindings _findings = new();
     private readonly LocalModelKey _key;
-    private readonly InPlaceMonitor _watch;
+    private readonly InPlaceMonitor _monitor;
 
     public InPlaceMonitorTests()
     {
@@ -30,14 +30,14 @@ public sealed class InPlaceMonitorTests : IDisposable
         _key = new LocalModelKey(Hash256.Compute([1]), _owner.Root);
         _store.Models.Add(
             _key, donation: null, [FileInPlace.FromStamp(Weights, FileStamp.Read(_owner.At(Weights))!.Value)]);
-        _watch = new InPlaceMonitor(
-            _store, _replica, _findings, new Clock(TimeProvider.System),
+        _monitor = new InPlaceMonitor(
+            _store, _queue, _findings, new Clock(TimeProvider.System),
             new HostFailure(new NoLifetime(), NullLogger<HostFailure>.Instance), NullLogger<InPlaceMonitor>.Instance);
     }
 
     public void Dispose()
     {
-        _watch.Dispose();
+        _monitor.Dispose();
         _store.Dispose();
         _state.Dispose();
         _owner.Dispose();
@@ -47,18 +47,18 @@ public sealed class InPlaceMonitorTests : IDisposable
     /// The engine reported an error, the model was withdrawn, and the owner put the file back immediately.
     /// </summary>
     [Fact]
-    public async Task FileThatIsBack_BeforeTheWatchMissedIt_IsToldToReplica()
+    public async Task FileRestoredBeforeMonitorNoticed_TriggersCheck()
     {
         _findings.Set(_key, [new FileChange(Weights, "gone")]);
-        await _watch.StartAsync(default);
+        await _monitor.StartAsync(default);
         Assert.Equal(new FetchQueue.CheckInPlace(_key), await NextAsync());
     }
 
     [Fact]
-    public async Task WhatReplicaKnows_IsNotToldAgain_AndAChangeIs()
+    public async Task OnlyNewChanges_TriggerCheck()
     {
         _findings.Set(_key, []);
-        await _watch.StartAsync(default);
+        await _monitor.StartAsync(default);
         File.Delete(_owner.At(Weights));
         Assert.Equal(new FetchQueue.CheckInPlace(_key), await NextAsync());
         Assert.False(_findings.Matches(_key, InPlaceFolder.FindChanges(_owner.Root, _store.Models.Find(_key)!.Files)));
@@ -66,7 +66,7 @@ public sealed class InPlaceMonitorTests : IDisposable
 
     private async Task<FetchQueue.Work> NextAsync()
     {
-        using var late = new CancellationTokenSource(_timeout);
-        return await _replica.Reader.ReadAsync(late.Token);
+        using var timeout = new CancellationTokenSource(_timeout);
+        return await _queue.Reader.ReadAsync(timeout.Token);
     }
 }

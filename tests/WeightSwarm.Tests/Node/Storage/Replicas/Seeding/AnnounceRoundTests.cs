@@ -7,7 +7,7 @@ public sealed class AnnounceRoundTests
     private const int Minute = 60_000;
 
     [Fact]
-    public void Take_GivesRareModelsFirst_ThenTheOthers_ThenAllTwins_AndEachOnce()
+    public void NextBatch_ReturnsRareModelsFirstAndV1TorrentsLast_EachOnce()
     {
         var round = new AnnounceRound();
         List<AnnouncedModel> models = [new("c", "c-1", 7), new("b", "", 7), new("rare", "rare-1", 1)];
@@ -25,11 +25,11 @@ public sealed class AnnounceRoundTests
     [InlineData(4000, 25)]
     [InlineData(15_000, 25)]
     [InlineData(60_000, 100)]
-    public void Length_OfARound_IsBelowWhatTheDhtRemembers_AsLongAsThatIsPossible(int torrents, int minutes) =>
+    public void RoundLength_StaysBelowDhtExpiry_WherePossible(int torrents, int minutes) =>
         Assert.InRange(AnnounceRound.GetLengthMs(torrents), (minutes - 1) * Minute, minutes * Minute);
 
     [Fact]
-    public void Gap_IsNeverLongerThanASecond_SoThatFewTorrentsAreFoundAtOnce()
+    public void Gap_IsAtMostOneSecond()
     {
         Assert.Equal(1000, AnnounceRound.GetGapMs(0));
         Assert.Equal(1000, AnnounceRound.GetGapMs(10));

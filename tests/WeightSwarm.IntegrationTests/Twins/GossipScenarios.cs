@@ -1,0 +1,103 @@
+using System.Globalization;
+
+namespace WeightSwarm.IntegrationTests.Twins;
+
+/// <summary>Gossip scenarios. Figures are counts, or times in ms.</summary>
+internal static class GossipScenarios
+{
+    private const int Nodes = 6;
+
+    public delegate Task Scenario(ITestbed testbed, SortedDictionary<string, long> figures);
+
+    /// <summary>A node joins five that have been gossiping for a while.</summary>
+    public static async Task Join(ITestbed testbed, SortedDictionary<string, long> figures)
+    {
+        await SetUpAsync(testbed, Nodes - 1);
+        var from = testbed.NowMs;
+        await testbed.JoinAsync(Nodes - 1);
+        await testbed.UntilAsync("the new node to see all others", async () =>
+        {
+            var view = await testbed.GetViewAsync(Nodes - 1);
+            return view.Online.Count == Nodes - 1 && view.Copies >= TestbedSettings.Copies;
+        });
+        figures["ms until the newcomer sees all"] = testbed.NowMs - from;
+        figures["bytes of gossip that it sent by then"] = await testbed.GetSentBytesAsync(Nodes - 1);
+        await WaitForAllAsync(
+            testbed, "all nodes to see the new node", Enumerable.Range(0, Nodes), s => s.Online.Count == Nodes - 1);
+        figures["ms until all see the newcomer"] = testbed.NowMs - from;
+        figures["slices that it holds"] = (await testbed.GetViewAsync(Nodes - 1)).Held;
+    }
+
+    /// <summary>
+    /// Partitions the network into halves with a complete replica each, waits until both reach the replica target, then
+    /// heals the partition.
+    /// </summary>
+    public static async Task Partition(ITestbed testbed, SortedDictionary<string, long> figures)
+    {
+        int[][] halves = [[0, 1, 2], [3, 4, 5]];
+        await SetUpAsync(testbed, Nodes);
+        figures["copies before"] = await CountHeldAsync(testbed);
+        var from = testbed.NowMs;
+        await testbed.PartitionAsync(node => node < 3 ? 0 : 1);
+        foreach (var half in halves)
+            await WaitForAllAsync(testbed, "a half to see the other as offline", half, s => s.Online.IsSubsetOf(half));
+        figures["ms until the halves miss each other"] = testbed.NowMs - from;
+        foreach (var half in halves)
+            await WaitForAllAsync(
+                testbed, "a half to reach the replica target", half, s => s.Copies >= TestbedSettings.Copies);
+        figures["ms until each half has its copies"] = testbed.NowMs - from;
+        figures["copies while cut"] = await CountHeldAsync(testbed);
+        from = testbed.NowMs;
+        await testbed.PartitionAsync(_ => 0);
+        await WaitForAllAsync(testbed, "all nodes to see each other", Enumerable.Range(0, Nodes),
+            s => s.Online.Count == Nodes - 1 && s.Copies >= TestbedSettings.Copies);
+        figures["ms until all see all again"] = testbed.NowMs - from;
+    }
+
+    /// <summary>An unknown peer floods a node, which bans it. Honest records still propagate.</summary>
+    public static async Task Flood(ITestbed testbed, SortedDictionary<string, long> figures)
+    {
+        await SetUpAsync(testbed, Nodes);
+        figures["ms until an honest record is everywhere, in peace"] = await MeasurePropagationAsync(testbed, 2);
+        var from = testbed.NowMs;
+        await testbed.FloodAsync(1);
+        await WaitForAllAsync(testbed, "the victim to ban the attacker", [1], s => s.Banned == 1);
+        figures["ms until the stranger is banned"] = testbed.NowMs - from;
+        figures["ms until an honest record is everywhere, in the flood"] = await MeasurePropagationAsync(testbed, 8);
+        var views = await Task.WhenAll(Enumerable.Range(0, Nodes).Select(testbed.GetViewAsync));
+        figures["nodes that miss another"] = views.Count(s => s.Online.Count < Nodes - 1);
+        figures["bans"] = views.Sum(s => s.Banned);
+    }
+
+    private static async Task SetUpAsync(ITestbed testbed, int nodes)
+    {
+        for (var node = 0; node < nodes; node++) await testbed.JoinAsync(node);
+        foreach (var holder in new[] { 0, 3 }) await testbed.AddAsync(holder);
+        await WaitForAllAsync(testbed, "all copies", Enumerable.Range(0, nodes),
+            s => s.Online.Count == nodes - 1 && s.Copies >= TestbedSettings.Copies);
+    }
+
+    /// <summary>Measures how long a donation change takes to reach all nodes (median of five).</summary>
+    private static async Task<long> MeasurePropagationAsync(ITestbed testbed, int factor)
+    {
+        List<long> durations = [];
+        for (var round = 0; round < 5; round++)
+        {
+            var (author, from) = (2 + round % 4, testbed.NowMs);
+            // The first author publishes twice. Sizes are published as powers of two.
+            var bytes = TestbedSettings.DonatedBytes * factor << round / 4;
+            await testbed.DonateAsync(author, bytes);
+            await WaitForAllAsync(testbed, string.Create(CultureInfo.InvariantCulture, $"{bytes} to be known"),
+                Enumerable.Range(0, Nodes).Where(n => n != author), s => s.Donated.GetValueOrDefault(author) == bytes);
+            durations.Add(testbed.NowMs - from);
+        }
+        return durations.Order().ElementAt(2);
+    }
+
+    private static async Task<long> CountHeldAsync(ITestbed testbed) =>
+        (await Task.WhenAll(Enumerable.Range(0, Nodes).Select(testbed.GetViewAsync))).Sum(s => s.Held);
+
+    private static Task WaitForAllAsync(
+        ITestbed testbed, string what, IEnumerable<int> nodes, Func<ObservedNodeState, bool> predicate) =>
+        testbed.UntilAsync(what, async () => (await Task.WhenAll(nodes.Select(testbed.GetViewAsync))).All(predicate));
+}

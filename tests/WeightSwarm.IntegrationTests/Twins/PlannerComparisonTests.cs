@@ -1,0 +1,103 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Holdings;
+using Xunit.Abstractions;
+
+namespace WeightSwarm.IntegrationTests.Twins;
+
+/// <summary>
+/// Compares the planner and audits of real daemons with the simulator. The scenarios check their invariants on both
+/// testbeds. Tolerances are expressed in protocol timers, not machine speed: a busy machine may miss a turn and wait
+/// for the next. Counts that depend on random draws are printed but not compared.
+/// </summary>
+public sealed class PlannerComparisonTests(ITestOutputHelper output)
+{
+    private const ulong Seeds = 10;
+
+    private static Timings Timings => TestbedSettings.Policy.Timings;
+
+    /// <summary>
+    /// A node is considered offline after several missed probes. An overloaded node waits up to three times as long,
+    /// and a severely overloaded one suspects nobody. A claimant may fail, so that its claim expires and another node
+    /// takes over; this is allowed twice. Two simultaneous claimants may both fetch, leaving surplus replicas up to the
+    /// trim margin. Real nodes fetch from each other over one stream per pair, so at best fetching takes no time.
+    /// </summary>
+    [WanFact]
+    public Task Kill_TwoOfFive() => CompareAsync(PlannerScenarios.Kill, nodes: 5, slices: 6, new()
+    {
+        ["copies before"] = new(0, 6 * ReleaseRule.TrimMargin),
+        ["copies to spare"] = new(0, 6 * ReleaseRule.TrimMargin),
+        ["slices with one holder left"] = FigureTolerance.Any,
+        ["ms until all miss the dead"] =
+            new(Timings.ProbeMs, LocalHealth.DegradedScore * Timings.ProbeMisses * Timings.ProbeMs),
+        ["ms until no slice hangs by one copy"] = new(GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
+        ["ms until all copies are there again"] = new(2 * GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
+    });
+
+    /// <summary>
+    /// A withdrawn release is retried after a backoff and another wait; this is allowed four times. Nothing is released
+    /// before the entry has settled and the wait is over; only the proofs may arrive sooner.
+    /// </summary>
+    [WanFact]
+    public Task Trim_ByAllNodesConcurrently() => CompareAsync(PlannerScenarios.Trim, nodes: 6, slices: 4, new()
+    {
+        ["ms until the first copy goes"] = new(Timings.ProofValidityMs, GetRetryMs(1)),
+        ["ms until the surplus is gone"] = new(Timings.ProofValidityMs, GetRetryMs(4)),
+    });
+
+    /// <summary>
+    /// Tolerances as for trimming. The slices to hand over are claimed and fetched as after a node failure.
+    /// </summary>
+    [WanFact]
+    public Task Drain_TwoOfSix() => CompareAsync(PlannerScenarios.Drain, nodes: 6, slices: 6, new()
+    {
+        ["copies to spare"] = new(0, 6 * ReleaseRule.TrimMargin),
+        ["ms until 1 of 2 hold nothing"] = new(GetFetchMs(6), GetRetryMs(2) + Timings.U1.ClaimTtlMs),
+        ["ms until 2 of 2 hold nothing"] = new(GetFetchMs(6), GetRetryMs(4) + Timings.U1.ClaimTtlMs),
+    });
+
+    /// <summary>
+    /// Each replica is audited once per period by one of three nodes. A lost or last-minute audit is repeated in the
+    /// next period, and a detected loss is claimed as after a node failure. If two nodes claimed simultaneously, the
+    /// liar may not hold every slice.
+    /// </summary>
+    [WanFact]
+    public Task Liar_LosesAllItsData() => CompareAsync(PlannerScenarios.Liar, nodes: 6, slices: 4, new()
+    {
+        ["copies to spare"] = new(0, 4 * ReleaseRule.TrimMargin),
+        ["false copies"] = new(3, 0),
+        ["verdicts against the liar"] = FigureTolerance.Any,
+        ["ms until a lie is found out"] = new(Timings.AuditMs, Timings.AuditMs),
+        ["ms until each lie is found out"] = new(Timings.AuditMs, 2 * Timings.AuditMs),
+        ["ms until all copies are there again"] = new(GetFetchMs(4), 2 * Timings.AuditMs + Timings.U1.ClaimTtlMs),
+    });
+
+    /// <summary>Time for one node to send the given number of slices sequentially.</summary>
+    private static long GetFetchMs(int slices) =>
+        slices * TestbedSettings.SliceBytes * 1000 / LinkQuality.Fair.StreamBytesPerSecond;
+
+    private static long GetRetryMs(int times) =>
+        times * (2 * Timings.ReleaseBackoffMs + Timings.ReleaseWaitMs + Timings.ProofValidityMs);
+
+    private async Task CompareAsync(
+        PlannerScenarios.Scenario scenario, int nodes, int slices, Dictionary<string, FigureTolerance> tolerances)
+    {
+        List<SortedDictionary<string, long>> simulated = [];
+        for (ulong seed = 1; seed <= Seeds; seed++)
+            await using (var testbed = new SimulatedTestbed(nodes, seed, slices, LinkQuality.Fair) { StepMs = 50 })
+                simulated.Add(await MeasureAsync(scenario, testbed));
+        FigureComparison figures;
+        await using (var testbed = await RealTestbed.CreateAsync(nodes, slices, LinkQuality.Fair))
+            figures = new FigureComparison(simulated, await MeasureAsync(scenario, testbed), tolerances);
+        foreach (var line in figures.FormatLines()) output.WriteLine(line);
+        Assert.Empty(figures.FindDeviations());
+    }
+
+    private static async Task<SortedDictionary<string, long>> MeasureAsync(
+        PlannerScenarios.Scenario scenario, IPlannerTestbed testbed)
+    {
+        SortedDictionary<string, long> figures = new(StringComparer.Ordinal);
+        await scenario(testbed, figures);
+        return figures;
+    }
+}

@@ -1,0 +1,380 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Simulation.Churn;
+
+/// <summary>An under-replicated slice and the leading candidates to fetch it.</summary>
+internal sealed class OpenDeficit
+{
+    public required SliceTally Tally { get; set; }
+    public List<int> Order { get; } = [];
+    /// <summary>Number of those candidates that may open a claim.</summary>
+    public int AbleCount { get; set; }
+    /// <summary>When each candidate first saw the deficit.</summary>
+    public Dictionary<int, FirstSeen> Memory { get; } = [];
+    /// <summary>How far the rendezvous order has been scanned for candidates.</summary>
+    public int Scanned { get; set; }
+    /// <summary>Since when the slice has had this urgency and a source; null while it has no source.</summary>
+    public long? SinceMs { get; set; }
+    /// <summary>Since when the slice has been an unclaimed last replica with a source.</summary>
+    public long? UnclaimedSinceMs { get; set; }
+}
+
+/// <summary>
+/// The daemon's policy, built from Core's rules: <see cref="NeedRule"/> for need and urgency, <see cref="Rendezvous"/>
+/// for ranking, <see cref="FetchSelector"/> and <see cref="ClaimBudget"/> for who fetches when, and
+/// <see cref="ReleaseRule"/> for releases. Each node runs its own planner pass once a minute.
+/// </summary>
+internal sealed class DaemonPolicy : ChurnPolicy
+{
+    /// <summary>Maximum number of candidates per deficit. Lower-ranked nodes would wait more than an hour.</summary>
+    private const int MaxCandidates = 64;
+
+    /// <summary>Number of able candidates to keep beyond the number of replicas needed.</summary>
+    private const int SpareCandidates = 4;
+
+    private readonly SortedDictionary<int, OpenDeficit> _open = [];
+    private readonly RendezvousOrderCache _orders;
+    private readonly DaemonReleases _releases;
+    private readonly LocalSituation _situation = new()
+    {
+        FreeBytes = 0,
+        DonatedBytes = 0,
+        Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
+        Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
+    };
+
+    public DaemonPolicy(ChurnWorld world) : base(world) =>
+        (_releases, _orders) = (new DaemonReleases(world), new RendezvousOrderCache(world));
+
+    public override string Name => "ours";
+
+    /// <summary>The open deficits, by slice.</summary>
+    public IReadOnlyDictionary<int, OpenDeficit> Open => _open;
+
+    /// <summary>Tallies a slice as Core does, optionally ignoring one node's claim.</summary>
+    public SliceTally GetTally(int number, int without = -1)
+    {
+        var slice = World.Slices[number];
+        var copies = new CopyCounts(
+            Target, slice.Durable, slice.Recent, slice.Online, 0, slice.Durable, slice.Recent)
+        {
+            Correlated = slice.InCorrelatedFailure,
+        };
+        var timeout = GetClaimTimeoutMs(number);
+        var claims = 0;
+        foreach (var claim in slice.Claims)
+            if (claim.Fetcher != without && IsValid(claim, timeout))
+                claims++;
+        var claimed = copies with { Claims = claims };
+        var (need, before) = (NeedRule.ComputeNeed(claimed), NeedRule.ComputeNeed(copies));
+        return new SliceTally(
+            claimed, need, before, NeedRule.GetUrgency(claimed, need, slice.Durable),
+            NeedRule.GetUrgency(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
+    }
+
+    private long GetClaimTimeoutMs(int number)
+    {
+        var slice = World.Slices[number];
+        return World.Timings.GetAcquireDelays(NeedRule.GetClass(Target, slice.Recent - slice.InCorrelatedFailure))
+            .ClaimTtlMs;
+    }
+
+    /// <summary>A claim makes progress as long as bytes flow, however slowly.</summary>
+    private bool IsValid(Transfer claim, long timeoutMs) => World.Nodes[claim.Fetcher].IsPresent &&
+        (claim.Source >= 0 || World.NowMs - claim.ProgressAtMs <= timeoutMs);
+
+    public override void OnSliceChanged(int slice)
+    {
+        _releases.OnSliceChanged(slice);
+        var tally = GetTally(slice);
+        var known = _open.GetValueOrDefault(slice);
+        if (tally.Need == 0 || World.Slices[slice].IsLost)
+        {
+            if (known is not null) Close(slice, known);
+            return;
+        }
+        var isNew = known is null;
+        known ??= _open[slice] = new OpenDeficit { Tally = tally };
+        UpdateUnclaimedSince(known, tally);
+        if (!isNew && IsSame(known.Tally, tally))
+        {
+            known.Tally = tally;
+            return;
+        }
+        UpdateTally(known, tally);
+        Rank(slice, known);
+    }
+
+    private void UpdateUnclaimedSince(OpenDeficit deficit, SliceTally tally)
+    {
+        var waits = tally is { Urgency: Urgency.U0, Counts.Claims: 0, Sources: > 0 };
+        deficit.UnclaimedSinceMs = waits ? deficit.UnclaimedSinceMs ?? World.NowMs : null;
+    }
+
+    private static bool IsSame(SliceTally a, SliceTally b) =>
+        (a.Need, a.Urgency, a.Sources > 0) == (b.Need, b.Urgency, b.Sources > 0);
+
+    private void UpdateTally(OpenDeficit deficit, SliceTally tally)
+    {
+        var urgencyChanged = deficit.SinceMs is null || tally.Urgency != deficit.Tally.Urgency;
+        deficit.SinceMs = tally.Sources == 0 ? null : urgencyChanged ? World.NowMs : deficit.SinceMs;
+        deficit.Tally = tally;
+    }
+
+    private void Close(int slice, OpenDeficit deficit)
+    {
+        ClearCandidates(slice, deficit);
+        _open.Remove(slice);
+    }
+
+    private void ClearCandidates(int slice, OpenDeficit deficit)
+    {
+        foreach (var node in deficit.Order) World.Nodes[node].NearDeficits.Remove(slice);
+        deficit.Order.Clear();
+        deficit.AbleCount = 0;
+    }
+
+    /// <summary>Rebuilds a deficit's candidate list. Each candidate evaluates it in its next pass.</summary>
+    private void Rank(int number, OpenDeficit deficit)
+    {
+        ClearCandidates(number, deficit);
+        deficit.Scanned = 0;
+        Extend(number, deficit);
+    }
+
+    /// <summary>Adds candidates in rendezvous order until enough of them may open a claim.</summary>
+    private void Extend(int number, OpenDeficit deficit)
+    {
+        if (deficit.AbleCount >= deficit.Tally.Need + SpareCandidates || deficit.Order.Count >= MaxCandidates) return;
+        var order = _orders.GetOrder(number);
+        while (deficit.AbleCount < deficit.Tally.Need + SpareCandidates && deficit.Scanned < order.Length &&
+            deficit.Order.Count < MaxCandidates)
+        {
+            var node = World.Nodes[order[deficit.Scanned++]];
+            if (!IsEligible(node, number) || !node.NearDeficits.TryAdd(number, World.NowMs)) continue;
+            deficit.Order.Add(node.Number);
+            if (!MayClaim(node, deficit)) continue;
+            deficit.AbleCount++;
+            if (deficit.Tally.Urgency == Urgency.U0) WakeAt(node, GetEarliestPassMs(node));
+            else Wake(node, World.NowMs);
+        }
+    }
+
+    private static bool MayClaim(ChurnNode node, OpenDeficit deficit) =>
+        !(deficit.Tally.Urgency == Urgency.U0 ? node.IsFull : node.IsBusy);
+
+    /// <summary>Updates whether a node may open another claim, and tops up the candidates of its deficits.</summary>
+    private void UpdateBusy(ChurnNode node)
+    {
+        var (busy, full) = (IsAtClaimLimit(node, Urgency.U2), IsAtClaimLimit(node, Urgency.U0));
+        if ((busy, full) == (node.IsBusy, node.IsFull)) return;
+        var before = node.NearDeficits.Keys.Select(slice => (Slice: slice, May: MayClaim(node, _open[slice]))).ToList();
+        (node.IsBusy, node.IsFull) = (busy, full);
+        foreach (var (slice, may) in before)
+        {
+            if (MayClaim(node, _open[slice]) == may) continue;
+            _open[slice].AbleCount += may ? -1 : 1;
+            Extend(slice, _open[slice]);
+        }
+    }
+
+    private bool IsAtClaimLimit(ChurnNode node, Urgency urgency) =>
+        node.Fetching.Count > 0 && !CreateBudget(node).TryOpen(ChurnSettings.SliceBytes, urgency);
+
+    public bool IsEligible(ChurnNode node, int number) =>
+        node.IsPresent && node.PublishedFreeBytes >= ChurnSettings.SliceBytes &&
+        !World.Slices[number].Holders.Contains(node.Number) &&
+        !World.Slices[number].Claims.Exists(c => c.Fetcher == node.Number);
+
+    public override void OnNodeOnline(ChurnNode node, bool isNew)
+    {
+        UpdateBusy(node);
+        foreach (var (slice, deficit) in _open.ToList())
+            if (deficit.Order.Count == 0 || GetScore(node, slice) < GetScore(World.Nodes[deficit.Order[^1]], slice))
+                Rank(slice, deficit);
+    }
+
+    public override void OnNodeOffline(ChurnNode node)
+    {
+        foreach (var slice in node.NearDeficits.Keys.Order().ToList()) Rank(slice, _open[slice]);
+    }
+
+    private ulong GetScore(ChurnNode node, int slice) => Rendezvous.ComputeScore(
+        World.Catalogue.GetOrderDigest(slice), node.Digest, Rendezvous.GetWeight(node.PublishedFreeBytes));
+
+    public override bool IsStillWanted(Transfer transfer)
+    {
+        if (transfer.Percent >= 90) return true;
+        var tally = GetTally(transfer.Slice, transfer.Fetcher);
+        var better = World.Slices[transfer.Slice].Claims.Count(c => c.Fetcher != transfer.Fetcher &&
+            World.Nodes[c.Fetcher].IsPresent && c.Score < transfer.Score);
+        return better < tally.NeedBeforeClaims;
+    }
+
+    public override void OnFetchEnded(Transfer transfer)
+    {
+        UpdateBusy(World.Nodes[transfer.Fetcher]);
+        Wake(World.Nodes[transfer.Fetcher], World.NowMs);
+    }
+
+    public override void OnCircuitBreakerChanged()
+    {
+        foreach (var node in World.Nodes.Where(n => !n.Dead))
+        {
+            UpdateBusy(node);
+            foreach (var slice in node.NearDeficits.Keys.ToList()) node.NearDeficits[slice] = World.NowMs;
+            Wake(node, World.NowMs);
+        }
+    }
+
+    public override void OnEvent(ScheduledEvent scheduled)
+    {
+        if (scheduled.Kind == ChurnEventKind.Pass) RunPass(World.Nodes[scheduled.Subject]);
+        else _releases.OnEvent(scheduled);
+    }
+
+    /// <summary>Schedules a node's first regular pass at or after the given time.</summary>
+    private void Wake(ChurnNode node, long fromMs)
+    {
+        if (fromMs == long.MaxValue) return;
+        var minute = World.Timings.PlanMs;
+        var pass = fromMs + ((node.PassPhaseMs - fromMs) % minute + minute) % minute;
+        if (pass <= World.NowMs) pass += minute;
+        WakeAt(node, pass);
+    }
+
+    /// <summary>Earliest time for an extra pass. A last replica does not wait for the regular one.</summary>
+    private long GetEarliestPassMs(ChurnNode node) =>
+        Math.Max(World.NowMs + World.Timings.TickMs, node.LastPassMs + World.Timings.U0.StepMs / 2);
+
+    /// <summary>Schedules a pass at an exact time, unless an earlier one is scheduled.</summary>
+    private void WakeAt(ChurnNode node, long pass)
+    {
+        if (pass >= node.NextPassMs) return;
+        node.NextPassMs = pass;
+        World.Schedule(pass, ChurnEventKind.Pass, node.Number);
+    }
+
+    private void RunPass(ChurnNode node)
+    {
+        if (node.NextPassMs != World.NowMs) return;
+        (node.NextPassMs, node.LastPassMs) = (long.MaxValue, World.NowMs);
+        if (!node.On || node.NearDeficits.Count == 0 || node.IsFull) return;
+        var deficits = node.NearDeficits.Where(n => n.Value <= World.NowMs && MayClaim(node, _open[n.Key]))
+            .Select(n => CreateDeficit(node, n.Key)).ToList();
+        var loop = CreateLoop(node, deficits);
+        var steps = loop.Decide(deficits);
+        Remember(node, deficits, loop);
+        for (var i = 0; i < steps.Count; i++)
+        {
+            var number = GetSliceNumber(deficits[i]);
+            if (steps[i].Action == PlanAction.Take) StartFetch(node, deficits[i]);
+            else if (node.NearDeficits.ContainsKey(number))
+                node.NearDeficits[number] = GetReevaluationMs(steps[i]);
+        }
+        if (node.NearDeficits.Count == 0 || node.IsFull) return;
+        var next = PlanValidity.GetNextPassMs(CreateEmptyView(node), new Plan(0, 0, [.. steps]), World.Now);
+        if (next < World.NowMs + World.Timings.PlanMs) WakeAt(node, next);
+        if (GetNextEvaluationMs(node) is { } evaluationMs) Wake(node, evaluationMs);
+    }
+
+    private long? GetNextEvaluationMs(ChurnNode node) =>
+        node.NearDeficits.Where(n => MayClaim(node, _open[n.Key])).Select(n => (long?)n.Value).Min();
+
+    /// <summary>
+    /// Deficits held back by the circuit breaker are re-evaluated when it closes, since nothing would change before.
+    /// </summary>
+    private long GetReevaluationMs(PlanStep step) =>
+        World.IsCircuitBreakerOpen && step.Urgency > Urgency.U1 ? long.MaxValue
+        : World.NowMs + (step.Action == PlanAction.Wait ? step.DueInMs : ChurnSettings.Hour);
+
+    private void Remember(ChurnNode node, List<Deficit> deficits, FetchSelector loop)
+    {
+        foreach (var deficit in deficits)
+            if (loop.StillWaiting.TryGetValue((deficit.Model.ModelId, deficit.Slice), out var seen))
+                _open[GetSliceNumber(deficit)].Memory[node.Number] = seen;
+            else _open[GetSliceNumber(deficit)].Memory.Remove(node.Number);
+    }
+
+    private void StartFetch(ChurnNode node, Deficit deficit)
+    {
+        var slice = GetSliceNumber(deficit);
+        var since = _open[slice].SinceMs ?? World.NowMs;
+        if (_open[slice].UnclaimedSinceMs is { } unclaimed) World.Figures.ClaimDelays0.Add(World.NowMs - unclaimed);
+        World.Transfers.Fetch(node, slice, deficit.Score, deficit.Urgency, since);
+        UpdateBusy(node);
+    }
+
+    private int GetSliceNumber(Deficit deficit) =>
+        World.Catalogue.GetModelNumber(deficit.Model.ModelId) * World.Setting.SlicesPerModel + deficit.Slice;
+
+    private Deficit CreateDeficit(ChurnNode node, int number)
+    {
+        var deficit = _open[number];
+        var digest = World.Catalogue.GetOrderDigest(number);
+        var rank = deficit.Order.IndexOf(node.Number);
+        return new Deficit
+        {
+            Model = World.Catalogue.GetEntry(number),
+            Slice = number % World.Setting.SlicesPerModel,
+            Tally = deficit.Tally,
+            Bytes = ChurnSettings.SliceBytes,
+            Score = Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.PublishedFreeBytes)),
+            Candidates = new CandidateCount(rank, World.Present.Count, 0),
+            JitterMs = Rendezvous.GetJitterMs(digest, node.Digest, number % World.Setting.SlicesPerModel,
+                World.Timings.GetAcquireDelays(deficit.Tally.Urgency).StepMs / 5),
+            Obstacle = deficit.Tally.Sources == 0 ? "no source"
+                : node.Fetching.Exists(f => f.Slice == number) ? "fetches it already" : null,
+        };
+    }
+
+    private FetchSelector CreateLoop(ChurnNode node, List<Deficit> deficits)
+    {
+        var own = GetSituation(node);
+        var memory = new SortedDictionary<(Hash256 Model, int Slice), FirstSeen>();
+        foreach (var deficit in deficits)
+            if (_open[GetSliceNumber(deficit)].Memory.TryGetValue(node.Number, out var seen))
+                memory[(deficit.Model.ModelId, deficit.Slice)] = seen;
+        // Other nodes are never short of space here: each donates several times what it holds.
+        var nodes = new NodeIndex(CreateEmptyView(node), World.Now);
+        return new FetchSelector(
+            nodes, own, CreateBudget(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocation: null);
+    }
+
+    /// <summary>
+    /// Creates a view without nodes. The simulation counts replicas itself, and the rules see only deficits.
+    /// </summary>
+    private SwarmView CreateEmptyView(ChurnNode node) => new()
+    {
+        Version = 0,
+        Self = node.Id,
+        Policy = World.Setting.Policy,
+        EpochSalt = ChurnCatalogue.Salt,
+        Nodes = ImmutableSortedDictionary<Core.Common.Identity.NodeId, NodeView>.Empty,
+        Models = [],
+    };
+
+    private LocalSituation GetSituation(ChurnNode node) => _situation with
+    {
+        FreeBytes = node.FreeBytes,
+        DonatedBytes = node.DonatedBytes,
+        InStartupQuiet = World.NowMs - node.OnSinceMs < World.Timings.StartupQuietMs,
+        CircuitBreakerOpen = World.IsCircuitBreakerOpen,
+    };
+
+    private ClaimBudget CreateBudget(ChurnNode node)
+    {
+        var budget = new ClaimBudget(World.Setting.Policy, GetSituation(node));
+        foreach (var fetch in node.Fetching) budget.Add(ChurnSettings.SliceBytes, fetch.Urgency);
+        return budget;
+    }
+}

@@ -1,0 +1,72 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Simulation.World;
+
+/// <summary>
+/// Simulates progress challenges to claimants. The nonce selects one of the requested parts, and the outcome follows
+/// from the claimant's disk at that moment. Nothing is hashed.
+/// </summary>
+internal sealed class ProgressChallenges(SimWorld world)
+{
+    private const int ProofMs = 300, ChallengeBytes = 300, ProofBytes = 17_400;
+
+    // A separate random source, so that these challenges do not affect other random draws.
+    private readonly SplitMix64 _random = new(world.Seed ^ 0x7072_6f67_7265_7373);
+
+    /// <summary>Challenges lost in transit, per thousand.</summary>
+    public int LostPerMille { get; set; }
+
+    /// <summary>Determines a hostile node's response.</summary>
+    public Func<SimNode, ChallengeOutcome> HostileResponse { get; set; } = _ => ChallengeOutcome.Offline;
+
+    /// <summary>Completed challenges by outcome.</summary>
+    public SortedDictionary<ChallengeOutcome, long> Outcomes { get; } = [];
+
+    /// <summary>Number of challenges per claim.</summary>
+    public SortedDictionary<CopyKey, long> CountByClaim { get; } = [];
+
+    /// <summary>Total size of challenges and responses.</summary>
+    public long Bytes => Outcomes.Values.Sum() * ChallengeBytes +
+        Outcomes.GetValueOrDefault(ChallengeOutcome.Proven) * ProofBytes;
+
+    public void Challenge(SimNode challenger, CoreOutput.RequestProgressProof request)
+    {
+        var incarnation = challenger.Incarnation;
+        CountByClaim[request.Claim] = CountByClaim.GetValueOrDefault(request.Claim) + 1;
+        world.In(NextDelayMs(), () =>
+        {
+            var outcome = GetOutcome(challenger, world.GetNode(request.Claim.Holder), request);
+            world.In(outcome == ChallengeOutcome.Offline ? request.TimeoutMs : NextDelayMs(), () =>
+            {
+                Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
+                if (challenger.Incarnation == incarnation)
+                    challenger.Handle(
+                        new CoreInput.ProgressEnded(request.Claim, request.Nonce, outcome, ""), EventKind.Audit);
+            });
+        });
+    }
+
+    private ChallengeOutcome GetOutcome(SimNode challenger, SimNode claimant, CoreOutput.RequestProgressProof request)
+    {
+        if (!claimant.IsResponsive || !world.Net.CanExchange(challenger.Number, claimant.Number))
+            return ChallengeOutcome.Offline;
+        if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return ChallengeOutcome.Offline;
+        if (claimant.Hostile is not null) return HostileResponse(claimant);
+        var key = (request.Claim.Model, request.Claim.Slice);
+        if (claimant.Disk.Has(key.Model, key.Slice)) return ChallengeOutcome.Proven;
+        return claimant.Transfers.GetPieces(key) is { } pieces
+            && SliceProgressMap.FromPieces(pieces).Contains(SelectPart(request))
+            ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
+    }
+
+    private static int SelectPart(CoreOutput.RequestProgressProof request)
+    {
+        var parts = Enumerable.Range(0, SliceProgressMap.MaxParts).Where(request.Parts.Contains).ToList();
+        return parts[(int)(request.Nonce.Value % (uint)parts.Count)];
+    }
+
+    private int NextDelayMs() => 5 + (int)_random.NextBelow(ProofMs);
+}
