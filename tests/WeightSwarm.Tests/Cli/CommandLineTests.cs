@@ -249,9 +249,10 @@ public class CommandLineTests
     private static async IAsyncEnumerable<IMessage> StreamUntilCancelled(
         TaskCompletionSource cancelled, [EnumeratorCancellation] CancellationToken token)
     {
-        yield return new RestoreEvent { Progress = new RestoreProgress { Phase = "locating" } };
         try
         {
+            // Inside the try block, because the call may be cancelled while this event is still being written.
+            yield return new RestoreEvent { Progress = new RestoreProgress { Phase = "locating" } };
             await new TaskCompletionSource().Task.WaitAsync(token);
         }
         finally

@@ -48,8 +48,8 @@ public sealed class BencodeTests
     [InlineData("di1e1:ae", "expected")]
     [InlineData("d1:b0:1:a0:e", "ascending")]
     [InlineData("d1:a0:1:a0:e", "twice")]
-    [InlineData("i1ei2e", "3 bytes follow")]
-    [InlineData("i1e\n", "1 bytes follow")]
+    [InlineData("i1ei2e", "3 extra bytes after")]
+    [InlineData("i1e\n", "1 extra byte after")]
     [InlineData("e", "expected")]
     [InlineData("x", "expected")]
     public void Parse_MalformedValue_IsRejectedWithReason(string text, string expectedReason)

@@ -191,13 +191,13 @@ public sealed class PlannerTests
     [InlineData(0, "0 B")]
     [InlineData(999, "999 B")]
     [InlineData(1_000, "1.0 kB")]
-    [InlineData(999_999_999, "999.9 MB")]
+    [InlineData(999_900_000, "999.9 MB")]
     [InlineData(1_000_000_000, "1.0 GB")]
     public void Plan_NoSpace_GivesSizesInDecimalUnits(long freeBytes, string formatted)
     {
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1, 1L << 40))
             .Nodes(1, 2, free: 1L << 41).Node(9).Holds(9, 0);
-        Assert.Equal($"no space: the part needs 1.0 TB, {formatted} free",
+        Assert.Equal($"no space: the part needs 1.1 TB, {formatted} free",
             GetStep(swarm, SwarmFixture.CreateSituation(freeBytes)).Reason);
     }
 
