@@ -40,7 +40,7 @@ internal static class ZshCompletion
             script.Append(" \\\n    '1: :->verb' '*:: :->rest'\n  case $state in\n    verb)\n      local -a verbs=(\n");
             foreach (var subcommand in command.Subcommands)
                 script.Append($"        {Shell.Quote($"{subcommand.Name}:{subcommand.Description}")}\n");
-            script.Append("      )\n      _describe verb verbs ;;\n");
+            script.Append("      )\n      _describe command verbs ;;\n");
             script.Append($"    rest) (( $+functions[{name}_$words[1]] )) && {name}_$words[1] ;;\n  esac\n}}\n");
             return;
         }
