@@ -10,7 +10,9 @@ internal sealed class Anchors(Sessions sessions, Overlay overlay, Outbox outbox)
 {
     private List<Anchor> _anchors = [];
 
-    /// <summary>Emits the anchors if they have changed.</summary>
+    /// <summary>
+    /// Requests that the anchor peers (those dialled first after a restart) be saved, if they have changed.
+    /// </summary>
     public void Update()
     {
         Session? oldest = null, second = null;

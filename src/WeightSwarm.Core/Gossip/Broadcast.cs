@@ -28,7 +28,7 @@ internal sealed class Broadcast(
     {
         public long DueMs { get; set; } = dueMs;
         public List<SessionId> From { get; } = [];
-        /// <summary>The session from which it was last requested.</summary>
+        /// <summary>The peer session from which the missing record was last requested.</summary>
         public SessionId? RequestedFrom { get; set; }
     }
 
@@ -96,8 +96,9 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// Prunes a link that delivered a duplicate. If it is already lazy here, the other end either has not received the
-    /// prune yet or has changed state since: a prune and a graft that cross leave the two ends in different states.
+    /// Makes a link lazy (ids only) because it delivered a duplicate. It may already be lazy on this side: the peer may
+    /// not have received the earlier prune yet, or a prune and a graft may have crossed and left the two ends in
+    /// different states.
     /// </summary>
     public void Prune(Session session, Instant now)
     {
@@ -107,8 +108,8 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// Handles a prune. Two records in flight concurrently can cause both of a node's eager links to be pruned. It then
-    /// grafts the link with the lowest latency, instead of waiting until it misses a record.
+    /// Handles a Plumtree prune message, which makes a link lazy. If concurrent records cause all eager links to be
+    /// pruned, grafts the link with the lowest latency instead of waiting until a record is missed.
     /// </summary>
     public void OnPrune(Session session)
     {
@@ -201,7 +202,8 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// Announces an old record. If there are too many, schedules a reconciliation for when they stop instead.
+    /// Announces the id of an old record to a peer. If there are too many such records, schedules a reconciliation for
+    /// after the burst instead.
     /// </summary>
     private void AnnounceOld(Session session, Record record, Instant now)
     {
@@ -211,7 +213,7 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// Queues an announcement. The first after an idle period is sent with this input; later ones are batched.
+    /// Queues a record id for announcement. The first after an idle period is sent immediately; later ones are batched.
     /// </summary>
     private void Announce(Session session, Record record, Instant now)
     {

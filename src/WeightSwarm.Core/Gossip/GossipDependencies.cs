@@ -21,9 +21,11 @@ internal sealed record GossipDependencies(
     NodeId Self, RecordSet Records, Outbox Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret, IMembers Members,
     LivenessState Liveness, ClockMonitor Clocks, SilenceTimeout Timeout)
 {
-    /// <summary>Whether all peers run in this process, so that fingerprints need not be secure.</summary>
+    /// <summary>
+    /// Whether all peers run in this process, so that reconciliation fingerprints need not be cryptographically secure.
+    /// </summary>
     public bool TrustsPeers { get; init; }
 
-    /// <summary>Bucket subscriptions; null if sharding is not used.</summary>
+    /// <summary>Subscriptions to catalogue shards (buckets); null if sharding is not used.</summary>
     public SubscriptionTracker? Buckets { get; init; }
 }

@@ -32,8 +32,8 @@ internal sealed class GossipSchedule(
     }
 
     /// <summary>
-    /// Coalesces timers: when one probe or reconciliation is due, those due soon run with it. After a few rounds, a
-    /// node wakes about once per probe period instead of once per stream.
+    /// Returns the time up to which upcoming probes and reconciliations run together with one that is due now. This
+    /// coalesces timers, so that a node wakes about once per probe period instead of once per stream.
     /// </summary>
     /// <returns>The time up to which due work runs now.</returns>
     public Instant GetHorizon(Instant now)

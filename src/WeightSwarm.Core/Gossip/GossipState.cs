@@ -17,7 +17,7 @@ namespace WeightSwarm.Core.Gossip;
 /// </summary>
 internal sealed class GossipState
 {
-    /// <summary>Maximum duration of a dial: 10 s to connect and another 10 s for the hellos.</summary>
+    /// <summary>Maximum duration of a dial: 10 s to connect and another 10 s for the handshake.</summary>
     private const long MaxDialMs = 20_000;
 
     private readonly GossipDependencies _dependencies;
@@ -63,7 +63,7 @@ internal sealed class GossipState
     }
 
     public Handshake Handshake { get; }
-    /// <summary>Scores and bans.</summary>
+    /// <summary>Admission control, which holds the peer scores and bans.</summary>
     public AdmissionControl Admission { get; }
     public AddressDirectory Addresses { get; }
     public Reachability Reachability { get; }
@@ -151,7 +151,9 @@ internal sealed class GossipState
                 Penalise(session, violation, now);
     }
 
-    /// <summary>Reconciles the subscribed buckets and maintains links to their other subscribers.</summary>
+    /// <summary>
+    /// Reconciles the subscribed catalogue shards (buckets) and maintains links to their other subscribers.
+    /// </summary>
     /// <returns>Whether links are still missing.</returns>
     public bool UpdateBuckets(Instant now)
     {
@@ -160,14 +162,15 @@ internal sealed class GossipState
         return _bucketLinks.Update(now);
     }
 
-    /// <summary>Drops all bucket links after leaving sharded mode.</summary>
+    /// <summary>Drops all per-shard links after the node has left sharded mode.</summary>
     public void UnlinkBuckets() => _bucketLinks.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>
     public void Publish(Record record, Instant now) => _broadcast.Forward(record, from: null, now);
 
     /// <summary>
-    /// Reconciles after a new charter, to get the records that were rejected under the old one or without one.
+    /// Reconciles after the charter (network rules) changes, to get records that were rejected under the old charter or
+    /// before there was one.
     /// </summary>
     public void OnCharterChanged(Instant now) => _antiEntropy.ReconcileWithAll(now);
 
@@ -175,7 +178,7 @@ internal sealed class GossipState
     public void OnClockSet(Instant now) => _probes.PingAll(now);
 
     /// <summary>
-    /// Reconciles after a clock correction, to resend records that either side rejected for their date.
+    /// Reconciles after a clock correction, to resend records that either side rejected because of their timestamps.
     /// </summary>
     public void OnClockCorrected(Instant now)
     {
@@ -185,18 +188,18 @@ internal sealed class GossipState
                 session.ReconcileState.RepeatSoon(_records.Timings, now);
     }
 
-    /// <summary>Whether a reconciliation with a connected peer had completed by a monotonic time.</summary>
+    /// <summary>Whether a reconciliation with a connected peer had completed by the given monotonic time.</summary>
     public bool HasReconciledBy(long monotonicMs) =>
         Array.Exists(_sessions.All, s => s.ReconcileState.FirstCompletedMs <= monotonicMs);
 
-    /// <summary>Restarts reconciliation after this node's bucket subscriptions change.</summary>
+    /// <summary>Restarts reconciliation after the node's subscriptions to catalogue shards change.</summary>
     public void OnScopeChanged(Instant now)
     {
         foreach (var session in _sessions.All) session.ReconcileState.Reset();
         _antiEntropy.ReconcileWithAll(now);
     }
 
-    /// <summary>Handles a violation that the driver detected on an open or just-closed stream.</summary>
+    /// <summary>Handles a protocol violation that the I/O layer detected on an open or just-closed stream.</summary>
     public void OnViolation(CoreInput.ViolationDetected input, Instant now)
     {
         var violation = new ViolationReport(input.Violation, input.Detail);
@@ -371,7 +374,7 @@ internal sealed class GossipState
         else if (session.Active && !Admission.MayLink(session.Peer, now)) _overlay.Unlink(session);
     }
 
-    /// <summary>Scores a violation; returns whether the peer is now banned.</summary>
+    /// <summary>Lowers a peer's score for a protocol violation; returns whether the peer is now banned.</summary>
     private bool Penalise(NodeId peer, IPAddress remote, ViolationReport violation, Instant now)
     {
         if (Admission.IsBanned(peer, now)) return true;

@@ -18,10 +18,10 @@ internal sealed class Handshake(NodeId self, RecordSet records, Outbox outbox)
     /// <summary>The port on which this node listens for gossip; 0 for none.</summary>
     public int GossipPort { get; set; }
 
-    /// <summary>The gossip port for IPv6 peers, where no router maps ports.</summary>
+    /// <summary>The gossip port advertised to IPv6 peers, which is not affected by router port mapping.</summary>
     public int IPv6GossipPort { get; set; }
 
-    /// <summary>The program version for the hello.</summary>
+    /// <summary>The program version sent in the hello message.</summary>
     public string Version { get; set; } = "";
 
     // An invite does not specify whether its network is private.

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Gossip;
 /// <summary>Finds streams that this node opened for reconciliation and no longer uses.</summary>
 internal sealed class IdleStreams(Sessions sessions, RecordSet records, IMembers members)
 {
-    /// <summary>The streams to close.</summary>
+    /// <summary>Returns the idle streams that should be closed.</summary>
     public IReadOnlyList<Session> Find(Instant now)
     {
         List<Session>? idle = null;

@@ -5,16 +5,18 @@ internal sealed class LinkCount
 {
     private bool _isStale;
 
-    /// <summary>Links that both sides want.</summary>
+    /// <summary>Number of overlay links that both ends have agreed to.</summary>
     public int Active { get; private set; }
 
-    /// <summary>Links that this node wants among its six neighbours.</summary>
+    /// <summary>
+    /// Number of overlay links, pending or accepted, that this node has requested for its six neighbours.
+    /// </summary>
     public int Requested { get; private set; }
 
-    /// <summary>Invalidates the counts after a stream closes.</summary>
+    /// <summary>Invalidates the cached link counts after a stream closes.</summary>
     public void Invalidate() => _isStale = true;
 
-    /// <summary>Invalidates the counts if a link flag changes.</summary>
+    /// <summary>Invalidates the cached link counts if one of a stream's link flags has changed.</summary>
     /// <returns>The flag's new value.</returns>
     public bool Track(bool before, bool after)
     {

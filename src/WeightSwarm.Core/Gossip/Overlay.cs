@@ -21,10 +21,12 @@ internal sealed class Overlay(
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
     private const int WantedOwnChoices = 2, MaxPerWideRange = 3;
 
-    /// <summary>Whether fewer links than wanted are pending or accepted.</summary>
+    /// <summary>Whether this node has fewer overlay links, pending or accepted, than it wants.</summary>
     public bool WantsAnyNeighbours => sessions.RequestedLinks < WantedNeighbours;
 
-    /// <summary>Whether another neighbour is needed, if only one that this node chooses itself.</summary>
+    /// <summary>
+    /// Whether this node needs another neighbour: it has too few in total, or too few that it dialled itself.
+    /// </summary>
     public bool WantsNeighbours => WantsAnyNeighbours || LacksOwnChoice;
 
     /// <summary>Whether too few links go to trusted peers that this node dialled itself.</summary>
@@ -139,7 +141,8 @@ internal sealed class Overlay(
     }
 
     /// <summary>
-    /// Whether a link to the peer serves one of this node's buckets, and so is not counted among the six.
+    /// Whether a link to the peer serves one of this node's catalogue shards (buckets), and so does not count as one of
+    /// the six neighbours.
     /// </summary>
     public bool ServesBucket(NodeId peer) =>
         records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
@@ -150,8 +153,8 @@ internal sealed class Overlay(
         records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
 
     /// <summary>
-    /// Whether a link can be granted. Nodes on probation get at most half of the links, and each wide address range
-    /// only a few, so an attacker with many nodes cannot crowd out peers that have no alternative.
+    /// Whether an overlay link can be granted. Nodes on probation get at most half of the links, and each IPv4 /16 or
+    /// IPv6 /32 only a few, so an attacker with many nodes cannot crowd out peers that have no alternative.
     /// </summary>
     private bool HasCapacityFor(Session session, int max)
     {

@@ -13,13 +13,15 @@ namespace WeightSwarm.Core.Gossip;
 internal readonly record struct PushedRecord(
     Record? Record, Acceptance? Verdict, ViolationReport? Report = null, bool Equivocates = false)
 {
-    /// <summary>Whether the record was newly added to the set.</summary>
+    /// <summary>Whether the pushed record was new and has been added to the local record set.</summary>
     public bool IsNew => Verdict is Acceptance.Accepted or Acceptance.Equivocation;
 
-    /// <summary>Whether the record was already in the set.</summary>
+    /// <summary>Whether the pushed record was already in the local record set.</summary>
     public bool IsDuplicate => Verdict == Acceptance.Duplicate;
 
-    /// <summary>Decodes a record and, if it is within its author's rate limit, offers it to the set.</summary>
+    /// <summary>
+    /// Decodes a pushed record and, if its author is within the rate limit, tries to add it to the record set.
+    /// </summary>
     public static PushedRecord Process(
         ReadOnlyMemory<byte> envelope, Session from, RecordSet records, AdmissionControl admission, Instant now)
     {

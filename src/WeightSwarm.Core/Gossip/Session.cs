@@ -17,7 +17,7 @@ internal sealed class Session(
 {
     public SessionId Id { get; } = id;
     public NodeId Peer { get; } = peer;
-    /// <summary>Whether this node dialled.</summary>
+    /// <summary>Whether this node opened the stream by dialling the peer.</summary>
     public bool Outbound { get; } = outbound;
     /// <summary>The peer's address on this stream.</summary>
     public IPEndPoint Remote { get; } = remote;
@@ -25,7 +25,7 @@ internal sealed class Session(
     public long OpenedMs { get; } = now.MonotonicMs;
     /// <summary>When the last frame arrived.</summary>
     public long LastHeardMs { get; set; } = now.MonotonicMs;
-    /// <summary>When the stream was last used for anything other than probes.</summary>
+    /// <summary>When the stream was last used for anything other than heartbeat pings.</summary>
     public long UsedMs { get; set; } = now.MonotonicMs;
     /// <summary>When the stream last delivered a new record.</summary>
     public long LastDeliveryMs { get; set; } = long.MinValue;
@@ -34,11 +34,13 @@ internal sealed class Session(
 
     /// <summary>Whether this node has sent its hello.</summary>
     public bool HelloSent { get; set; }
-    /// <summary>Whether the peer has sent a membership proof.</summary>
+    /// <summary>Whether the peer has proven that it knows the private network's id.</summary>
     public bool ProofReceived { get; set; }
     /// <summary>Whether the peer's hello has been accepted.</summary>
     public bool IsEstablished { get; set => field = links.Track(field, value); }
-    /// <summary>Whether the peer keeps charters and entries after their lease; false for version 0.1.</summary>
+    /// <summary>
+    /// Whether the peer keeps charters and catalogue entries after their leases expire; false for version 0.1 peers.
+    /// </summary>
     public bool KeepsCatalogue { get; set; }
     /// <summary>The peer's shared liveness state; set after the handshake.</summary>
     public NodeLiveness? Liveness { get; set; }
@@ -51,7 +53,9 @@ internal sealed class Session(
     public bool Active => IsEstablished && WeWantLink && PeerWantsLink;
     /// <summary>When this side last requested a link. A rejected request is not repeated for a while.</summary>
     public long LinkRequestedMs { get; set; } = long.MinValue;
-    /// <summary>Whether the link serves a bucket and is not counted among the six neighbours.</summary>
+    /// <summary>
+    /// Whether the link exists for a catalogue shard (bucket), and so does not count as one of the six neighbours.
+    /// </summary>
     public bool ForBucket { get; set => field = links.Track(field, value); }
 
     /// <summary>The peer's rate limits.</summary>
@@ -61,6 +65,6 @@ internal sealed class Session(
     public TreeLink Tree { get; } = new();
     /// <summary>The reconciliation state for this peer.</summary>
     public PeerReconcileState ReconcileState { get; } = new();
-    /// <summary>The recently pushed renewals; null for none.</summary>
+    /// <summary>The lease renewals recently pushed on this stream; null for none.</summary>
     public SentRenewals? Renewals { get; set; }
 }

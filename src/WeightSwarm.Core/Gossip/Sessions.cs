@@ -26,7 +26,9 @@ internal sealed class Sessions
     /// <summary>Number of active overlay links.</summary>
     public int Links => _links.Refresh(All).Active;
 
-    /// <summary>Number of links, pending or accepted, that this side wants among its six neighbours.</summary>
+    /// <summary>
+    /// Number of overlay links, pending or accepted, that this node has requested for its six neighbours.
+    /// </summary>
     public int RequestedLinks => _links.Refresh(All).Requested;
 
     public Session? Find(SessionId id) => _byId.Find(id);

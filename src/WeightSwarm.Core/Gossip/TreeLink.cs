@@ -6,9 +6,9 @@ internal sealed class TreeLink
     /// <summary>Whether complete records are pushed on this link, rather than only their ids.</summary>
     public bool Eager { get; set; } = true;
 
-    /// <summary>When a prune was last sent, on the monotonic clock.</summary>
+    /// <summary>Monotonic time at which a Plumtree prune message was last sent on this link.</summary>
     public long PrunedMs { get; set; } = long.MinValue;
 
-    /// <summary>Short ids queued for the next announcement.</summary>
+    /// <summary>Short record ids queued for the next announcement to the peer.</summary>
     public SortedSet<ulong> PendingAnnouncements { get; } = [];
 }

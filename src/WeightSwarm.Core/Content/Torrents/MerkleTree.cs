@@ -62,7 +62,8 @@ public static class MerkleTree
     }
 
     /// <summary>
-    /// Computes the hash of a piece of a multi-piece file from its leaves. The last piece may be short.
+    /// Computes a piece's BEP 52 hash from its leaf hashes, for a file that spans several pieces. The file's last piece
+    /// may be short.
     /// </summary>
     public static Hash256 ComputePieceHash(ReadOnlySpan<byte> leaves, long pieceLength) =>
         ComputeRoot(leaves, GetPieceHeight(pieceLength), default);
@@ -86,11 +87,11 @@ public static class MerkleTree
         return row;
     }
 
-    /// <summary>Computes the pieces root of a single-piece file from its leaves.</summary>
+    /// <summary>Computes the Merkle root (BEP 52 "pieces root") of a single-piece file from its leaf hashes.</summary>
     public static Hash256 ComputeSmallFileRoot(ReadOnlySpan<byte> leaves) =>
         ComputeRoot(leaves, GetHeight(leaves.Length / Size), default);
 
-    /// <summary>Computes the pieces root of a multi-piece file from its piece layer.</summary>
+    /// <summary>Computes the Merkle root (BEP 52 "pieces root") of a multi-piece file from its piece hashes.</summary>
     public static Hash256 ComputeLargeFileRoot(ReadOnlySpan<byte> pieceLayer, long pieceLength) =>
         ComputeRoot(pieceLayer, GetHeight(pieceLayer.Length / Size), ComputePadHash(GetPieceHeight(pieceLength)));
 
@@ -104,8 +105,8 @@ public static class MerkleTree
     }
 
     /// <summary>
-    /// Returns the uncle hashes from a position in a row up to, but excluding, the root of a tree of the given height,
-    /// lowest first.
+    /// Returns the Merkle proof for one hash of a row: the sibling (uncle) hash at each level below the root, lowest
+    /// first.
     /// </summary>
     public static ImmutableArray<Hash256> BuildProof(ReadOnlySpan<byte> row, int index, int height, Hash256 pad)
     {

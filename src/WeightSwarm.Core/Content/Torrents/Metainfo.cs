@@ -53,7 +53,7 @@ public sealed class Metainfo
     public long PieceLength { get; }
     /// <summary>The files in torrent order, without padding files.</summary>
     public ImmutableArray<MetainfoFile> Files { get; }
-    /// <summary>File bytes, padding excluded.</summary>
+    /// <summary>Total size of the files in bytes, excluding padding.</summary>
     public long Bytes { get; }
     /// <summary>Number of pieces.</summary>
     public int Pieces { get; }
@@ -113,8 +113,8 @@ public sealed class Metainfo
     }
 
     /// <summary>
-    /// Returns the .torrent with only its info dictionary and piece layers, so that no third-party trackers or web
-    /// seeds are contacted.
+    /// Returns the .torrent for the BitTorrent engine: only the info dictionary, piece layers and any hints, so that no
+    /// third-party trackers or web seeds are contacted.
     /// </summary>
     /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
     public byte[] ToEngineBytes(TorrentHints? hints = null)

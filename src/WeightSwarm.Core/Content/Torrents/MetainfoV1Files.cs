@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Content.Torrents;
 internal static class MetainfoV1Files
 {
     /// <summary>
-    /// Returns an error, or null if they match. Padding after the last file is optional, because libtorrent up to 2.0.7
-    /// omitted it.
+    /// Returns an error, or null if the v1 file list matches the v2 files. Padding after the last file is optional,
+    /// because libtorrent up to 2.0.7 omitted it.
     /// </summary>
     public static string? Validate(BencodeNode list, ImmutableArray<MetainfoFile> files, out bool tailPadded)
     {

@@ -14,8 +14,9 @@ public static class PieceLength
     private const long TargetMaxPieces = 98_304, HugeModelPieces = 192_000;
 
     /// <summary>
-    /// Returns the smallest power of two from 1 MiB to 16 MiB that gives at most 98,304 pieces, else 16 MiB, or 32 MiB
-    /// if that would give more than 192,000. <paramref name="totalBytes"/> excludes padding.
+    /// Returns the smallest power of two from 1 MiB to 16 MiB that gives at most 98,304 pieces. If none does, returns
+    /// 16 MiB, or 32 MiB when 16 MiB would give more than 192,000 pieces. <paramref name="totalBytes"/> excludes
+    /// padding.
     /// </summary>
     public static long Choose(long totalBytes)
     {

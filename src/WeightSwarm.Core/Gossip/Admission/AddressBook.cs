@@ -129,7 +129,9 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     private int ComputeSlot(string table, int bucket, T entry) => (int)(Draw(
         table + " slot", (ulong)bucket << 16 | (uint)entry.EndPoint.Port, GetHostKey(entry.EndPoint.Address)) % Slots);
 
-    /// <summary>Returns the wide range of an address as a number. Each private address is its own range.</summary>
+    /// <summary>
+    /// Returns a key for the IPv4 /16 or IPv6 /32 that contains an address. Each private address has its own key.
+    /// </summary>
     private static ulong GetGroupKey(IPAddress address) => AddressGroup.GetWideRange(address) is { } wide
         ? wide.Prefix << 1 | (wide.IsV6 ? 1UL : 0) : GetHostKey(address);
 

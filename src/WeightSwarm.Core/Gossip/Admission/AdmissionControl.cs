@@ -19,7 +19,9 @@ internal sealed class AdmissionControl(
 {
     private const int MaxStreamsPerPeer = 4;
 
-    /// <summary>At this many open streams, a new incoming stream must evict another. Monitors are exempt.</summary>
+    /// <summary>
+    /// At this many open streams, a new incoming stream must evict another. Monitoring nodes are exempt.
+    /// </summary>
     private const int MaxStreams = 80;
 
     private readonly PeerScoreTracker _scores = new();
@@ -101,7 +103,10 @@ internal sealed class AdmissionControl(
     public bool Allows(Record record, Instant now) =>
         _authors.Allows(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
 
-    /// <summary>Credits the peer that first delivered a record, and charges the record's author.</summary>
+    /// <summary>
+    /// Raises the score of the peer that first delivered a record, and counts the record against its author's rate
+    /// limit.
+    /// </summary>
     public void Credit(Session session, Record record, Instant now)
     {
         _authors.Charge(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
@@ -124,8 +129,8 @@ internal sealed class AdmissionControl(
     }
 
     /// <summary>
-    /// Returns the violation for an announced record that was not delivered. Some are tolerated, because a record may
-    /// have been replaced in the meantime.
+    /// Counts a record that a peer announced but did not deliver, and returns a violation if there are too many. Some
+    /// are tolerated, because a record may have been replaced in the meantime.
     /// </summary>
     public ViolationReport? CheckBrokenPromise(Session session, Instant now) =>
         session.Budget.TryChargeBrokenPromise(GetLimits(), now.MonotonicMs) ? null

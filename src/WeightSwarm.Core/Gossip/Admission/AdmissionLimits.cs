@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// </summary>
 internal sealed record AdmissionLimits
 {
-    /// <summary>Maximum frame size in bytes.</summary>
+    /// <summary>Maximum size of a gossip frame, in bytes.</summary>
     public const int FrameBytes = 64 * 1024;
     /// <summary>Maximum size in bytes of a frame that carries content or proofs.</summary>
     public const int BulkFrameBytes = 256 * 1024;
@@ -21,34 +21,41 @@ internal sealed record AdmissionLimits
 
     private const long One = 1_000, Rounds = 4 * ReconcileLimits.MaxRounds;
 
-    /// <summary>Records on an overlay link.</summary>
+    /// <summary>Rate limit for records received from an overlay neighbour.</summary>
     public required TokenRate Records { get; init; }
-    /// <summary>Records on any other stream, which normally carries only requested records.</summary>
+    /// <summary>
+    /// Rate limit for records from a peer that is not a neighbour and normally sends only requested records.
+    /// </summary>
     public required TokenRate NonNeighbourRecords { get; init; }
-    /// <summary>Bytes of records.</summary>
+    /// <summary>Rate limit for the total size of received records, in bytes.</summary>
     public required TokenRate RecordBytes { get; init; }
-    /// <summary>Announced ids, and prunes, which are about as frequent.</summary>
+    /// <summary>Rate limit for announced record ids and for prune messages, which are about as frequent.</summary>
     public required TokenRate Announced { get; init; }
-    /// <summary>Requested ids.</summary>
+    /// <summary>Rate limit for the record ids that a peer requests.</summary>
     public required TokenRate Requested { get; init; }
-    /// <summary>Reconciliation messages.</summary>
+    /// <summary>Rate limit for set reconciliation messages.</summary>
     public required TokenRate Reconciled { get; init; }
-    /// <summary>Reconciliation messages with a bucket scope. Two nodes may share up to 64 buckets.</summary>
+    /// <summary>
+    /// Rate limit for messages that reconcile one catalogue shard (bucket). Two nodes may share up to 64 shards.
+    /// </summary>
     public required TokenRate ReconciledBuckets { get; init; }
-    /// <summary>Requests for content and proofs.</summary>
+    /// <summary>Rate limit for content and proof requests.</summary>
     public required TokenRate Contents { get; init; }
-    /// <summary>All other frames: pings, hellos and unknown kinds.</summary>
+    /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
     public required TokenRate Control { get; init; }
     /// <summary>
-    /// Announced records that were not delivered, perhaps because they were replaced in the meantime.
+    /// Rate limit for records that a peer announces but does not deliver, perhaps because they were replaced.
     /// </summary>
     public required TokenRate Promises { get; init; }
-    /// <summary>Records per author, for kinds with one register per model, slice or node.</summary>
+    /// <summary>
+    /// Rate limit per author for record kinds of which an author has many: one per model, slice or node.
+    /// </summary>
     public required TokenRate WideKind { get; init; }
-    /// <summary>Records per author, for all other kinds.</summary>
+    /// <summary>Rate limit per author for record kinds of which an author has only a few.</summary>
     public required TokenRate NarrowKind { get; init; }
     /// <summary>
-    /// Shared by all authors without a node record, because keys are free and each record costs a signature check.
+    /// Rate limit shared by all authors that have not published a node record, because anyone can create keys and each
+    /// record costs a signature check.
     /// </summary>
     public required TokenRate UnknownAuthors { get; init; }
 

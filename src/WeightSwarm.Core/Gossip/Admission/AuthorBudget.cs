@@ -6,7 +6,8 @@ namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
 /// Rate-limits records per author and kind. Only accepted records are charged, so forgeries cannot exhaust the budget
-/// of an author or of new nodes. Charters and entries are not limited; the charter controls who may publish them.
+/// of an author or of new nodes. Charters (network rules) and catalogue entries are not limited; the charter controls
+/// who may publish them.
 /// </summary>
 internal sealed class AuthorBudget
 {
@@ -16,8 +17,8 @@ internal sealed class AuthorBudget
     private TokenBucket _unknownAuthors;
 
     /// <summary>
-    /// Whether a record, not yet validated, is within the limit. Others are dropped and arrive later through
-    /// reconciliation. <paramref name="known"/> is true if the author has a node record.
+    /// Whether a record, not yet validated, is within its author's rate limit. Records over the limit are dropped and
+    /// arrive later through reconciliation. <paramref name="known"/> is true if the author has a node record.
     /// </summary>
     public bool Allows(Record record, bool known, AdmissionLimits limits, long nowMs)
     {

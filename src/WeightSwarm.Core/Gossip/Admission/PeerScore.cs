@@ -28,7 +28,7 @@ internal sealed class PeerScore
         return (int)((_merit - _minor - _future) / Point - InvalidWeight * invalid * invalid);
     }
 
-    /// <summary>Maps a score to a status.</summary>
+    /// <summary>Returns how a peer with the given score is treated.</summary>
     public static PeerStatus GetStatus(int points) =>
         points <= BannedAt ? PeerStatus.Banned
         : points <= IgnoredAt ? PeerStatus.Ignored
@@ -39,7 +39,7 @@ internal sealed class PeerScore
         violation is Violation.Malformed or Violation.BadSignature or Violation.Oversized or Violation.OutOfTurn
             or Violation.Equivocation;
 
-    /// <summary>Records a first delivery.</summary>
+    /// <summary>Raises the score because the peer was the first to deliver a record.</summary>
     public void RecordDelivery(long nowMs)
     {
         Decay(nowMs);
@@ -55,14 +55,14 @@ internal sealed class PeerScore
         else _minor = Math.Min(_minor + Point, MaxMinor);
     }
 
-    /// <summary>Restores a negative score from the previous run as minor violations.</summary>
+    /// <summary>Restores a negative score that was saved before a restart, counting it as minor violations.</summary>
     public void Restore(int points, long nowMs)
     {
         Decay(nowMs);
         _minor = Math.Clamp(-(long)points, 0, -BannedAt - 1) * Point;
     }
 
-    /// <summary>Clears the score after a ban, except for one invalid message.</summary>
+    /// <summary>Resets the score after a ban, keeping the penalty for one invalid message.</summary>
     public void ResetAfterBan(long nowMs)
     {
         Decay(nowMs);

@@ -20,17 +20,19 @@ internal sealed class SessionBudget
             ? AdmissionLimits.BulkFrameBytes : AdmissionLimits.FrameBytes;
 
     /// <summary>
-    /// Extends the allowance for records requested by id, each of which may be preceded by a renewal.
+    /// Lets the peer send, free of rate limits, the records that this node requested by id, plus one lease renewal
+    /// each.
     /// </summary>
     public void AllowRequested(int records) => SetAllowance(_recordAllowance + 2L * records);
 
     /// <summary>
-    /// Extends the allowance for a sent reconciliation message, which the peer may answer with records and renewals.
+    /// Lets the peer answer a reconciliation message with records and lease renewals, free of rate limits.
     /// </summary>
     public void AllowReconciliation() => SetAllowance(Math.Max(_recordAllowance, 2 * ReconcileLimits.MaxPushPerStep));
 
     /// <summary>
-    /// Charges a frame; returns false if it must be dropped. <paramref name="linked"/> means an overlay link.
+    /// Counts a frame against the stream's rate limits; returns false if it must be dropped. <paramref name="linked"/>
+    /// is true if the peer is an overlay neighbour.
     /// </summary>
     public bool TryCharge(V1.Frame frame, int bytes, bool linked, AdmissionLimits limits, long nowMs) =>
         frame.KindCase switch
@@ -50,7 +52,9 @@ internal sealed class SessionBudget
             _ => _control.TryTake(limits.Control, ToTokens(bytes, ControlBytes), nowMs),
         };
 
-    /// <summary>Charges an announced record that was not delivered; returns false if there were too many.</summary>
+    /// <summary>
+    /// Counts a record that the peer announced but did not deliver; returns false if there were too many.
+    /// </summary>
     public bool TryChargeBrokenPromise(AdmissionLimits limits, long nowMs) =>
         _promises.TryTake(limits.Promises, 1, nowMs);
 

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Keeps three links per subscribed bucket in sharded mode, in addition to the six neighbours. A node with very many
-/// buckets gets only one link for most of them.
+/// Maintains three links to other subscribers of each catalogue shard (bucket) that this node subscribes to, in
+/// addition to the six overlay neighbours. A node with very many shards gets only one link for most of them.
 /// </summary>
 internal sealed class BucketLinks(
     NodeId self, RecordSet records, Sessions sessions, SubscriptionTracker? buckets, Overlay overlay,
@@ -16,7 +16,8 @@ internal sealed class BucketLinks(
     private const int LinksPerBucket = 3, MaxBucketLinks = 48;
 
     /// <summary>
-    /// Drops links that no longer serve a bucket and adds missing ones, for buckets with the fewest links first.
+    /// Drops links that no longer serve a catalogue shard and adds missing ones, starting with the shards that have the
+    /// fewest links.
     /// </summary>
     /// <returns>Whether links are still missing.</returns>
     public bool Update(Instant now)
@@ -30,7 +31,7 @@ internal sealed class BucketLinks(
         return lacking.Count > 0 && Dial(lacking, now);
     }
 
-    /// <summary>Drops all bucket links after leaving sharded mode.</summary>
+    /// <summary>Drops all per-shard links after the node has left sharded mode.</summary>
     public void UnlinkAll()
     {
         foreach (var session in sessions.All)
@@ -40,7 +41,9 @@ internal sealed class BucketLinks(
         }
     }
 
-    /// <summary>Requests a link on a stream that has completed its handshake, if a bucket needs one.</summary>
+    /// <summary>
+    /// Requests a link to a newly connected peer if it shares a catalogue shard (bucket) that has too few links.
+    /// </summary>
     public void OnHandshakeCompleted(Session session, Instant now)
     {
         if (records.IsSharded && !session.WeWantLink) TryRequestLink(session, FindLacking(), now);
@@ -69,7 +72,7 @@ internal sealed class BucketLinks(
         return isLacking;
     }
 
-    /// <summary>Returns the subscribed buckets that have too few links, fewest first.</summary>
+    /// <summary>Returns the subscribed catalogue shards (buckets) that have too few peer links, fewest first.</summary>
     private List<(int Links, int Bucket)> FindLacking()
     {
         if (sessions.CountWhere(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];

@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Reconciles scopes other than this node's main one. A sharded node reconciles each of its buckets with peers that
-/// subscribe to it; an unsharded node answers for whichever scope a peer asks about.
+/// Reconciles subsets of the records (scopes) with peers. A sharded node reconciles each of its catalogue shards
+/// (buckets) with other subscribers; an unsharded node answers for whichever scope a peer asks about.
 /// </summary>
 internal sealed class BucketReconciliation(
     RecordSet records, Sessions sessions, SubscriptionTracker? buckets, ReconciliationExchange comparisons)
@@ -19,12 +19,17 @@ internal sealed class BucketReconciliation(
 
     private long _lastRequestMs = long.MinValue;
 
-    /// <summary>Monotonic time at which the scoped indexes can be dropped if no peer uses them before then.</summary>
+    /// <summary>
+    /// Monotonic time at which the per-shard record indexes can be dropped, unless a peer uses them before then.
+    /// </summary>
     public long EndMs => _lastRequestMs == long.MinValue ? long.MaxValue : _lastRequestMs + 4 * Timings.ReconcileMs;
 
     private Timings Timings => records.Timings;
 
-    /// <summary>Drops unused scoped indexes. An unsharded node keeps them only while peers ask for them.</summary>
+    /// <summary>
+    /// Drops the per-shard record indexes once they are unused. An unsharded node keeps them only while peers ask to
+    /// reconcile single shards.
+    /// </summary>
     public void ForgetScopes(Instant now)
     {
         if (now.MonotonicMs < EndMs) return;
@@ -32,7 +37,9 @@ internal sealed class BucketReconciliation(
         records.Indexes.ForgetScopes();
     }
 
-    /// <summary>Reconciles each subscribed bucket in turn with the neighbours that share it.</summary>
+    /// <summary>
+    /// Reconciles each subscribed catalogue shard (bucket) in turn with the neighbours that also subscribe to it.
+    /// </summary>
     public void Update(Instant now)
     {
         foreach (var session in sessions.All)
@@ -40,7 +47,10 @@ internal sealed class BucketReconciliation(
                 ReconcileBuckets(session, now);
     }
 
-    /// <summary>Handles a message whose scope is not this node's main one.</summary>
+    /// <summary>
+    /// Handles a reconciliation message for a different set of records than the node normally reconciles, such as one
+    /// catalogue shard.
+    /// </summary>
     public ViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         session.UsedMs = now.MonotonicMs;

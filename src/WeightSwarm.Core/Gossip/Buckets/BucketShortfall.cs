@@ -6,14 +6,15 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Decides whether this node should join buckets that have too few candidates. A bucket needs twice the replica target
-/// in online, established subscribers with space for a slice; otherwise a large model or a few departures could leave
-/// no node able to take missing slices. The nodes with space that score lowest for the bucket fill the shortfall. Each
-/// node decides for itself, with approximately the same result.
+/// Decides whether this node should subscribe to catalogue shards (buckets) that have too few subscribers. A shard
+/// needs twice as many subscribers as the replica target, all online, past probation and with space for a slice;
+/// otherwise a large model or a few departures could leave no node able to take missing slices. The nodes with space
+/// and the lowest hash score for the shard fill the gap. Each node decides for itself, with approximately the same
+/// result.
 /// </summary>
 internal static class BucketShortfall
 {
-    /// <summary>Returns the buckets that this node should join, or has joined and is still needed in.</summary>
+    /// <summary>Returns the undersubscribed catalogue shards (buckets) that this node should join or stay in.</summary>
     public static IReadOnlyList<int> SelectBuckets(SwarmView view, Subscriptions own, Instant now)
     {
         if (!view.Nodes.TryGetValue(view.Self, out var self) || !CanTake(self, view)) return [];

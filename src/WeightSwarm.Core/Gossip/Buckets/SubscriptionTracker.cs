@@ -4,28 +4,33 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Buckets;
 
-/// <summary>Tracks bucket subscriptions: this node's own, and other nodes' as listed in their node records.</summary>
+/// <summary>
+/// Tracks which catalogue shards (buckets) this node and other nodes subscribe to. Other nodes list theirs in their
+/// node records.
+/// </summary>
 internal sealed class SubscriptionTracker(Subscriptions own, SwarmViewBuilder views)
 {
     public Subscriptions Own => own;
 
-    /// <summary>Whether any node is sharded, so that records must be filtered by bucket.</summary>
+    /// <summary>
+    /// Whether any node subscribes to only part of the catalogue, so that records must be filtered by shard.
+    /// </summary>
     public bool IsNeeded => own.IsSharded || views.Members.ShardedCount > 0;
 
     public int GetBucket(Record record) => Bucket.Compute(record, own.Rules.Bits);
 
     /// <summary>
-    /// Whether a node wants a bucket's records. Unknown nodes and nodes that list no buckets want all.
+    /// Whether a node wants the records of a catalogue shard. Unknown nodes, and those that list none, want all.
     /// </summary>
     public bool Wants(NodeId node, int bucket) =>
         bucket == Bucket.None || views.Members.FindBody(node) is not { Buckets.Count: > 0 } body ||
         body.Buckets.Contains((uint)bucket);
 
-    /// <summary>Whether a node is known to subscribe to a bucket.</summary>
+    /// <summary>Whether a node is known to subscribe to a catalogue shard (bucket).</summary>
     public bool IsSubscribed(NodeId node, int bucket) =>
         views.Members.FindBody(node) is not null && Wants(node, bucket);
 
-    /// <summary>Returns the nodes that list each of these buckets, ordered by id.</summary>
+    /// <summary>Returns the subscribers of each given catalogue shard (bucket), ordered by node id.</summary>
     public SortedDictionary<int, List<NodeId>> GetSubscribers(IEnumerable<int> buckets)
     {
         var found = new SortedDictionary<int, List<NodeId>>();

@@ -6,9 +6,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// The buckets that this node subscribes to, and those that it watches. A newly subscribed bucket is not watched until
-/// its holdings have arrived, so no decisions are made from incomplete data. An unsharded node subscribes to and
-/// watches all buckets.
+/// The catalogue shards (buckets) that this node subscribes to. A shard counts as watched once its holding records have
+/// arrived, so that no decisions are made from incomplete data. An unsharded node subscribes to and watches all shards.
 /// </summary>
 internal sealed class Subscriptions(NodeId self, BucketRules rules, long startedMs)
 {
@@ -27,42 +26,53 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
 
     public BucketRules Rules => rules;
 
-    /// <summary>The assigned bucket, to which this node subscribes regardless of what it holds.</summary>
+    /// <summary>
+    /// The catalogue shard (bucket) derived from this node's id, to which it subscribes regardless of what it stores.
+    /// </summary>
     public int AssignedBucket { get; } = Bucket.GetAssigned(self, rules.Bits);
 
-    /// <summary>Whether this node is in sharded mode.</summary>
+    /// <summary>Whether this node is in sharded mode, in which it follows only some shards of the catalogue.</summary>
     public bool IsSharded { get; private set; }
 
-    /// <summary>Whether the node is sharded or has only just left sharded mode.</summary>
+    /// <summary>
+    /// Whether the node's view is limited to some catalogue shards: it is in sharded mode or has only just left it.
+    /// </summary>
     public bool IsActive => IsSharded || _leftMs is not null;
 
-    /// <summary>The subscribed buckets in sharded mode, ascending.</summary>
+    /// <summary>
+    /// The catalogue shards (buckets) that this node subscribes to in sharded mode, in ascending order.
+    /// </summary>
     public IReadOnlyCollection<int> Own => _buckets.Keys;
 
     public bool Has(int bucket) => !IsSharded || _buckets.ContainsKey(bucket);
 
-    /// <summary>Whether the node has enough of a bucket's records to assess its models.</summary>
+    /// <summary>
+    /// Whether the node has received enough records of a catalogue shard (bucket) to assess the models in it.
+    /// </summary>
     public bool IsWatched(int bucket) =>
         !IsActive || _buckets.TryGetValue(bucket, out var subscription) && subscription.Watched;
 
-    /// <summary>The watched buckets; null means all.</summary>
+    /// <summary>The catalogue shards (buckets) whose records have arrived; null means all.</summary>
     public IReadOnlySet<int>? Watched =>
         IsActive ? new SortedSet<int>(_buckets.Where(s => s.Value.Watched).Select(s => s.Key)) : null;
 
     /// <summary>
-    /// Whether to enter sharded mode. A joining node follows the majority; one that has left sharded mode waits for the
-    /// upper threshold.
+    /// Whether to enter sharded mode. True above the upper threshold of network size; between the two thresholds, true
+    /// only if most nodes are sharded and this node has not left sharded mode before.
     /// </summary>
     /// <param name="members">Number of live node records.</param>
     /// <param name="sharded">Number of those that list buckets.</param>
     public bool ShouldShard(int members, int sharded) =>
         !IsSharded && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * sharded > members);
 
-    /// <summary>Whether to leave sharded mode.</summary>
+    /// <summary>
+    /// Whether the network has shrunk enough for this node to leave sharded mode and follow the whole catalogue.
+    /// </summary>
     public bool ShouldUnshard(int members) => IsSharded && members < rules.Below;
 
     /// <summary>
-    /// Enters sharded mode with the given buckets, most important first. Those already watched stay watched.
+    /// Enters sharded mode and subscribes to the given catalogue shards, most important first. Shards whose records
+    /// have already arrived need no new wait.
     /// </summary>
     public void Shard(IEnumerable<int> wanted, Timings timings, Instant now)
     {
@@ -75,10 +85,14 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
                 _buckets.Remove(bucket);
     }
 
-    /// <summary>Leaves sharded mode. The newly added buckets are not watched for a while.</summary>
+    /// <summary>
+    /// Leaves sharded mode. The other catalogue shards are not assessed until their records have had time to arrive.
+    /// </summary>
     public void Unshard(Instant now) => (IsSharded, _hasLeft, _leftMs) = (false, true, now.MonotonicMs);
 
-    /// <summary>Subscribes to the buckets that are wanted now, and drops those that have long been unwanted.</summary>
+    /// <summary>
+    /// Subscribes to the catalogue shards (buckets) that are wanted now, and drops those that have long been unwanted.
+    /// </summary>
     /// <returns>Whether the subscriptions changed.</returns>
     public bool Renew(IEnumerable<int> wanted, Timings timings, Instant now)
     {
@@ -90,13 +104,15 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
         return added || dropped.Count > 0;
     }
 
-    /// <summary>Records that a reconciliation of the bucket with another subscriber has completed.</summary>
+    /// <summary>Records that a catalogue shard (bucket) has been fully reconciled with another subscriber.</summary>
     public void MarkReconciled(int bucket)
     {
         if (_buckets.TryGetValue(bucket, out var subscription)) subscription.IsReconciled = true;
     }
 
-    /// <summary>Starts watching the buckets that have settled; returns whether the watched set changed.</summary>
+    /// <summary>
+    /// Marks catalogue shards as watched once their records have had time to arrive; returns whether any changed.
+    /// </summary>
     public bool UpdateWatched(Timings timings, Instant now)
     {
         var changed = false;
@@ -141,11 +157,16 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
         return idle.Count > 0 && _buckets.Remove(idle[0].Key);
     }
 
-    /// <summary>A new bucket's records have arrived after two rounds of reconciliation.</summary>
+    /// <summary>
+    /// Returns the time allowed for a newly subscribed shard's records to arrive: two reconciliation intervals.
+    /// </summary>
     private static long GetSettleMs(Timings timings) => 2 * timings.ReconcileMs;
 
     private static long GetSettleAloneMs(Timings timings) => 6 * GetSettleMs(timings);
 
-    /// <summary>An hour, so that a bucket is not added and dropped with every fetch.</summary>
+    /// <summary>
+    /// Returns how long an unneeded subscription is kept (normally an hour), so that it is not added and dropped with
+    /// every fetch.
+    /// </summary>
     private static long GetRetentionMs(Timings timings) => 12 * timings.ReconcileMs;
 }

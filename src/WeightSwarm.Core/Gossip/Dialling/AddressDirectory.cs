@@ -44,7 +44,7 @@ internal sealed class AddressDirectory(
     /// <summary>Adds an address from an invite, without expecting a particular node.</summary>
     public void AddInvited(IPEndPoint endPoint, Instant now) => Remember(endPoint, null, true, null, now);
 
-    /// <summary>Adds a limited number of unconfirmed addresses.</summary>
+    /// <summary>Adds a limited number of unconfirmed peer addresses found through the DHT.</summary>
     public void AddDiscovered(IReadOnlyList<IPEndPoint> endPoints, Instant now)
     {
         var remaining = MaxUnconfirmed - All.Count(a => a.Unconfirmed);
@@ -59,7 +59,9 @@ internal sealed class AddressDirectory(
         }
     }
 
-    /// <summary>Restores the previous run's two anchors and the other peers that it reached.</summary>
+    /// <summary>
+    /// Restores the peers reached before the last restart, including the two anchors that are dialled first.
+    /// </summary>
     public void Remember(IReadOnlyList<Anchor> anchors, IReadOnlyList<Anchor> reached, Instant now)
     {
         foreach (var (known, trust) in anchors.Select(a => (a, Trust.Anchor))
@@ -154,7 +156,8 @@ internal sealed class AddressDirectory(
     }
 
     /// <summary>
-    /// Picks a random address that satisfies the predicate, or null. Many from one owner carry little weight.
+    /// Picks a random address that satisfies the predicate, or null. The choice is weighted so that an attacker gains
+    /// little by supplying many addresses.
     /// </summary>
     public PeerAddress? Draw(Predicate<PeerAddress> fits) => _book.Draw(random, fits);
 

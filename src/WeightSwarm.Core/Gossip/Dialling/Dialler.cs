@@ -7,10 +7,10 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Dialling;
 
 /// <summary>
-/// Chooses which peers to dial: first this node's monitors, then potential neighbours. All incoming links might belong
-/// to one attacker, so at least two links go to trusted nodes that this node chose itself. In order of preference,
-/// these are the previous run's anchors, other peers reached in that run, and any node not on probation. Where
-/// possible, no two neighbours share a wide address range.
+/// Chooses which peers to dial: first the nodes that monitor this node, then potential neighbours. All incoming links
+/// might belong to one attacker, so at least two links go to trusted nodes that this node chose itself. In order of
+/// preference, these are the previous run's longest-lived neighbours (anchors), other peers reached in that run, and
+/// any node not on probation. Where possible, no two neighbours share an IPv4 /16 or IPv6 /32.
 /// </summary>
 internal sealed class Dialler(
     Sessions sessions, AddressDirectory addresses, AdmissionControl admission, Overlay overlay, IMembers members,
@@ -18,7 +18,9 @@ internal sealed class Dialler(
 {
     private const int MaxDials = 4;
 
-    /// <summary>The monitor list and closed-stream count at the last time when all monitors were connected.</summary>
+    /// <summary>
+    /// Caches the last check that found all monitoring nodes connected: their list and the number of closed streams.
+    /// </summary>
     private (IReadOnlyList<NodeId>? Monitors, int Closed) _linked;
 
     public void Update(Instant now)
@@ -67,7 +69,7 @@ internal sealed class Dialler(
         address.Dialling || IsConnected(address) ? long.MaxValue
         : IsBlocked(address, now) ? now.MonotonicMs + records.Timings.ProbeMs : address.NotBeforeMs;
 
-    /// <summary>Whether any of this node's monitors is not connected.</summary>
+    /// <summary>Whether any of the nodes that monitor this node is not connected.</summary>
     private bool LacksMonitors()
     {
         var monitors = members.OwnMonitors;
@@ -92,16 +94,16 @@ internal sealed class Dialler(
     }
 
     /// <summary>
-    /// An address that collides with another is left out of the book, but may be the only one that works. One from an
-    /// untrusted source is tried only while there is no connection, so the book still limits eclipse attacks.
+    /// Chooses an address that was left out of the address book by a slot collision, since it may be the only one that
+    /// works. Untrusted addresses are tried only while there is no connection, to limit eclipse attacks.
     /// </summary>
     private PeerAddress? ChooseOutsideBook(Instant now) => addresses.All
         .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsEligible(a, now))
         .MinBy(a => a.NotBeforeMs);
 
     /// <summary>
-    /// Reserves the last dial slot for other addresses once peers of earlier runs fail. After years most of those are
-    /// dead, and their timeouts would fill every slot ahead of a new invite or an address from the DHT.
+    /// Chooses a new address for the last free dial slot when peers remembered from earlier runs keep failing. After
+    /// years offline most of those are dead, and would otherwise crowd out addresses from invites or the DHT.
     /// </summary>
     private PeerAddress? ChooseBesideDeadPeers(Instant now)
     {
@@ -128,7 +130,7 @@ internal sealed class Dialler(
     }
 
     /// <summary>
-    /// A node on probation is not trusted, even if a previous run reached it, unless it is an anchor.
+    /// Returns the trust level of an address. A node on probation has none, unless it is a saved anchor peer.
     /// </summary>
     private Trust GetTrust(PeerAddress address) =>
         address.Trust == Trust.Anchor ? Trust.Anchor

@@ -41,7 +41,7 @@ internal sealed class PeerAddress(IPEndPoint endPoint, bool invited) : IAddressB
     public int Failures { get; set; }
     /// <summary>Earliest time for the next dial, on the monotonic clock.</summary>
     public long NotBeforeMs { get; set; } = long.MinValue;
-    /// <summary>When the address was last advertised or last worked.</summary>
+    /// <summary>Time at which the address was last advertised or last dialled successfully.</summary>
     public long KnownMs { get; set; }
 
     public bool IsBad => Failures > 1;

@@ -85,7 +85,8 @@ internal sealed class Reachability(Sessions sessions, Outbox outbox)
     }
 
     /// <summary>
-    /// Whether the address is private while this node has a public one. LAN results then say nothing about outside.
+    /// Whether an address is private while this node has a public one. Dial-back results from such a LAN peer do not
+    /// show whether the node is reachable from the internet.
     /// </summary>
     private bool IsOnLan(IPAddress address) =>
         GetForFamily(address).ObservedAddress is { } seen && AddressGroup.GetHost(seen) is not null

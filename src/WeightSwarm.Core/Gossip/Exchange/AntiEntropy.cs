@@ -8,11 +8,14 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
 /// Finds records that broadcast missed by reconciling periodically with each neighbour and with a uniformly random
-/// node. The latter also repairs a partitioned overlay. Covers the main scope only; buckets are reconciled separately.
+/// node. The latter also repairs a partitioned overlay. In sharded mode, each catalogue shard is reconciled separately,
+/// outside this class.
 /// </summary>
 internal sealed class AntiEntropy(RecordSet records, Sessions sessions, ReconciliationExchange comparisons)
 {
-    /// <summary>The scopes for all records and for global records.</summary>
+    /// <summary>
+    /// Reconciliation scope ids: all records, and only those that belong to no catalogue shard (global records).
+    /// </summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
     private long _lastRandomMs = long.MinValue;
@@ -22,7 +25,10 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Reconcil
     private long _catchUpMs = long.MinValue;
     private bool _isCatchingUp;
 
-    /// <summary>The scope reconciled with every peer: all records, or the global ones in sharded mode.</summary>
+    /// <summary>
+    /// The set of records reconciled with every peer: all records or, in sharded mode, those that belong to no
+    /// catalogue shard.
+    /// </summary>
     public uint MainScope => records.IsSharded ? GlobalScope : AllScope;
 
     /// <summary>Monotonic time of the next reconciliation with a random node.</summary>
@@ -45,7 +51,7 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Reconcil
 
     /// <summary>
     /// Reconciles with a peer, unless this node is catching up from another one and would receive the same records
-    /// twice. No peer can delay the others for long.
+    /// twice. The wait is limited, so no peer can delay the others for long.
     /// </summary>
     public void ReconcileInTurn(Session session, Instant now)
     {
@@ -68,7 +74,9 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Reconcil
     public void OnOldRecord(Session session, Instant now) =>
         (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, true);
 
-    /// <summary>Handles a reconciliation message in the main scope.</summary>
+    /// <summary>
+    /// Handles a reconciliation message for the set of records that this node reconciles with every peer.
+    /// </summary>
     public ViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         var comparison = session.ReconcileState;

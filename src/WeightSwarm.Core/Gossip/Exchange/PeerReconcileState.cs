@@ -7,27 +7,28 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// <summary>The reconciliation state for one peer. Times are monotonic.</summary>
 internal sealed class PeerReconcileState
 {
-    /// <summary>The reconciler for the main scope; created on first use.</summary>
+    /// <summary>The reconciler for the records shared with every peer; created on first use.</summary>
     public Reconciler? Reconciler { get; set; }
 
-    /// <summary>The state for each bucket; null until a bucket is reconciled.</summary>
+    /// <summary>The reconciliation state for each catalogue shard (bucket); null until one is reconciled.</summary>
     public SortedDictionary<int, BucketReconcileState>? ByBucket { get; set; }
 
     /// <summary>Time of the last reconciliation.</summary>
     public long LastMs { get; set; } = long.MinValue;
 
-    /// <summary>When the first one completed; null before that.</summary>
+    /// <summary>Time at which the first reconciliation with this peer completed; null before that.</summary>
     public long? FirstCompletedMs { get; set; }
 
-    /// <summary>Whether the next one is scheduled for an exact time, and must not be moved.</summary>
+    /// <summary>Whether the next reconciliation is scheduled for an exact time, and must not be moved.</summary>
     public bool RepeatScheduled { get; set; }
 
     /// <summary>
-    /// When the next one started waiting for its turn; <see cref="long.MaxValue"/> if it is not waiting.
+    /// Time since which the next reconciliation has been waiting for one with another peer to finish;
+    /// <see cref="long.MaxValue"/> if it is not waiting.
     /// </summary>
     public long WaitingSinceMs { get; set; } = long.MaxValue;
 
-    /// <summary>Whether any session is open.</summary>
+    /// <summary>Whether a reconciliation with this peer is in progress.</summary>
     public bool IsOpen
     {
         get
@@ -41,7 +42,7 @@ internal sealed class PeerReconcileState
         }
     }
 
-    /// <summary>Returns the state for a bucket, creating it if necessary.</summary>
+    /// <summary>Returns the reconciliation state for a catalogue shard (bucket), creating it if necessary.</summary>
     public BucketReconcileState GetBucket(int bucket)
     {
         ByBucket ??= [];
@@ -70,10 +71,10 @@ internal sealed class PeerReconcileState
     public void Reset() => (Reconciler, ByBucket) = (null, null);
 }
 
-/// <summary>The reconciliation state for one bucket and one peer.</summary>
+/// <summary>The state of reconciling one catalogue shard (bucket) with one peer.</summary>
 internal sealed class BucketReconcileState
 {
-    /// <summary>Created when this node first initiates a session.</summary>
+    /// <summary>The shard's reconciler; null until this node first starts a reconciliation.</summary>
     public Reconciler? Reconciler { get; set; }
 
     /// <summary>Monotonic time of the last reconciliation.</summary>

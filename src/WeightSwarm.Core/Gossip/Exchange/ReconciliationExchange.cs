@@ -6,7 +6,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Exchange;
 
-/// <summary>Sends and handles the messages of range-based set reconciliation, for any scope.</summary>
+/// <summary>Sends and handles the messages of range-based set reconciliation, for all records or a subset.</summary>
 /// <param name="records">This node's records.</param>
 /// <param name="sender">Pushes and requests records.</param>
 /// <param name="outbox">Collects outgoing messages.</param>
@@ -33,7 +33,9 @@ internal sealed class ReconciliationExchange(
         outbox.Send(session.Id, new V1.Frame { Reconcile = opening });
     }
 
-    /// <summary>Carries out a step: pushes records, requests missing ones and sends the reply.</summary>
+    /// <summary>
+    /// Carries out one reconciliation step: pushes records, requests missing ones and sends the reply.
+    /// </summary>
     public ViolationReport? Execute(Session session, V1.Reconcile message, ReconcileStep step, Instant now)
     {
         if (step.Outcome == ReconcileOutcome.Malformed)

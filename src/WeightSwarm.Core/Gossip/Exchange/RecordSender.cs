@@ -5,8 +5,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
-/// Pushes the records that a peer requested or lacks, and requests those that this node lacks. A record kept alive only
-/// by a renewal is rejected without it, so the renewal is sent first, once for all records that it covers.
+/// Pushes the records that a peer requested or lacks, and requests those that this node lacks. A peer rejects a record
+/// whose own lease has expired unless it has the lease renewal, so the renewal is sent first, once for all records that
+/// it covers.
 /// </summary>
 internal sealed class RecordSender(RecordSet records, Outbox outbox)
 {
@@ -24,7 +25,9 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
         }
     }
 
-    /// <summary>Forgets the sent renewals, once all records requested in a reconciliation have been pushed.</summary>
+    /// <summary>
+    /// Forgets which lease renewals were sent to a peer, once all records that it requested have been pushed.
+    /// </summary>
     public static void ResetSentRenewals(Session session) => session.Renewals = null;
 
     /// <summary>Requests records by id, except those that have arrived in the meantime.</summary>
@@ -59,7 +62,7 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
         }
     }
 
-    /// <summary>Whether a requested renewal was already sent ahead of its records.</summary>
+    /// <summary>Whether a requested lease renewal was already sent ahead of the records that it renews.</summary>
     private static bool WasSentAhead(Session session, Record renewal)
     {
         if (session.Renewals is not { } sent) return false;

@@ -1,13 +1,13 @@
 namespace WeightSwarm.Core.Gossip.Exchange;
 
-/// <summary>The renewals that <see cref="RecordSender"/> has recently pushed on one stream.</summary>
+/// <summary>The lease renewals that <see cref="RecordSender"/> has recently pushed on one stream.</summary>
 internal sealed class SentRenewals(long sinceMs)
 {
     /// <summary>When tracking started, on the monotonic clock.</summary>
     public long SinceMs { get; } = sinceMs;
 
     /// <summary>
-    /// By short id: true if the renewal was pushed ahead of its records and has not been requested since.
+    /// Maps a lease renewal's short id to whether it was pushed ahead of its records and has not been requested since.
     /// </summary>
     public SortedDictionary<ulong, bool> SentAhead { get; } = [];
 }

@@ -14,8 +14,8 @@ internal sealed class Publisher(
     private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
 
     /// <summary>
-    /// Publishes and returns a new record, replacing any with the same kind and subject. The lease is extended if the
-    /// previous record's would end later.
+    /// Publishes and returns a new record, replacing any with the same kind and subject. Its lease is extended if
+    /// necessary, so that it does not expire before the record that it replaces.
     /// </summary>
     public Record Publish(RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs)
     {
@@ -38,7 +38,8 @@ internal sealed class Publisher(
     public void Republish(Record record) => Publish(author.Reissue(record, time.Now, TrustsClock));
 
     /// <summary>
-    /// Continues numbering above one of this node's records that came from the network and is newer than any here.
+    /// Advances this node's sequence number past one of its own records that came back from the network and is newer
+    /// than any stored locally.
     /// </summary>
     public void JumpAbove(Record record) => author.JumpAbove(record);
 

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 /// <summary>Keeps the network view in sync with the record set.</summary>
 internal sealed class ViewUpdater(RecordSet records, SwarmViewBuilder views, LivenessState liveness, Outbox outbox)
 {
-    /// <summary>Applies an accepted record, and removes any records that it invalidates.</summary>
+    /// <summary>Applies an accepted record to the network view, and removes any records that it invalidates.</summary>
     public void OnAccepted(Record record, Instant now)
     {
         views.OnAccepted(record, now);
@@ -21,10 +21,10 @@ internal sealed class ViewUpdater(RecordSet records, SwarmViewBuilder views, Liv
     /// <summary>Removes expired records.</summary>
     public void Expire(Instant now) => OnRemoved(records.Expire(now), now);
 
-    /// <summary>Removes the records outside the given buckets.</summary>
+    /// <summary>Removes the records outside the given catalogue shards (buckets).</summary>
     public void Restrict(BucketFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
 
-    /// <summary>Handles a record's removal from the set.</summary>
+    /// <summary>Updates the network view after a record is removed from the record set.</summary>
     public void OnRemoved(Record record, Instant now)
     {
         views.OnExpired(record, now);

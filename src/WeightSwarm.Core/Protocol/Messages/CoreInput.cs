@@ -18,7 +18,10 @@ public abstract record CoreInput
     /// <summary>A stream was opened and the peer's key is authenticated.</summary>
     public sealed record SessionOpened(SessionId Session, NodeId Peer, bool Outbound, IPEndPoint Remote) : CoreInput
     {
-        /// <summary>False for a dialled peer that would treat a membership proof as a protocol violation.</summary>
+        /// <summary>
+        /// Whether the peer supports the private-network membership proof. False for a dialled peer that would treat
+        /// one as a protocol violation.
+        /// </summary>
         public bool PeerAcceptsProof { get; init; } = true;
     }
 
@@ -29,13 +32,13 @@ public abstract record CoreInput
     public sealed record FrameArrived(SessionId Session, V1.Frame Frame) : CoreInput;
 
     /// <summary>
-    /// The driver detected a violation that the core cannot see: an invalid frame, an unrequested answer or a slow
-    /// reader. <paramref name="Peer"/> and <paramref name="Remote"/> identify the peer if the stream is gone.
+    /// The I/O layer detected a protocol violation that the core cannot see: an invalid frame, an unrequested answer or
+    /// a slow reader. <paramref name="Peer"/> and <paramref name="Remote"/> identify the peer if the stream is gone.
     /// </summary>
     public sealed record ViolationDetected(
         SessionId Session, NodeId Peer, IPAddress Remote, Violation Violation, string Detail) : CoreInput;
 
-    /// <summary>The driver ran late by the given number of milliseconds.</summary>
+    /// <summary>The event loop that drives the core ran late by the given number of milliseconds.</summary>
     public sealed record Lagged(long Ms) : CoreInput;
 
     /// <summary>A dial requested by the core failed.</summary>
@@ -55,21 +58,23 @@ public abstract record CoreInput
     /// <summary>Peer state saved by the previous run. Must precede the restored records.</summary>
     public sealed record PeersRestored(SavedPeerState Run) : CoreInput;
 
-    /// <summary>Records saved by the previous run.</summary>
+    /// <summary>Signed records that were saved before the last restart have been loaded.</summary>
     public sealed record RecordsRestored(IReadOnlyList<ReadOnlyMemory<byte>> Envelopes) : CoreInput;
 
-    /// <summary>A record, such as a charter or entry, signed by a key held on this machine.</summary>
+    /// <summary>
+    /// Publish a record, such as a charter or catalogue entry, that was signed with a key held on this machine.
+    /// </summary>
     public sealed record Publish(Record Record) : CoreInput;
 
-    /// <summary>This node's own description changed.</summary>
+    /// <summary>The information that this node publishes about itself has changed.</summary>
     public sealed record DescriptionChanged(SelfDescription Self) : CoreInput;
 
     /// <summary>The space available for another slice changed.</summary>
     public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
     {
         /// <summary>
-        /// Lower limits, in bytes, for models that are already stored in one donation and can grow only there; 0 means
-        /// no space.
+        /// Available bytes for each model that is already stored in one donated folder, can grow only there, and so has
+        /// less space than the node as a whole; 0 means no space.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, long> AvailableByModel { get; init; } =
             ImmutableSortedDictionary<Hash256, long>.Empty;
@@ -84,19 +89,26 @@ public abstract record CoreInput
         public bool IsPaused { get; init; }
     }
 
-    /// <summary>The complete set of models whose origin can currently be fetched from.</summary>
+    /// <summary>The complete set of models that can currently be downloaded from their origin (source URL).</summary>
     public sealed record OriginsUsable(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
-    /// <summary>This node checked a model's origin and has a finding to publish or republish.</summary>
+    /// <summary>
+    /// This node checked a model's download origin (source URL) and has a result to publish or republish.
+    /// </summary>
     public sealed record OriginSeen(Hash256 Model, OriginFinding Finding) : CoreInput;
 
-    /// <summary>A local reader needs a slice. It is fetched without a claim, unless the model is declined.</summary>
+    /// <summary>
+    /// A local reader needs a slice. It is fetched without announcing a fetch claim, unless the node's owner has
+    /// declined the model.
+    /// </summary>
     public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
 
     /// <summary>Every piece of a slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 
-    /// <summary>The node holds these slices, from an earlier run or in place.</summary>
+    /// <summary>
+    /// The node holds these slices, either from an earlier run or because it seeds the user's files in place.
+    /// </summary>
     public sealed record SlicesHeld(Hash256 Model, SliceSet Slices, bool InPlace) : CoreInput;
 
     /// <summary>
@@ -111,7 +123,7 @@ public abstract record CoreInput
     /// <summary>A held slice is no longer known to be intact.</summary>
     public sealed record SliceLost(Hash256 Model, int Slice) : CoreInput;
 
-    /// <summary>This node no longer offers any slice of a model, held or in the trash.</summary>
+    /// <summary>This node no longer serves any slice of a model, either from storage or from its trash.</summary>
     public sealed record ModelDropped(Hash256 Model) : CoreInput;
 
     /// <summary>Progress of a fetch: a percentage, and the parts of the slice that are verified on disk.</summary>
@@ -120,15 +132,18 @@ public abstract record CoreInput
     /// <summary>A fetch failed.</summary>
     public sealed record FetchFailed(Hash256 Model, int Slice) : CoreInput;
 
-    /// <summary>The complete set of release demands from owners and volumes. Replaces the previous set.</summary>
+    /// <summary>
+    /// The complete set of requests to free disk space, caused by the owner or by a volume's state. Replaces the
+    /// previous set.
+    /// </summary>
     public sealed record ReleaseDemanded(ImmutableArray<ReleaseDemand> Demands) : CoreInput;
 
     /// <summary>The complete set of models the user is waiting for. This node must learn who holds them.</summary>
     public sealed record ModelsWanted(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>
-    /// A proof-of-possession challenge ended. <paramref name="TicketMs"/> is the ticket of the holder's own pending
-    /// release intent for the slice, as given in its answer; 0 for none.
+    /// A proof-of-possession challenge ended. <paramref name="TicketMs"/> is the time at which the holder announced
+    /// that it intends to delete the slice itself, as given in its answer; 0 if it has not.
     /// </summary>
     public sealed record ProofEnded(
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, ChallengeOutcome Outcome, long TicketMs) : CoreInput;
@@ -136,11 +151,12 @@ public abstract record CoreInput
     /// <summary>An audit challenge ended. <paramref name="Fault"/> describes a bad answer, or is empty.</summary>
     public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
 
-    /// <summary>A timed challenge ended.</summary>
+    /// <summary>A timed hash challenge to another holder of a slice ended.</summary>
     public sealed record TimedEnded(CopyKey Copy, Nonce Nonce, TimedOutcome Outcome) : CoreInput;
 
     /// <summary>
-    /// A challenge of a claim's progress ended. <paramref name="Fault"/> describes a bad answer, or is empty.
+    /// A challenge to prove the download progress reported in a fetch claim ended. <paramref name="Fault"/> describes a
+    /// bad answer, or is empty.
     /// </summary>
     public sealed record ProgressEnded(CopyKey Claim, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
 

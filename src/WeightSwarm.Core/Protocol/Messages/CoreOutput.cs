@@ -7,7 +7,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>An action that the protocol core asks its driver to perform.</summary>
+/// <summary>An action that the protocol core asks the I/O layer (its driver) to perform.</summary>
 public abstract record CoreOutput
 {
     private CoreOutput()
@@ -73,8 +73,8 @@ public abstract record CoreOutput
     public sealed record RequestTimedHash(CopyKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Challenge a claimant to prove one leaf, selected by the nonce, of the parts that its claim lists as downloaded.
-    /// The outcome is always reported to the core.
+    /// Challenge a node that is fetching a slice to prove one Merkle leaf, selected by the nonce, from the parts that
+    /// its fetch claim lists as downloaded. The outcome is always reported to the core.
     /// </summary>
     public sealed record RequestProgressProof(CopyKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
         : CoreOutput;
@@ -91,6 +91,8 @@ public abstract record CoreOutput
     public sealed record MoveToTrash(
         Hash256 Model, int Slice, ReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
-    /// <summary>A content or proof frame, request or response, that the driver handles itself.</summary>
+    /// <summary>
+    /// A content or proof frame (request or response) that the core passes on for the I/O layer to handle.
+    /// </summary>
     public sealed record Content(SessionId Session, V1.Frame Frame) : CoreOutput;
 }

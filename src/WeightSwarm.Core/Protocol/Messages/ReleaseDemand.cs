@@ -4,24 +4,26 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>The reason for releasing a slice.</summary>
+/// <summary>The reason for releasing (deleting) a stored slice.</summary>
 public enum ReleaseReason
 {
     /// <summary>The network has more replicas than its target.</summary>
     Trim,
     /// <summary>The volume's free space is below its reserve.</summary>
     LowSpace,
-    /// <summary>The disk is failing, so its contents are handed over while still readable.</summary>
+    /// <summary>
+    /// The disk is failing, so its slices are handed over to other nodes while they are still readable.
+    /// </summary>
     DiskFault,
     /// <summary>The owner reduced the quota below current usage.</summary>
     Shrink,
-    /// <summary>The owner is draining the donation or the whole node.</summary>
+    /// <summary>The owner is emptying (draining) a donated folder or the whole node.</summary>
     Drain,
 }
 
 /// <summary>
-/// A request to free space in one donation, caused by the owner or by the state of a volume. The core chooses the
-/// slices, safest first, and frees them only through its normal release procedure.
+/// A request to free space in one donated folder, caused by the owner or by the state of a volume. The core chooses the
+/// slices, safest to delete first, and deletes them only through its normal release procedure.
 /// </summary>
 /// <param name="Donation">The donation's name in reports.</param>
 /// <param name="Reason">Any reason but <see cref="ReleaseReason.Trim"/>, which the core determines itself.</param>

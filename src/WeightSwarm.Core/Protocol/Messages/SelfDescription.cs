@@ -23,7 +23,8 @@ public sealed record SelfDescription(
         Endpoints.OrderBy(e => e.Ip.AddressFamily != peer.AddressFamily).Select(e => e.GossipPort).FirstOrDefault();
 
     /// <summary>
-    /// Rules for models that the node declines. Must be within the limits of <see cref="Records.DeclineBodies"/>.
+    /// Rules that match the models this node declines to store. Must be within the limits of
+    /// <see cref="Records.DeclineBodies"/>.
     /// </summary>
     public System.Collections.Immutable.ImmutableArray<DeclineRule> Declines { get; init; } = [];
 

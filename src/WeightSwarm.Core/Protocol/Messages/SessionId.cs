@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>Identifies a stream to a peer. Assigned by the driver and never reused within a run.</summary>
+/// <summary>Identifies a stream to a peer. Assigned by the I/O layer and never reused while the process runs.</summary>
 public readonly record struct SessionId(long Value) : IComparable<SessionId>
 {
     /// <inheritdoc/>

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>The outcome of a challenge to a holder.</summary>
+/// <summary>The outcome of challenging a node to prove that it stores a slice.</summary>
 public enum ChallengeOutcome
 {
-    /// <summary>The holder proved the selected leaves and confirmed that it holds the slice.</summary>
+    /// <summary>The holder proved the selected Merkle leaves and confirmed that it holds the slice.</summary>
     Proven,
     /// <summary>The holder answered with wrong bytes.</summary>
     Failed,

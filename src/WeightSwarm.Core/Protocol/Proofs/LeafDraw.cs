@@ -5,9 +5,9 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// Selects the leaves of a challenge from its nonce, so that the challenger cannot choose them and the prover cannot
-/// predict them. Draw i is the first 64 bits of SHA-256(domain | nonce | model | slice | i), scaled to the number of
-/// leaves. Duplicates are redrawn.
+/// Selects the Merkle leaves (16 KiB blocks) of a proof-of-possession challenge from its nonce, so that the challenger
+/// cannot choose them and the prover cannot predict them. Draw i is the first 64 bits of SHA-256(domain | nonce | model
+/// | slice | i), scaled to the number of leaves. Duplicates are redrawn.
 /// </summary>
 public static class LeafDraw
 {
@@ -34,7 +34,8 @@ public static class LeafDraw
     }
 
     /// <summary>
-    /// Selects one leaf within the given parts, using draw 0 of a separate domain; null if they have no leaves.
+    /// Selects one Merkle leaf within the given parts of a slice, or null if they have none. Uses its own hash domain
+    /// string, so the result is independent of other challenges.
     /// </summary>
     public static LeafPosition? SelectWithin(
         SliceLeafMap layout, Nonce nonce, Hash256 model, int slice, SliceProgressMap parts)

@@ -28,7 +28,7 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
             : null;
 }
 
-/// <summary>The result of checking an answer.</summary>
+/// <summary>The result of checking a holder's answer to a challenge.</summary>
 /// <param name="Outcome">The verdict.</param>
 /// <param name="TicketMs">The ticket of the holder's pending release intent for the slice; 0 for none.</param>
 /// <param name="Fault">Description of the fault; empty if there is none.</param>
@@ -51,7 +51,9 @@ public static class PossessionAnswer
         return answer;
     }
 
-    /// <summary>Checks an answer using only the manifest's layout. Never throws, even on malformed input.</summary>
+    /// <summary>
+    /// Checks a holder's answer using only the manifest, without the file data. Never throws, even on malformed input.
+    /// </summary>
     public static ChallengeVerdict Check(
         V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, PossessionChallenge challenge,
         SliceLeafMap layout)

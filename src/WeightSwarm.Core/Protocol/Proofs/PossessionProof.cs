@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 public sealed record LeafProof(ReadOnlyMemory<byte> Block, ImmutableArray<Hash256> Uncles);
 
 /// <summary>
-/// Creates and checks proofs of possession. Each block must hash, with its uncles, to its file's pieces root in the
+/// Creates and checks proofs of possession. Each block and its Merkle path must hash to the file's Merkle root in the
 /// manifest. Checking requires only the manifest and trusts nothing in the answer.
 /// </summary>
 public static class PossessionProof

@@ -7,8 +7,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated challenge to a claimant. The nonce selects one leaf from <paramref name="Parts"/>, a non-empty set of
-/// parts that the claim lists as downloaded and that have not been proven yet.
+/// A validated challenge to a node that claims to be fetching a slice. The nonce selects one Merkle leaf from
+/// <paramref name="Parts"/>, a non-empty set of parts that the node reports as downloaded but has not yet proven.
 /// </summary>
 public sealed record ProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, SliceProgressMap Parts)
 {
@@ -30,11 +30,13 @@ public sealed record ProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, Sl
             ? new ProgressChallenge(head.Nonce, head.Model, head.Slice, parts)
             : null;
 
-    /// <summary>Returns the requested leaf; null if the parts have no leaves.</summary>
+    /// <summary>
+    /// Returns the Merkle leaf that the challenge asks for; null if the challenged parts of the slice have no leaves.
+    /// </summary>
     public LeafPosition? SelectLeaf(SliceLeafMap layout) => LeafDraw.SelectWithin(layout, Nonce, Model, Slice, Parts);
 }
 
-/// <summary>Creates and checks signed answers to progress challenges.</summary>
+/// <summary>Creates and checks signed answers to challenges that test a fetch's reported download progress.</summary>
 public static class ProgressAnswer
 {
     private static ReadOnlySpan<byte> Domain => "weightswarm/progress/1\0"u8;
@@ -49,7 +51,10 @@ public static class ProgressAnswer
         return answer;
     }
 
-    /// <summary>Checks an answer using only the manifest's layout. Never throws, even on malformed input.</summary>
+    /// <summary>
+    /// Checks a fetching node's answer using only the manifest, without the file data. Never throws, even on malformed
+    /// input.
+    /// </summary>
     public static ChallengeVerdict Check(
         V1.Answer answer, NodeId claimant, NetworkId network, ISignatureVerifier verifier,
         ProgressChallenge challenge, SliceLeafMap layout)

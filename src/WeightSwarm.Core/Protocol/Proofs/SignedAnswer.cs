@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// <summary>The fields common to all kinds of challenge.</summary>
 internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int Slice)
 {
-    /// <summary>Encodes the common fields; the caller adds those of its kind.</summary>
+    /// <summary>Encodes the fields common to all challenges; the caller adds the kind-specific ones.</summary>
     public V1.Challenge ToMessage() => new()
     {
         Nonce = ByteString.CopyFrom(Nonce.ToArray()),
@@ -27,8 +27,8 @@ internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int 
 }
 
 /// <summary>
-/// Signs and authenticates answers of every kind. The signature covers the kind's domain, the network, the challenge's
-/// common fields, the answer's state and any kind-specific data.
+/// Signs and authenticates answers to every kind of challenge. The signature covers the kind's domain string, the
+/// network, the challenge's common fields, the answer's state and any kind-specific data.
 /// </summary>
 internal static class SignedAnswer
 {

@@ -18,7 +18,10 @@ public static class SpanDraw
     /// <summary>Number of 16 KiB leaves in a span.</summary>
     public const int LeavesPerSpan = 256;
 
-    /// <summary>Minimum slice size, in leaves. A smaller slice downloads almost as fast as it can be read.</summary>
+    /// <summary>
+    /// Minimum slice size for a timed challenge, in 16 KiB leaves. A smaller slice downloads almost as fast as it can
+    /// be read from disk.
+    /// </summary>
     public const int MinLeaves = 2048;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/spans/1\0"u8;

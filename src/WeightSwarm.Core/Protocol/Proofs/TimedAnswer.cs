@@ -39,11 +39,15 @@ public enum TimedOutcome
     Slow,
     /// <summary>The holder reports that it does not have the slice.</summary>
     NotHeld,
-    /// <summary>The hashes differ. A leaf challenge determines which node has the wrong data.</summary>
+    /// <summary>
+    /// The holder's hash differs from this node's. A Merkle proof challenge then determines which node has wrong data.
+    /// </summary>
     Different,
 }
 
-/// <summary>Creates and checks signed answers to timed challenges.</summary>
+/// <summary>
+/// Creates and checks signed answers to timed hash challenges, which test whether a holder stores a slice locally.
+/// </summary>
 public static class TimedAnswer
 {
     // Read speed of an ordinary hard disk. Provers are allowed three times as long.

@@ -30,8 +30,8 @@ public sealed class FingerprintKey
     internal UInt128 Z { get; }
 
     /// <summary>
-    /// Whether fingerprints use the sums cached in the tree. This is fast, but crafted ids can defeat it, so it is only
-    /// for nodes that all run in one process.
+    /// Whether fingerprints use the id sums cached in the record index. This is fast, but crafted ids can defeat it, so
+    /// it is only for nodes that all run in one process.
     /// </summary>
     internal bool IsTrusting { get; }
 

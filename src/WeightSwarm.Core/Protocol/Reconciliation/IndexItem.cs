@@ -2,7 +2,10 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>A record's reconciliation key, ordered by day and then by id because most differences are recent.</summary>
+/// <summary>
+/// A record's sort key for set reconciliation. Keys are ordered by day and then by id, because most differences between
+/// nodes are in recent records.
+/// </summary>
 /// <param name="Day">The day of issue, in days since 1970-01-01 UTC. The id commits to it.</param>
 /// <param name="Id">The record's id.</param>
 public readonly record struct IndexItem(uint Day, Hash256 Id) : IComparable<IndexItem>

@@ -39,7 +39,7 @@ internal abstract class IndexNode
     /// <summary>Sums the ids with ranks in [from, to), modulo 2^128.</summary>
     public abstract UInt128 SumRange(long from, long to);
 
-    /// <summary>Returns an item's contribution to a sum.</summary>
+    /// <summary>Returns the 128-bit value that an item's id contributes to a subtree's sum.</summary>
     protected static UInt128 GetTerm(in IndexItem item) => item.Id.High;
 
     /// <summary>Absorbs the right sibling's contents; returns false if they do not fit.</summary>

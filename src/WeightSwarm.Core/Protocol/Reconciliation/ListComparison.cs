@@ -8,7 +8,9 @@ internal struct ListComparison(Hash256[] theirs, List<Hash256> toPush) : IRunVis
     private readonly bool[] _found = new bool[theirs.Length];
     private long _seen;
 
-    /// <summary>Offset of the first local item that did not fit in the push list; -1 if all fit.</summary>
+    /// <summary>
+    /// Offset of the first local item that did not fit in the list of records to send; -1 if all fit.
+    /// </summary>
     public long FirstOverflow { get; private set; } = -1;
 
     public void Visit(ReadOnlySpan<IndexItem> run)
@@ -40,7 +42,7 @@ internal struct ListComparison(Hash256[] theirs, List<Hash256> toPush) : IRunVis
     }
 }
 
-/// <summary>Copies the ids of a short range.</summary>
+/// <summary>Collects the record ids in a short range of the index.</summary>
 internal readonly struct IdCollector(List<Hash256> ids) : IRunVisitor
 {
     public void Visit(ReadOnlySpan<IndexItem> run)

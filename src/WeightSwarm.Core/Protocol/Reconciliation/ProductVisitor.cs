@@ -2,7 +2,10 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>Computes the product over a range, in two independent chains so that multiplications can overlap.</summary>
+/// <summary>
+/// Computes the fingerprint's modular product over a range of ids, in two independent chains so that the CPU can
+/// overlap the multiplications.
+/// </summary>
 internal struct ProductVisitor(FingerprintKey key) : IRunVisitor
 {
     private readonly UInt128 _y = key.Y;
