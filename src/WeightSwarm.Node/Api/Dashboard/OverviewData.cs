@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// <param name="Now">The local time.</param>
 internal sealed record OverviewData(StatusReply Node, HealthReply Models, DateTimeOffset Now)
 {
-    /// <summary>This node's total upload.</summary>
+    /// <summary>The total amount that this node has uploaded to peers.</summary>
     public UploadTotal Given { get; init; } = new(0, 0);
 
     /// <summary>Whether a test restore is running.</summary>

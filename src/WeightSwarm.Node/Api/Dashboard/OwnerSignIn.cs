@@ -6,8 +6,8 @@ using WeightSwarm.Node.Api.Http;
 namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>
-/// Handles the link from <c>weightswarm open</c>: exchanges its key for a cookie and removes the key from the address
-/// bar.
+/// Handles the sign-in link from <c>weightswarm open</c>: exchanges the key in the URL for a cookie and removes the key
+/// from the address bar.
 /// </summary>
 internal sealed class OwnerSignIn(OwnerAuthenticator pass) : IWebPart
 {

@@ -27,7 +27,9 @@ internal static class PageResponse
         }
     }
 
-    /// <summary>Performs a change and redirects to the overview, or sends an error page.</summary>
+    /// <summary>
+    /// Runs an action submitted from the dashboard and redirects to the overview page, or sends an error page.
+    /// </summary>
     public static async Task ChangeAsync(HttpContext context, Func<CancellationToken, Task> work)
     {
         try

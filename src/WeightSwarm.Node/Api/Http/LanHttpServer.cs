@@ -10,7 +10,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// Serves the model endpoint, and nothing else, to the local network if the owner opens a port for it. Rejects clients
+/// Serves only the model download API to the local network, if the owner has configured a port for it. Rejects clients
 /// on the internet and web pages in LAN browsers (DNS rebinding), and does not serve the models of a private network.
 /// </summary>
 internal sealed partial class LanHttpServer(

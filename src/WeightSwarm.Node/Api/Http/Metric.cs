@@ -9,6 +9,6 @@ internal sealed record Metric(string Name, string Unit, string Meaning)
     /// <summary>The label names, separated by ", "; empty if the metric has a single value.</summary>
     public string Label { get; init; } = "";
 
-    /// <summary>"counter" or "gauge".</summary>
+    /// <summary>The Prometheus metric type: "counter" or "gauge".</summary>
     public string Type => Name.EndsWith("_total", StringComparison.Ordinal) ? "counter" : "gauge";
 }

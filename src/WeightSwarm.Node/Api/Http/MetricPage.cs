@@ -3,7 +3,7 @@ using System.Text;
 
 namespace WeightSwarm.Node.Api.Http;
 
-/// <summary>A page in Prometheus' text format (exposition format 0.0.4).</summary>
+/// <summary>Builds a page of metrics in the Prometheus text exposition format, version 0.0.4.</summary>
 internal sealed class MetricPage
 {
     private readonly StringBuilder _text = new();
@@ -11,7 +11,9 @@ internal sealed class MetricPage
     /// <summary>Adds a metric with a single value.</summary>
     public void Add(Metric metric, long value) => Add(metric, [([], value)]);
 
-    /// <summary>Adds a metric with one value per set of labels, named by the metric's definition.</summary>
+    /// <summary>
+    /// Adds a metric with one value per set of label values. The label names come from the metric's definition.
+    /// </summary>
     public void Add(Metric metric, IEnumerable<(string[] Labels, long Value)> values)
     {
         _text.Append(CultureInfo.InvariantCulture,

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Node.Api.Http;
 
-/// <summary>All metrics. The manual has a row for each, and their names never change.</summary>
+/// <summary>Defines all Prometheus metrics. Each is documented in the manual, and their names never change.</summary>
 internal static class MetricTable
 {
     /// <summary>Node metrics.</summary>

@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// </summary>
 internal sealed class OwnerAuthenticator(StateFolder state, LocalWebPort port, Clock clock)
 {
-    /// <summary>Name of the query parameter that carries a link's key.</summary>
+    /// <summary>Name of the query parameter that carries the one-time key in a sign-in link.</summary>
     public const string KeyName = "key";
 
     private const int SecretBytes = 32, ScopeDigits = 32;
@@ -40,7 +40,7 @@ internal sealed class OwnerAuthenticator(StateFolder state, LocalWebPort port, C
     public string CreateLink() => string.Create(CultureInfo.InvariantCulture,
         $"http://127.0.0.1:{port.Number}/?{KeyName}={Sign($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
 
-    /// <summary>Redeems a link's key and sets the cookie.</summary>
+    /// <summary>Validates the one-time key from a sign-in link and sets the session cookie.</summary>
     /// <returns>The path that the cookie is scoped to; null if the key is invalid, expired or already used.</returns>
     public string? SignIn(HttpContext context, string key)
     {
@@ -60,7 +60,8 @@ internal sealed class OwnerAuthenticator(StateFolder state, LocalWebPort port, C
     }
 
     /// <summary>
-    /// Moves the cookie's scope from the start of the request path to the path base. Call before routing.
+    /// Moves the random prefix that the session cookie is restricted to from the request path to its path base, so that
+    /// routes match without it. Call before routing.
     /// </summary>
     public static void SplitScope(HttpRequest request)
     {

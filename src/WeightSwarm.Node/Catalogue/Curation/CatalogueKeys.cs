@@ -16,18 +16,22 @@ internal sealed record CatalogueKey(RecordAuthor Author, Curator? Curator) : IDi
 {
     internal NodeKey? Founder { get; init; }
 
-    /// <summary>Erases the founder's key from memory. The node's own key is owned by the daemon.</summary>
+    /// <summary>
+    /// Erases the network founder's key from memory, if loaded. The node's own key is disposed by the daemon.
+    /// </summary>
     public void Dispose() => Founder?.Dispose();
 }
 
 /// <summary>
-/// Selects the key for catalogue writes: the founder's if this node has it, otherwise the node's own if the charter
-/// lists it as a curator.
+/// Selects the key that signs catalogue changes: the network founder's key if this node has it, otherwise the node's
+/// own key if the network's charter lists it as a curator.
 /// </summary>
 internal sealed class CatalogueKeys(
     NetworkService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
 {
-    /// <summary>Returns the key for a model name, or null if this node may not catalogue it.</summary>
+    /// <summary>
+    /// Returns the key that may sign a catalogue entry for the named model, or null if this node has none.
+    /// </summary>
     public async Task<CatalogueKey?> FindForModelAsync(string model, CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;
@@ -37,7 +41,7 @@ internal sealed class CatalogueKeys(
             ? AsCurator(id, charter.FindCurator(own.Id)!) : null;
     }
 
-    /// <summary>Returns this node's own key as a curator of a network.</summary>
+    /// <summary>Returns this node's own key, with the permissions it has as a curator of the given network.</summary>
     internal CatalogueKey AsCurator(NetworkId id, Curator curator) =>
         new(new RecordAuthor(own, id, store.Sequence), curator);
 

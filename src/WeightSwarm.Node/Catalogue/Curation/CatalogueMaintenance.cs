@@ -10,8 +10,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// A key holder's periodic work: renewing its charter and entries and, for the founder, removing curators whose term
-/// has ended. Runs only while <see cref="SwarmCore.IsCaughtUp"/>.
+/// Periodically renews the charter and catalogue entries signed by this node's keys and, on the founder's node, removes
+/// curators whose term has ended. Runs only while <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueMaintenance(
     NetworkService network, CatalogueKeys keys, CatalogueService catalogue, CuratorService curators, SwarmInbox inbox,
@@ -76,7 +76,7 @@ internal sealed partial class CatalogueMaintenance(
     private partial void LogRenewed(int count);
 
     [LoggerMessage(2811, LogLevel.Information,
-        "The term of curator {Curator} has ended; the founder took over its {Count} entries")]
+        "The term of curator {Curator} has ended; the founder took over its {Count} catalogue entries")]
     private partial void LogTermEnded(NodeId curator, int count);
 
     [LoggerMessage(2812, LogLevel.Warning, "Catalogue maintenance failed and will be retried: {Problem}")]

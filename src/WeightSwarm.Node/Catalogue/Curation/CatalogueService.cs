@@ -11,7 +11,9 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Signs and publishes charters and entries. Every write is durable on return.</summary>
+/// <summary>
+/// Signs and publishes catalogue entries and the network's charter (its rules). Every write is durable on return.
+/// </summary>
 internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock clock) : IDisposable
 {
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
@@ -22,7 +24,8 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     public void Dispose() => _writing.Dispose();
 
     /// <summary>
-    /// Writes an entry. A model that is already catalogued keeps its date and its position in the curator's budget.
+    /// Writes a catalogue entry. A model that is already catalogued keeps the date it was added and its place in the
+    /// order in which entries count against the curator's size budget.
     /// </summary>
     public Task WriteAsync(CatalogueKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
         key, entry.ModelId,
@@ -30,13 +33,14 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
             ? RecordBodies.MapEntry(entry, dates) : RecordBodies.MapEntry(entry),
         cancellation);
 
-    /// <summary>Writes the entry that <paramref name="compose"/> returns on the core's thread, unless that is
-    /// null.</summary>
+    /// <summary>
+    /// Runs <paramref name="compose"/> on the swarm event loop and publishes the catalogue entry it returns, if any.
+    /// </summary>
     internal Task WriteAsync(
         CatalogueKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
         ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
 
-    /// <summary>Writes a changed charter.</summary>
+    /// <summary>Applies a change to the network's charter (its rules), then signs and publishes it.</summary>
     /// <param name="founder">The founder's key.</param>
     /// <param name="change">Computes the new charter from the current one. It must not block.</param>
     /// <param name="cancellation">Cancels the wait.</param>
@@ -46,7 +50,8 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
         core => RecordBodies.MapCharter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
 
     /// <summary>
-    /// Renews the lease of a charter or entry, unless it has been replaced or the clock has become suspect.
+    /// Re-signs a charter or catalogue entry to extend its lease. Does nothing if the record has been replaced, this
+    /// node is not caught up with the network, or the system clock is no longer trusted.
     /// </summary>
     internal Task RenewAsync(CatalogueKey key, Record record, CancellationToken cancellation) => PublishAsync(
         async () =>
@@ -117,12 +122,14 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
         return (entry, isFounder ? 0 : authors.Count - 1);
     }
 
-    /// <summary>Returns the authors of a model's active entries.</summary>
+    /// <summary>Returns the ids of the curators that currently list the model in the catalogue.</summary>
     public Task<IReadOnlyList<NodeId>> GetAuthorsAsync(Entry entry, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync<IReadOnlyList<NodeId>>(
             core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
-    /// <summary>Checks that an entry fits in the curator's remaining budget.</summary>
+    /// <summary>
+    /// Checks that a model fits in what is left of the curator's budget, the total size it may catalogue.
+    /// </summary>
     /// <exception cref="ControlException">The entry would exceed the budget.</exception>
     public async Task CheckBudgetAsync(CatalogueKey key, Entry entry, CancellationToken cancellation)
     {
@@ -137,8 +144,10 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
             "for a larger budget, or withdraw a model");
     }
 
-    /// <summary>Creates the error for a node that has no key that may catalogue a model.</summary>
+    /// <summary>
+    /// Creates the error reported when this node has no key that is authorised to add the model to the catalogue.
+    /// </summary>
     public static ControlException CreateNoCuratorError(string model) => new(
         ControlExit.Refused, "no-curator",
-        $"this node has no key that may catalogue {model}; `weightswarm network curator list` shows who can");
+        $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");
 }

@@ -8,12 +8,17 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>The outcome for the entries of a removed curator.</summary>
+/// <summary>
+/// How many of a removed curator's catalogue entries the founder took over, and how many were dropped.
+/// </summary>
 /// <param name="TakenOver">Number of entries that the founder took over.</param>
 /// <param name="Dropped">Number of entries that were dropped. Their existing replicas stay where they are.</param>
 internal readonly record struct HandoverResult(int TakenOver, int Dropped);
 
-/// <summary>Lets the founder add and remove curators. Every change publishes a new charter.</summary>
+/// <summary>
+/// Lets the network's founder add and remove curators, the nodes that may edit the catalogue. Every change publishes a
+/// new charter.
+/// </summary>
 internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalogue, SwarmInbox inbox, Clock clock)
 {
     /// <summary>Adds a curator or changes its permissions.</summary>
@@ -45,9 +50,9 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
     }
 
     /// <summary>
-    /// Removes a curator from the charter. The founder first takes over its entries from before
-    /// <paramref name="sinceMs"/>, including those withdrawn later, so that no model is ever without an entry. Entries
-    /// added later are dropped.
+    /// Removes a curator from the charter. The founder first re-signs the catalogue entries that the curator added
+    /// before <paramref name="sinceMs"/>, even if withdrawn since, so that no model is left without an entry. Later
+    /// entries are dropped.
     /// </summary>
     /// <param name="node">The node id, or a prefix of it.</param>
     /// <param name="sinceMs">Unix milliseconds; 0 takes over all entries.</param>
@@ -60,7 +65,10 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
         return await RemoveAsync(founder, curator, sinceMs, cancellation);
     }
 
-    /// <summary>Takes over a curator's entries and removes its key, unless its term changes meanwhile.</summary>
+    /// <summary>
+    /// Re-signs a curator's catalogue entries with the founder's key, then removes the curator from the charter unless
+    /// its expiry time has changed in the meantime.
+    /// </summary>
     internal async Task<HandoverResult> RemoveAsync(
         CatalogueKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
     {
@@ -88,7 +96,8 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
     }
 
     /// <summary>
-    /// Builds the founder's replacement for a curator's entry, or returns null if the founder has already decided.
+    /// Builds the catalogue entry with which the founder replaces a curator's. Returns null if the founder already has
+    /// its own entry for the model, or a withdrawal would override another curator's entry.
     /// </summary>
     private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, CuratedEntry kept)
     {

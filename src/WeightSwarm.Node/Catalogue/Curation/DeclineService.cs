@@ -7,7 +7,9 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Manages the owner's rules for declining models, and publishes every change to the network.</summary>
+/// <summary>
+/// Manages the owner's rules for which models this node refuses to store, and publishes every change to the network.
+/// </summary>
 internal sealed class DeclineService(NodeStore store, NetworkService network, Clock clock)
 {
     private static readonly string[] _hazards =
@@ -18,7 +20,7 @@ internal sealed class DeclineService(NodeStore store, NetworkService network, Cl
 
     private readonly Lock _lock = new();
 
-    /// <summary>The rules, ordered by number.</summary>
+    /// <summary>The rules for which models this node refuses to store, ordered by rule number.</summary>
     public IReadOnlyList<StoredDeclineRule> Rules => store.Declines.Load();
 
     /// <summary>Adds a rule unless an identical one exists, and returns its number.</summary>
@@ -45,7 +47,9 @@ internal sealed class DeclineService(NodeStore store, NetworkService network, Cl
         }
     }
 
-    /// <summary>Removes a rule.</summary>
+    /// <summary>
+    /// Removes the decline rule with the given number, so that the models it matched may be stored again.
+    /// </summary>
     /// <exception cref="ControlException">No rule has that number.</exception>
     public void Accept(int number)
     {
@@ -63,7 +67,7 @@ internal sealed class DeclineService(NodeStore store, NetworkService network, Cl
     {
         if (rule.IsEmpty)
             throw CreateUsageError("no-criterion",
-                "no criterion given: specify --licence, --larger-than, --name or --hazard");
+                "specify which models to decline with --licence, --larger-than, --name or --hazard");
         CheckText("licence", rule.Licence, DeclineRule.MaxLicenceLength);
         CheckText("name", rule.Name, DeclineRule.MaxNameLength);
         CheckText("reason", rule.Reason, DeclineRule.MaxReasonLength);

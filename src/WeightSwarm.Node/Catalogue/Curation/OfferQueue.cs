@@ -10,7 +10,10 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Carries out the <see cref="OfferPlan"/> for the stored offers whenever it may have changed.</summary>
+/// <summary>
+/// Publishes catalogue entries or proposals for the local models that the owner wants catalogued (offers). Recomputes
+/// the <see cref="OfferPlan"/> periodically and whenever the catalogue changes.
+/// </summary>
 internal sealed partial class OfferQueue(
     NetworkService network, CatalogueKeys keys, CatalogueService catalogue, NodeKey own, NodeStore store,
     SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<OfferQueue> log) : BackgroundLoop(failure)
@@ -21,7 +24,8 @@ internal sealed partial class OfferQueue(
     private long _dueMs;
 
     /// <summary>
-    /// Queues offers durably and publishes the first of them. The caller holds <see cref="NetworkService.LockAsync"/>.
+    /// Durably queues models for the catalogue and publishes the first batch. The caller must hold
+    /// <see cref="NetworkService.LockAsync"/>.
     /// </summary>
     internal async Task AddAsync(IEnumerable<Offer> offers, CancellationToken cancellation)
     {
@@ -88,6 +92,6 @@ internal sealed partial class OfferQueue(
             RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""), ttlMs, clock.Now),
         cancellation);
 
-    [LoggerMessage(2470, LogLevel.Warning, "Offered models could not be published and will be retried: {Problem}")]
+    [LoggerMessage(2470, LogLevel.Warning, "Could not submit queued models to the catalogue; will retry: {Problem}")]
     private partial void LogFailed(string problem);
 }

@@ -7,8 +7,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Queues the proposals that versions without an offer queue left in the store, including expired ones. It must start
-/// before the core, which drops expired records.
+/// Imports the model proposals that older versions left in the database, including expired ones, into the queue of
+/// models to be catalogued. Must start before the swarm core, which drops expired records.
 /// </summary>
 internal sealed class ProposalImport(NodeStore store, NodeKey key) : IHostedService
 {

@@ -23,7 +23,9 @@ internal sealed class ProposalService(
             core => OfferPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
         cancellation);
 
-    /// <summary>Checks that another proposal would be within the limit, before a model is downloaded or read.</summary>
+    /// <summary>
+    /// Checks that this node is below its limit of pending proposals. Called before a model is downloaded or read.
+    /// </summary>
     /// <exception cref="ControlException">This node has the maximum number of open proposals.</exception>
     public async Task CheckProposalLimitAsync(CancellationToken cancellation)
     {

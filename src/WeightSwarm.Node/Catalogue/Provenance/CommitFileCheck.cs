@@ -4,19 +4,19 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>The result of comparing local files with a commit.</summary>
+/// <summary>The result of comparing a model's local files with its Git commit.</summary>
 /// <param name="Files">Number of files that match the commit.</param>
 /// <param name="Bytes">Total size of those files.</param>
 /// <param name="Fault">Names the first file that differs from the commit; empty if none does.</param>
 internal sealed record CommitComparison(int Files, long Bytes, string Fault);
 
 /// <summary>
-/// Compares files for which a commit has no SHA-256 with their git object ids. These files are small, because large
-/// ones are stored outside the repository and referenced by their SHA-256.
+/// Verifies local files against the Git object ids in a commit. Only small files need this: the commit references large
+/// (Git LFS) files by their SHA-256.
 /// </summary>
 internal static class CommitFileCheck
 {
-    /// <summary>Reads and compares every such file that is stored locally.</summary>
+    /// <summary>Compares the model's locally stored files with the commit, stopping at the first mismatch.</summary>
     /// <param name="chain">The commit, resolved to each file.</param>
     /// <param name="getPath">Returns the path of a complete local file, or null.</param>
     /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>

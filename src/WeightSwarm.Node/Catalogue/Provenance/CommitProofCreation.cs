@@ -5,15 +5,19 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>The result of creating a commit proof.</summary>
+/// <summary>The result of creating a commit proof, the Git objects that tie a model's files to a commit.</summary>
 /// <param name="Hash">The hash under which the proof is stored, or null if there is none.</param>
 /// <param name="Note">A message for the owner, or empty.</param>
 internal sealed record CommitProofCreation(Hash256? Hash, string Note)
 {
-    /// <summary>Creates a result without a proof, for a reason that is not the model's fault.</summary>
+    /// <summary>
+    /// Creates the result for a proof that could not be made for a reason other than a file mismatch.
+    /// </summary>
     public static CommitProofCreation None(string reason) => new(null, $"no proof kept: {reason}");
 
-    /// <summary>Stores a proof if the local data shows that every file of the model belongs to the commit.</summary>
+    /// <summary>
+    /// Stores a commit proof if the local data shows that every file of the model belongs to the Git commit.
+    /// </summary>
     /// <param name="proof">The gathered git objects.</param>
     /// <param name="revision">The model's revision.</param>
     /// <param name="manifest">The model's manifest.</param>

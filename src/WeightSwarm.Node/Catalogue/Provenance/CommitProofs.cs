@@ -9,7 +9,9 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>A commit proof that has been verified from the commit down to every file.</summary>
+/// <summary>
+/// A commit proof whose hash chain has been verified, from the Git commit through its trees to every file.
+/// </summary>
 /// <param name="Proof">The git objects.</param>
 /// <param name="Chain">The files that they resolve to.</param>
 internal sealed record VerifiedCommitProof(CommitProof Proof, CommitChain Chain);
@@ -76,11 +78,11 @@ internal sealed partial class CommitProofs(ContentFetcher fetcher, ILogger<Commi
         return found;
     }
 
-    /// <summary>Returns why an entry's proof was rejected, or null if it was not.</summary>
+    /// <summary>Returns why a model's commit proof was rejected, or null if it was not.</summary>
     public string? FindRejection(Entry entry) =>
         entry.ProofHash is { } hash ? _rejected.GetValueOrDefault((hash, entry.ModelId, entry.Revision)) : null;
 
-    /// <summary>Verifies a proof. On failure, returns null and the problem.</summary>
+    /// <summary>Parses and verifies a commit proof. On failure, returns null and the reason.</summary>
     public static (VerifiedCommitProof? Proof, string Problem) Check(byte[] bytes, string revision, Manifest manifest)
     {
         if (CommitProof.Parse(bytes) is not { } proof) return (null, "the data is not a commit proof");

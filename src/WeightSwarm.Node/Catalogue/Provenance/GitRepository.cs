@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <summary>A git command failed.</summary>
 internal sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
 {
-    /// <summary>Whether a retry would fail too.</summary>
+    /// <summary>Whether the failure is permanent, so that a retry would fail too.</summary>
     public bool IsFinal { get; init; }
 }
 
@@ -34,7 +34,9 @@ internal sealed class GitRepository : IDisposable
         File.WriteAllText(Path.Combine(folder, "HEAD"), "ref: refs/heads/main\n");
     }
 
-    /// <summary>An additional objects folder, such as that of the owner's clone, or empty.</summary>
+    /// <summary>
+    /// Path of an additional Git object directory to read from, such as that of the user's clone; empty if none.
+    /// </summary>
     public string Objects { get; init; } = "";
 
     /// <summary>Starts git. The caller must read its output.</summary>

@@ -7,7 +7,10 @@ internal static class BrowserRequest
 {
     private const string FetchSite = "Sec-Fetch-Site";
 
-    /// <summary>Whether the headers indicate another origin, which includes another port on this host.</summary>
+    /// <summary>
+    /// Whether the headers show that a web page on another origin sent the request. Another port on this host counts as
+    /// another origin.
+    /// </summary>
     public static bool IsCrossSite(HttpRequest request)
     {
         var (headers, own) = (request.Headers, $"{request.Scheme}://{request.Host}");

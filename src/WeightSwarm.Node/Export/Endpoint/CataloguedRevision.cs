@@ -18,8 +18,8 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
     public string Branch => $"ws/{Commit[..BranchLength]}";
 
     /// <summary>
-    /// Returns all revisions of the named model, newest first; empty if no single model matches. The name may differ in
-    /// case, or omit the organisation if that is unambiguous.
+    /// Returns all revisions of the named model, newest first; empty if the name is unknown or ambiguous. The name may
+    /// differ in case, or omit the organisation.
     /// </summary>
     public static IReadOnlyList<CataloguedRevision> FindAll(string name, ImmutableArray<ModelView> catalogue)
     {
@@ -52,7 +52,10 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
         return prefixMatches.Count == 1 ? prefixMatches[0] : null;
     }
 
-    /// <summary>Returns the commit under which clients see an entry.</summary>
+    /// <summary>
+    /// Returns the commit id reported to clients for a catalogue entry: its Git commit if it has one, otherwise the
+    /// start of its info-hash.
+    /// </summary>
     public static string GetCommit(Entry entry) =>
         CommitProofVerifier.GetCommitId(entry.Revision) ?? entry.ModelId.ToString()[..CommitLength];
 

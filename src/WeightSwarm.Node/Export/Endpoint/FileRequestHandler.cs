@@ -4,10 +4,12 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>Serves files, with range support and the headers that clients rely on.</summary>
+/// <summary>
+/// Serves a model's files over HTTP, with range support and the headers that Hugging Face clients rely on.
+/// </summary>
 internal sealed class FileRequestHandler(PieceStream pieces)
 {
-    /// <summary>Handles <c>resolve</c> and <c>raw</c> requests.</summary>
+    /// <summary>Handles file downloads on Hugging Face's <c>resolve</c> and <c>raw</c> routes.</summary>
     internal async Task HandleAsync(HttpContext context, ServedRevision revision, HubTarget target)
     {
         var (response, headers) = (context.Response, context.Response.Headers);

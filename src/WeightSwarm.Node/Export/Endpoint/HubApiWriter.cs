@@ -47,7 +47,7 @@ internal static class HubApiWriter
         json.WriteEndArray();
     }
 
-    /// <summary>Writes the branches, with the newest revision as main.</summary>
+    /// <summary>Writes the JSON list of a model's branches, one per revision, with the newest as <c>main</c>.</summary>
     public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedRevision> revisions)
     {
         json.WriteStartObject();
@@ -70,7 +70,9 @@ internal static class HubApiWriter
         json.WriteEndObject();
     }
 
-    /// <summary>Writes a single commit, since a model's history is not kept.</summary>
+    /// <summary>
+    /// Writes the JSON commit list of a revision. It has one commit, because a model's history is not kept.
+    /// </summary>
     public static void WriteCommits(Utf8JsonWriter json, CataloguedRevision revision)
     {
         json.WriteStartArray();
@@ -112,7 +114,7 @@ internal static class HubApiWriter
         json.WriteEndArray();
     }
 
-    /// <summary>Writes the entries for those of the given paths that exist.</summary>
+    /// <summary>Writes JSON metadata for each of the given paths that exists in the revision.</summary>
     public static void WritePaths(
         Utf8JsonWriter json, ServedRevision revision, IEnumerable<string> paths, bool expand)
     {

@@ -114,8 +114,8 @@ internal sealed class HubEndpoint(ModelLibrary library, FileRequestHandler files
             default:
                 throw new EndpointException(
                     StatusCodes.Status404NotFound, "RepoNotFound",
-                    $"a WeightSwarm node has no '{string.Join('/', parts)}': it serves only models, not datasets or " +
-                    "spaces");
+                    $"'{string.Join('/', parts)}' not found: a WeightSwarm node serves only models, not datasets or " +
+                    $"spaces");
         }
     }
 

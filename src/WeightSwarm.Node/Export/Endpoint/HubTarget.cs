@@ -12,12 +12,12 @@ internal sealed record HubTarget(string Operation, string Model, string Revision
     private static readonly string[] _apiOperations =
         ["revision", "tree", "paths-info", "commits", "xet-read-token", "refs"];
 
-    /// <summary>Whether it is below /api/models.</summary>
+    /// <summary>Whether the path is a metadata request under /api/models rather than a file download.</summary>
     public bool IsApi => !_fileOperations.Contains(Operation);
 
     /// <summary>
-    /// Parses a raw request target; null if it names no model. After decoding, a revision such as refs/pr/1 would be
-    /// indistinguishable from folders.
+    /// Parses an undecoded request path; returns null if it names no model. It must be undecoded because the slashes in
+    /// a revision such as refs/pr/1 would otherwise look like path separators.
     /// </summary>
     public static HubTarget? Parse(string target)
     {
@@ -26,7 +26,7 @@ internal sealed record HubTarget(string Operation, string Model, string Revision
         return ParseOperation(parts, _fileOperations);
     }
 
-    /// <summary>Splits a target into decoded segments, ignoring its query.</summary>
+    /// <summary>Splits a request path into URL-decoded segments, ignoring the query string.</summary>
     public static string[] GetSegments(string target)
     {
         var end = target.IndexOf('?', StringComparison.Ordinal);

@@ -61,7 +61,7 @@ internal sealed class ModelLibrary(
         }
         if (files.Count == 0)
             throw EndpointException.Unavailable(
-                $"{named.Model}: {reason}; see `weightswarm why {ShellText.Quote(named.Model)}` for who holds it");
+                $"{named.Model}: {reason}; `weightswarm why {ShellText.Quote(named.Model)}` shows which nodes hold it");
         var served = new ServedRevision(named, files, isComplete);
         if (isComplete) AddToCache(served);
         return served;

@@ -14,8 +14,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Fetches the data that a client is waiting for. It is stored like any other replica: as complete slices, within a
-/// donation's quota, and released when the network can spare it.
+/// Downloads model data that an HTTP client has requested and this node lacks. The data is stored like any other
+/// replica: in complete slices, within the donated space, and deleted when the network no longer needs it.
 /// </summary>
 internal sealed class OnDemandFetcher(
     FetchQueue queue, ReplicaTable table, DonationLedger ledger, EngineHost host, SwarmInbox inbox,
@@ -27,8 +27,8 @@ internal sealed class OnDemandFetcher(
         _deadlineStep = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Starts fetching the missing slices of a range; returns null if there are none. The model counts as wanted until
-    /// the result is disposed.
+    /// Starts fetching the missing slices that cover a byte range; returns null if none is missing. The model is marked
+    /// as in demand until the result is disposed.
     /// </summary>
     /// <exception cref="EndpointException">No source is online, there is no space, or fetching is not
     /// allowed.</exception>
@@ -47,21 +47,25 @@ internal sealed class OnDemandFetcher(
         if (BrowserRequest.HasUnknownSource(context.Request))
             throw new EndpointException(
                 StatusCodes.Status403Forbidden, "",
-                $"{file.File.Path} is incomplete on this node, and a browser cannot make it fetch the rest; use a " +
-                "download tool such as curl");
+                $"{file.File.Path} is incomplete on this node, and requests from a browser cannot start a download; " +
+                $"use a download tool such as curl");
         await CheckSourcesAsync(file, missing, cancellation);
         CheckSpace(file, replica, missing.Where(slice => replica?[slice] is null or SliceState.Missing));
         foreach (var slice in missing) inbox.Post(new CoreInput.FetchRequested(entry, slice));
         return wants.AddInterest(entry.ModelId);
     }
 
-    /// <summary>Checks that a piece may still be fetched and, optionally, that a source is online.</summary>
+    /// <summary>
+    /// Throws if the owner has declined the model or, when <paramref name="needsSource"/> is set, if neither a peer nor
+    /// the model's download origin can supply the piece.
+    /// </summary>
     /// <exception cref="EndpointException">There is no source, or the owner has declined the model.</exception>
     internal Task CheckAsync(ServedFile file, int piece, bool needsSource, CancellationToken cancellation) =>
         CheckSourcesAsync(file, needsSource ? [file.Content.Entry.GetSliceIndex(piece)] : [], cancellation);
 
     /// <summary>
-    /// Whether waiting is pointless because the model is no longer shared or an owner's file has changed.
+    /// Whether a piece will never arrive, because the model is no longer shared or is seeded from the user's own files
+    /// and they have changed.
     /// </summary>
     internal bool IsUnobtainable(ServedFile file, int piece) =>
         table.Models.TryGetValue(file.Content.Entry.ModelId, out var replica)
@@ -134,7 +138,7 @@ internal sealed class OnDemandFetcher(
         if (bytes == 0) return;
         if (replica is { InPlace: true })
             throw CreateNoSpaceError(
-                $"the files of {entry.Model} are in a folder of this node's owner, which is never written to");
+                $"{entry.Model} is shared from the node owner's own folder, which is never written to");
         var available = ledger.GetStatus().Where(d => d.State == DonationState.Present && !d.IsSuspended)
             .Where(d => replica is null || d.Donation.Id == replica.Donation)
             .Select(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id)).DefaultIfEmpty(0).Max();

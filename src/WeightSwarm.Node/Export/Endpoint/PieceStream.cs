@@ -64,7 +64,8 @@ internal sealed partial class PieceStream(
     }
 
     /// <summary>
-    /// Returns the offset of the first unavailable byte from <paramref name="offset"/> on, or the end.
+    /// Returns the offset of the first byte at or after <paramref name="offset"/> that is not yet on this node, or
+    /// <paramref name="end"/> if there is none.
     /// </summary>
     private long FindReadyEnd(ServedFile file, long offset, long end)
     {
@@ -82,7 +83,9 @@ internal sealed partial class PieceStream(
         return end;
     }
 
-    /// <summary>Sends up to <paramref name="end"/> or the first piece that fails; returns the offset reached.</summary>
+    /// <summary>
+    /// Sends bytes until <paramref name="end"/> or the first piece that fails verification; returns the offset reached.
+    /// </summary>
     private async Task<long> CopyAsync(
         ServedFile file, VerifiedPieceReader source, long offset, long end, HttpContext context)
     {
@@ -102,7 +105,9 @@ internal sealed partial class PieceStream(
         return offset;
     }
 
-    /// <summary>Re-reads a piece as the scrub does. If it is bad, its slice is withdrawn and repaired.</summary>
+    /// <summary>
+    /// Verifies a piece on disk again. If it is corrupt, its slice is no longer advertised and is repaired.
+    /// </summary>
     private async Task ReportDamageAsync(LocalReplica replica, int piece, CancellationToken cancellation)
     {
         var model = replica.ToHeldModel();
@@ -118,8 +123,8 @@ internal sealed partial class PieceStream(
     }
 
     /// <summary>
-    /// Withdraws a damaged slice and reads all of it, which starts the repair. The scrub would do so too, but up to a
-    /// minute later and at idle priority. Not cancelled with the request, so that a client's retry finds it repaired.
+    /// Reports a slice as damaged and verifies all of it, which starts its repair without waiting up to a minute for
+    /// the idle-priority scrub. Continues if the request is cancelled, so that the client's retry finds it repaired.
     /// </summary>
     private async Task RepairAsync(HeldModel model, SliceFinding damage)
     {

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>One file of a revision.</summary>
+/// <summary>A file of a model revision, as served by the Hugging Face-compatible endpoint.</summary>
 /// <param name="Content">The model that contains it.</param>
 /// <param name="Index">Its index in the manifest and the .torrent.</param>
 /// <param name="GitId">The Git object id of the file, or of its LFS pointer.</param>
@@ -18,19 +18,24 @@ internal sealed record ServedFile(ModelContent Content, int Index, string GitId,
 
     public ManifestFile File => Content.Manifest.Files[Index];
 
-    /// <summary>The file's piece range.</summary>
+    /// <summary>The file's entry in the .torrent, which gives its range of pieces.</summary>
     public MetainfoFile Layout => Content.Metainfo.Files[Index];
 
-    /// <summary>The ETag that clients cache it under. Matches Hugging Face's if the commit proof is known.</summary>
+    /// <summary>The file's HTTP ETag. It matches Hugging Face's if this node has the model's commit proof.</summary>
     public string Tag => IsPointer ? File.Sha256.ToString() : GitId;
 
-    /// <summary>The LFS pointer that stands in for it in the repository.</summary>
+    /// <summary>The content of the Git LFS pointer that represents this file in the repository.</summary>
     public byte[] Pointer => GitObject.CreateLfsPointer(File.Sha256, File.Bytes);
 
-    /// <summary>Whether <c>raw</c> returns the pointer.</summary>
+    /// <summary>
+    /// Whether Hugging Face's <c>raw</c> route returns the Git LFS pointer instead of the file's content.
+    /// </summary>
     public bool IsRawPointer => IsPointer && File.Bytes > MaxRawBytes;
 
-    /// <summary>Creates a file for which no commit proof shows how the repository stores it.</summary>
+    /// <summary>
+    /// Creates a file of a model that has no commit proof. Its Git object id is unknown, so it is presented as a Git
+    /// LFS file.
+    /// </summary>
     public static ServedFile CreateWithoutProof(ModelContent content, int index)
     {
         var file = content.Manifest.Files[index];

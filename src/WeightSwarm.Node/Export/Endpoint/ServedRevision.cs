@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// A revision and its files, keyed by path in ordinal order. <c>IsWhole</c> means that the file lists of all its
-/// entries were available.
+/// A model revision and its files, keyed by path in ordinal order. <c>IsWhole</c> is true if the file list of every
+/// catalogue entry that makes up the revision was available.
 /// </summary>
 internal sealed record ServedRevision(
     CataloguedRevision Revision, IReadOnlyDictionary<string, ServedFile> Files, bool IsComplete)

@@ -5,9 +5,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Reads one file's pieces, up to <paramref name="lastPiece"/>, for one client and verifies each in memory. The next
-/// ones are read and hashed while the current one is sent, so it holds up to four pieces, or two if they are 16 MiB or
-/// more.
+/// Reads and verifies a file's pieces, up to <paramref name="lastPiece"/>, for one client. It reads ahead while the
+/// current piece is sent, keeping up to four pieces in memory, or two if they are 16 MiB or larger.
 /// </summary>
 internal sealed class VerifiedPieceReader(ServedFile file, int lastPiece) : IDisposable
 {
@@ -36,7 +35,9 @@ internal sealed class VerifiedPieceReader(ServedFile file, int lastPiece) : IDis
         return _current.Value.Bytes.AsMemory(0, (int)file.Content.Metainfo.GetPieceBytes(piece));
     }
 
-    /// <summary>Buffers of reads that are still running are left to the garbage collector.</summary>
+    /// <summary>
+    /// Returns the current buffer to the pool. Buffers of reads still in progress are left to the garbage collector.
+    /// </summary>
     public void Dispose() => ReturnCurrent();
 
     private void Fill(LocalReplica replica, int piece)

@@ -9,8 +9,9 @@ namespace WeightSwarm.Node.Export.Restore;
 internal static class HubLink
 {
     /// <summary>
-    /// Returns where to write the file at an absolute path: the missing blob that a snapshot link points to, otherwise
-    /// the path itself. Other dangling links are not followed, because a restore must not write to their targets.
+    /// Returns the path to write when restoring a file. If the given absolute path is a dangling link into a Hugging
+    /// Face cache's <c>blobs</c> folder, this is the link's target; otherwise it is the path itself. A restore must not
+    /// follow other dangling links.
     /// </summary>
     public static string ResolveDestination(string path)
     {

@@ -8,8 +8,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Stages a restore from the folders on this node, for a model that no catalogue lists. Each piece is taken from the
-/// first folder in which its hash matches.
+/// Copies an uncatalogued model from this node's own folders into a restore's staging folder. Each piece is taken from
+/// the first folder in which its hash matches.
 /// </summary>
 internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
 {

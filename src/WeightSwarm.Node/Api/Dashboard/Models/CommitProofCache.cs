@@ -6,8 +6,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>
-/// Checks a model's commit proof in the background and caches the result for an hour. The check reads files, and an
-/// open page polls every few seconds.
+/// Checks in the background that a model's files match its Git commit, and caches the result for an hour, because the
+/// check reads files and an open page polls every few seconds.
 /// </summary>
 internal sealed class CommitProofCache(ModelHandler models, Clock clock)
 {

@@ -12,7 +12,9 @@ internal static class HistorySection
     private const double Width = 1000, Height = 100;
     private const int MaxRows = 50;
 
-    /// <summary>How long a row stays valid. A running node writes at least one a month.</summary>
+    /// <summary>
+    /// Maximum time that one recorded copy count covers in the chart. A running node records at least one a month.
+    /// </summary>
     private const long RowValidityMs = CopyHistoryStore.MonthMs + 24 * CopyHistoryStore.HourMs;
 
     /// <param name="past">The recorded counts, oldest first.</param>

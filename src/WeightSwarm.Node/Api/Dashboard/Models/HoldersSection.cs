@@ -55,7 +55,9 @@ internal static class HoldersSection
         })}</ul></li>
         """);
 
-    /// <summary>Describes a holder's status, which the drawing cannot show.</summary>
+    /// <summary>
+    /// Describes how many slices a node holds, whether it is offline, and why its copy is not counted, if so.
+    /// </summary>
     private static string DescribeHolder(PartRow row, HolderInfo? holder, WhyReply why, string node)
     {
         var has = row.Held == row.Kinds.Length ? "all parts"

@@ -17,7 +17,7 @@ internal static class ModelHeadline
             <section class="answer model-answer {GetCssClass(health?.Risk)}" aria-labelledby="answer">
             <p class="small"><a href="/">All models</a></p>
             <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
-            {(health is null ? Html.Of($"<p class=\"lead\">Other nodes monitor this model.</p>") : Html.Of($"""
+            {(health is null ? Html.Of($"<p class=\"lead\">Other nodes track this model's copies.</p>") : Html.Of($"""
                 <p class="lead">{DescribeHealth(health)}</p>
                 {CopyDrawing.Render(CopyCount.FromHealth(health, show.Read))}
                 """))}
@@ -38,7 +38,7 @@ internal static class ModelHeadline
         var (counted, wanted) = (health.Counted, health.TargetCopies);
         var state = health.Risk switch
         {
-            "lost" => "Some parts have no copy left that counts.",
+            "lost" => "Some parts have no usable copy left.",
             "critical" => "Only one copy is left.",
             "safe" => wanted == 1 ? "The one required copy exists." : $"All {wanted} required copies exist.",
             _ => $"{counted} of {wanted} required copies exist.",

@@ -15,7 +15,7 @@ internal sealed class ModelPage(
     ModelHandler models, PlanHandler planning, HealthReader health, CommitProofCache proofs, NodeStore store,
     SwarmInbox inbox, OwnerAuthenticator pass, Clock clock) : IWebPart
 {
-    /// <summary>The data that must be read on the core's thread.</summary>
+    /// <summary>The data for a model's page that must be read on the swarm event loop's thread.</summary>
     /// <param name="Id">Info-hash.</param>
     /// <param name="Name">ORG/MODEL.</param>
     /// <param name="Handle">How commands refer to the model: its name if unique, otherwise an id prefix.</param>

@@ -21,7 +21,7 @@ internal static class NeedsSection
         """);
 
     private static string DescribeNoDependencies(ShowReply show) => show.Facts is null
-        ? "Its files have not been inspected." : "It needs no other model.";
+        ? "This model's files have not been inspected." : "This model does not depend on any other model.";
 
     private static Html Render(NeededInfo needed) => Html.Of($"""
         <li><bdi>{needed.Model}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed.State)}</span>
@@ -61,7 +61,7 @@ internal static class NeedsSection
 
     private static string DescribeHazards(ModelFactsInfo facts) =>
         facts.Hazards.Contains("dangerous-pickle")
-            ? "Loading its files can run code on your machine, and some of them appear to do so."
-        : facts.Hazards.Contains("contains-pickle") ? "Loading some of its files can run code on your machine."
-        : facts.Hazards.Contains("contains-code") ? "It includes its own code." : "";
+            ? "Loading this model's files can run code on your machine, and some of them appear to do so."
+        : facts.Hazards.Contains("contains-pickle") ? "Loading some of this model's files can run code on your machine."
+        : facts.Hazards.Contains("contains-code") ? "This model includes its own code." : "";
 }

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Nodes that share a home, provider or owner, and so can fail together.</summary>
+/// <summary>A group of nodes that share a home network, internet provider or owner, and so can fail together.</summary>
 /// <param name="Name">The display name, from this node's point of view.</param>
 /// <param name="Nodes">This node first, then ordered by id.</param>
 internal sealed record NodeLocation(string Name, ImmutableArray<NodeId> Nodes)

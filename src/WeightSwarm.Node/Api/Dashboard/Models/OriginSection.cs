@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Renders a model's origin and its commit proof.</summary>
+/// <summary>Renders where a model was downloaded from and whether its files match the Git commit there.</summary>
 internal static class OriginSection
 {
     /// <param name="show">The result of <c>show</c>.</param>
@@ -51,7 +51,9 @@ internal static class OriginSection
             """);
     }
 
-    /// <summary>Renders a curator's text, as a link only if it is an http or https URL.</summary>
+    /// <summary>
+    /// Renders a source address from a catalogue entry, as a link only if it is an http or https URL.
+    /// </summary>
     private static Html RenderAddress(string text) =>
         text.Length == 0 ? Html.None
         : Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "https" or "http" ? Html.Of(

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// "missing".</param>
 internal sealed record PartRow(string[] Kinds)
 {
-    /// <summary>Every state with its label.</summary>
+    /// <summary>All slice states with their display labels.</summary>
     public static IReadOnlyList<(string Kind, string Words)> AllKinds { get; } =
     [
         ("here", "here"), ("checked", "audited"), ("unchecked", "unaudited"), ("coming", "downloading"),
@@ -18,14 +18,16 @@ internal sealed record PartRow(string[] Kinds)
     /// <summary>Adjacent slices in the same state.</summary>
     internal readonly record struct Run(string Kind, int First, int Count);
 
-    /// <summary>Number of slices held, whether or not they count.</summary>
+    /// <summary>Number of slices held, including those that do not count towards the model's copies.</summary>
     public int Held => Kinds.Count(kind => kind is not ("missing" or "coming"));
 
-    /// <summary>Builds a node's row from the result of <c>why</c>.</summary>
+    /// <summary>Builds one node's slice states from the reply to the <c>why</c> command.</summary>
     public static PartRow FromWhyReply(WhyReply why, string node, bool isHere) => new(
         [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 
-    /// <summary>Groups the slices into runs, left to right. With few slices, each is its own run.</summary>
+    /// <summary>
+    /// Groups adjacent slices in the same state. Up to <paramref name="maxSeparate"/> slices are left ungrouped.
+    /// </summary>
     public List<Run> GetRuns(int maxSeparate)
     {
         var runs = new List<Run>();
@@ -38,7 +40,7 @@ internal sealed record PartRow(string[] Kinds)
         return runs;
     }
 
-    /// <summary>Returns the drawing's text alternative, such as "3 parts audited, 1 part downloading".</summary>
+    /// <summary>Returns alt text for the row, such as "3 parts audited, 1 part downloading".</summary>
     public string Describe() => string.Join(", ", AllKinds
         .Select(kind => (Count: Kinds.Count(k => k == kind.Kind), kind.Words)).Where(kind => kind.Count > 0)
         .Select(kind => $"{Plural.Format(kind.Count, "part")} {kind.Words}"));

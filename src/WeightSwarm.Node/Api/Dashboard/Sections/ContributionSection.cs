@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Renders this node's contribution so far.</summary>
+/// <summary>Renders the dashboard section that shows how much this node has contributed to the network.</summary>
 internal static class ContributionSection
 {
     /// <param name="node">The result of <c>status</c>.</param>

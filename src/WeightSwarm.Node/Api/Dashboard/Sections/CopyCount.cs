@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <param name="Missing">Required copies that no node is downloading.</param>
 internal readonly record struct CopyCount(bool Here, int Audited, int Unaudited, int Downloading, int Missing)
 {
-    /// <summary>Counts copies as <c>health</c> does: by the slice with the fewest.</summary>
+    /// <summary>Counts a model's copies as the <c>health</c> command does, using its least replicated slice.</summary>
     public static CopyCount FromHealth(ModelHealth model, ModelReadInfo? read)
     {
         var isHere = read is not null && read.Slices == model.Slices && model.Counted > 0;
@@ -21,7 +21,7 @@ internal readonly record struct CopyCount(bool Here, int Audited, int Unaudited,
             Math.Max(0, (int)model.TargetCopies - (int)model.Counted - (int)model.Fetching));
     }
 
-    /// <summary>Returns the drawing's text alternative.</summary>
+    /// <summary>Describes the counts in words, as alt text for the diagram of copies.</summary>
     public string Describe()
     {
         string[] parts =

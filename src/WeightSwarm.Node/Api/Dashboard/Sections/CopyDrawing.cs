@@ -2,7 +2,7 @@ using WeightSwarm.Node.Api.Dashboard.Markup;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Draws copies as honeycomb cells.</summary>
+/// <summary>Draws a model's copies as an SVG diagram with one hexagon per copy.</summary>
 internal static class CopyDrawing
 {
     private const int MaxCells = 15;

@@ -47,7 +47,9 @@ internal static class HeadlineSection
             """);
     }
 
-    /// <summary>Returns the problems that need attention. The getting-started steps have their own section.</summary>
+    /// <summary>
+    /// Returns the problems that need attention, except "no network", which the getting-started section covers.
+    /// </summary>
     private static IReadOnlyList<IReadOnlyList<TroubleInfo>> GetActionItems(StatusReply node) =>
         ActionItems.Group(node.Troubles.Where(diagnostic => diagnostic.Name != DiagnosticKinds.NoNetwork.Name));
 

@@ -12,7 +12,10 @@ internal static class ModelsSection
     private const double MaxSafeLossProbability = 0.05;
     private static readonly string[] _risks = ["lost", "critical", "endangered", "thin", "safe"];
 
-    /// <summary>Returns the risk level, downgrading "safe" to "thin" if the chance of loss is too high.</summary>
+    /// <summary>
+    /// Returns a model's risk level for display. A "safe" model is shown as "thin" (too few copies) if its chance of
+    /// loss within a year is too high.
+    /// </summary>
     public static string GetRisk(ModelHealth model) =>
         model.Risk == "safe" && IsShortLived(model) ? "thin" : model.Risk;
 
@@ -62,10 +65,11 @@ internal static class ModelsSection
     private static string DescribeLocalShare(ModelHealth model, ModelReadInfo read) =>
         read.Slices == model.Slices ? "all parts here" : $"{read.Slices} of {model.Slices} parts here";
 
-    /// <summary>Returns the concerns that the copy count does not show.</summary>
+    /// <summary>Returns warnings about a model that its copy count does not convey, such as missing files.</summary>
     private static IEnumerable<string> GetConcerns(ModelHealth model)
     {
-        if (model.Origin is { ExtraCopies: > 0 } origin) yield return $"It {origin.Words}, so it needs more copies";
+        if (model.Origin is { ExtraCopies: > 0 } origin)
+            yield return $"This model {origin.Words}, so it needs more copies";
         if (model.WantedByNobody.Length > 0) yield return $"No node is making another copy: {model.WantedByNobody}";
         else if (IsShortLived(model))
             yield return model.HasSpareNode

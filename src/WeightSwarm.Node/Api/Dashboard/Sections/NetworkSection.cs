@@ -23,7 +23,7 @@ internal static class NetworkSection
         """);
 
     private static string DescribeReachability(StatusReply node) =>
-        node.Reach is null ? "This node is limited to this machine, for testing."
+        node.Reach is null ? "This node can only connect within this machine, for testing."
         : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)
             ? "Other nodes cannot connect to you. Your outgoing connections are enough."
         : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
