@@ -5,8 +5,8 @@ using WeightSwarm.Cli.Service;
 namespace WeightSwarm.Cli;
 
 /// <summary>
-/// Creates commands by name, in display order. Each is created on demand, because building all of them takes longer
-/// than running a typical command.
+/// Creates the CLI commands, in the order that help lists them. Each is created on demand, because building all of them
+/// takes longer than running a typical command.
 /// </summary>
 /// <param name="commandLine">The command line that the commands are bound to.</param>
 /// <param name="machine">The machine that <c>service</c> installs on.</param>

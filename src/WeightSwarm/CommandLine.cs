@@ -111,7 +111,9 @@ internal sealed class CommandLine
         return root;
     }
 
-    /// <summary>Parses with only the commands named in the arguments; falls back to all if that fails.</summary>
+    /// <summary>
+    /// Parses the arguments using only the commands they name, and retries with all commands on failure.
+    /// </summary>
     private ParseResult Parse(string[] args)
     {
         var parsed = Parse(CreateRoot(_commands.CreateNamed(args)), args);

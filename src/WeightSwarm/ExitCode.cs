@@ -13,7 +13,7 @@ internal enum ExitCode
     Incomplete = 7,
     NoSpace = 8,
 
-    /// <summary><c>health</c> found a model below <c>thin</c>.</summary>
+    /// <summary><c>health</c> found a model whose risk level is endangered, critical or lost.</summary>
     BelowThin = 10,
 
     /// <summary><c>doctor</c> found a problem that needs attention.</summary>

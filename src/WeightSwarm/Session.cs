@@ -39,7 +39,7 @@ internal sealed class Session(
     /// <summary>A hint to print after Ctrl-C; empty for none.</summary>
     public string AfterInterrupt { get; set; } = "";
 
-    /// <summary>Makes Ctrl-C report that the request about to be sent may still take effect.</summary>
+    /// <summary>Sets the Ctrl-C message to warn that the daemon may still apply the request about to be sent.</summary>
     /// <param name="check">The full command line that shows whether it did.</param>
     public void BeginChange(string check) =>
         AfterInterrupt = $"the daemon may still apply the change; check with '{check}'";

@@ -7,8 +7,8 @@ namespace WeightSwarm.Cli;
 internal static class StateFolderResolver
 {
     /// <summary>
-    /// Returns the state folder of the daemon to connect to. Falls back to the system's, if it exists, when the user
-    /// has none.
+    /// Returns the state folder of the daemon to connect to. If the user has no state folder, falls back to the system
+    /// service's, provided it exists.
     /// </summary>
     /// <exception cref="CliException">See <see cref="Resolve"/>.</exception>
     public static string ResolveForClient(

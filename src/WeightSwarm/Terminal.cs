@@ -9,7 +9,7 @@ internal sealed record Terminal
 
     public required TextWriter Error { get; init; }
 
-    /// <summary>Input for prompts, which are shown only if it is a terminal.</summary>
+    /// <summary>Standard input, for answers to prompts. Prompts are shown only if it is a terminal.</summary>
     public TextReader In { get; init; } = TextReader.Null;
 
     public bool InIsTerminal { get; init; }
@@ -32,7 +32,7 @@ internal sealed record Terminal
 
     public required TimeProvider Clock { get; init; }
 
-    /// <summary>Follows https://no-color.org: any non-empty value disables colour.</summary>
+    /// <summary>Whether colour is disabled by a non-empty NO_COLOR variable (https://no-color.org).</summary>
     public bool NoColour => !string.IsNullOrEmpty(Environment("NO_COLOR")) || Environment("TERM") == "dumb";
 
     /// <summary>Creates a text writer for stdout.</summary>

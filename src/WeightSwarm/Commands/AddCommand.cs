@@ -26,7 +26,9 @@ internal static class AddCommand
 
         public string[] Exclude { get; init; } = [];
 
-        /// <summary>Hugging Face models as typed. If there are any, the path is ignored.</summary>
+        /// <summary>
+        /// Hugging Face model names as the user typed them. If there are any, the local path is ignored.
+        /// </summary>
         public string[] Models { get; init; } = [];
 
         /// <summary>URL of Hugging Face or a compatible server; empty for the default.</summary>
@@ -35,7 +37,9 @@ internal static class AddCommand
         /// <summary>Patterns that select the files to download; empty for all files.</summary>
         public string[] Files { get; init; } = [];
 
-        /// <summary>Also add required models that the network does not have.</summary>
+        /// <summary>
+        /// Whether to also add the models that this one depends on, if the network does not have them.
+        /// </summary>
         public bool WithNeeded { get; init; }
 
         public bool DryRun { get; init; }
@@ -161,7 +165,8 @@ internal static class AddCommand
     public static bool ShouldConfirm(Options options, Session session) => session.CanAsk && !options.Yes;
 
     /// <summary>
-    /// Finds required models that are missing. Returns none if they would be neither added nor offered.
+    /// Finds dependencies of the previewed models that the network lacks. Returns none unless <c>--with-needed</c> is
+    /// given or the user can be asked about them.
     /// </summary>
     public static async Task<IReadOnlyList<PreviewInfo>> FindNeededAsync(
         DaemonConnection daemon, Session session, Options options, PreviewReply preview) =>

@@ -10,7 +10,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>add ORG/MODEL…</c>: has the daemon download models from Hugging Face and add them.</summary>
 internal static class AddFromHub
 {
-    /// <summary>The outcome for one model.</summary>
+    /// <summary>The result of adding one model, or the error that prevented it.</summary>
     private sealed record Outcome(AddResult? Result, CliException? Problem);
 
     /// <summary>
@@ -31,8 +31,8 @@ internal static class AddFromHub
     }
 
     /// <summary>
-    /// Returns the arguments if they are Hugging Face models or a torrent, and none for a path. Any other argument is a
-    /// path if it exists or a name is given.
+    /// Returns the arguments of <c>add</c> if they name Hugging Face models or a torrent, or an empty array for a local
+    /// path. An argument other than a torrent counts as a path if it exists on disk or <c>--name</c> is given.
     /// </summary>
     /// <exception cref="CliException">There are several arguments and one is a path or a torrent.</exception>
     public static string[] SelectRemoteModels(string[] arguments, string name, bool hasHub)
@@ -74,14 +74,16 @@ internal static class AddFromHub
         return await FetchAsync(daemon, session, requests, []);
     }
 
-    /// <summary>Creates the request for a required model: all files of its latest revision.</summary>
+    /// <summary>Creates the request to add a model that another depends on: all files of its latest revision.</summary>
     public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, Session session)
     {
         var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };
         return CreateRequest(own with { Files = [] }, model, session.Terminal.Environment);
     }
 
-    /// <summary>Downloads and adds models, and prints their results together with the earlier ones.</summary>
+    /// <summary>
+    /// Downloads and adds models, and prints their results after those of models added earlier by this command.
+    /// </summary>
     /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
     public static async Task<ExitCode> FetchAsync(
         DaemonConnection daemon, Session session, IReadOnlyList<AddRequest> requests, IReadOnlyList<AddResult> earlier)

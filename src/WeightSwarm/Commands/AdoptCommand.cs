@@ -131,7 +131,9 @@ internal static class AdoptCommand
         return (results, worst);
     }
 
-    /// <summary>Reports why named models are not being added. An incomplete model makes the command fail.</summary>
+    /// <summary>
+    /// Explains why models that the user named are skipped. Returns a failure code if one is incomplete.
+    /// </summary>
     private static ExitCode ExplainSkipped(Session session, IEnumerable<AdoptRow> rows)
     {
         var code = ExitCode.Ok;

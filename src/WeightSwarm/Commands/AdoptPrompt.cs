@@ -4,7 +4,7 @@ using WeightSwarm.Cli.Output;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Asks the user which models to share.</summary>
+/// <summary>Asks the user which of the models found by <c>adopt</c> to share.</summary>
 internal static class AdoptPrompt
 {
     /// <summary>Shows a numbered list and reads one answer.</summary>

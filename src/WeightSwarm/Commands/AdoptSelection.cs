@@ -4,15 +4,19 @@ using WeightSwarm.Node.Networking.HuggingFace;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>The found models that the arguments of <c>adopt</c> refer to.</summary>
+/// <summary>The models found on this machine that match the arguments of <c>adopt</c>.</summary>
 internal sealed class AdoptSelection
 {
     private readonly HashSet<FoundModel> _named = [];
 
-    /// <summary>The models that match a name or are in a given folder; all of them without arguments.</summary>
+    /// <summary>
+    /// The models that match a name or folder argument, or all discovered models if there are no arguments.
+    /// </summary>
     public ImmutableArray<FoundModel> Models { get; private set; }
 
-    /// <summary>Whether an argument means this very model, rather than a group that includes it.</summary>
+    /// <summary>
+    /// Whether an argument names this specific model, rather than a folder or cache that contains it.
+    /// </summary>
     public bool IsNamed(FoundModel model) => _named.Contains(model);
 
     /// <param name="found">All models on the machine.</param>

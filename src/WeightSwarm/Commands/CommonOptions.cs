@@ -50,7 +50,8 @@ internal static class CommonOptions
     /// <summary>The --deadline option, in seconds; 0 if omitted.</summary>
     public static Option<ulong> Deadline() => new("--deadline")
     {
-        Description = "After this time, such as 36h or 7d, delete the excess without waiting for copies elsewhere",
+        Description =
+            "After this time, such as 36h or 7d, delete excess data without waiting for other nodes to copy it",
         HelpName = "DURATION",
         CustomParser = ParseDuration,
     };

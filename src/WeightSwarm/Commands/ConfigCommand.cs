@@ -33,7 +33,10 @@ internal static class ConfigCommand
         return command;
     }
 
-    /// <summary>Shows the running daemon's settings, or reads the file if one is given or no daemon runs.</summary>
+    /// <summary>
+    /// Shows the running daemon's settings. Reads the configuration file instead if one is given or no daemon is
+    /// running.
+    /// </summary>
     public static async Task<ExitCode> ShowAsync(FileOptions options, Session session)
     {
         using var daemon = options.File is null ? await ConnectAsync(session, mayBeDenied: false) : null;
@@ -43,7 +46,7 @@ internal static class ConfigCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Reports errors in the file, and whether the running daemon has loaded it.</summary>
+    /// <summary>Reports errors in the configuration file, and whether the running daemon has loaded it.</summary>
     public static async Task<ExitCode> CheckAsync(FileOptions options, Session session)
     {
         using var daemon = await ConnectAsync(session, mayBeDenied: true);
@@ -82,7 +85,9 @@ internal static class ConfigCommand
     private static NodeSettings ReadSettings(string? file, Session session) =>
         NodeSettings.Read(SettingInput.Resolve(file, session.DaemonFolder, session.Terminal.Environment));
 
-    /// <summary>Returns null if no daemon is running, or on any failure if <c>mayBeDenied</c> is set.</summary>
+    /// <summary>
+    /// Connects to the daemon. Returns null if it is not running, or on any failure if <c>mayBeDenied</c> is set.
+    /// </summary>
     private static async Task<DaemonConnection?> ConnectAsync(Session session, bool mayBeDenied)
     {
         try

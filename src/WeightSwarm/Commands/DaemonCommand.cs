@@ -86,7 +86,8 @@ internal static class DaemonCommand
     };
 
     /// <summary>
-    /// Creates a setting's option. Its value is validated with the file, so all errors are reported together.
+    /// Creates the command-line option for a setting. Its value is validated later, together with the configuration
+    /// file, so that all errors are reported at once.
     /// </summary>
     private static Option CreateOption(Setting setting)
     {
@@ -100,7 +101,7 @@ internal static class DaemonCommand
         return flag;
     }
 
-    /// <summary>An option without a value means true.</summary>
+    /// <summary>Returns an option's values, or "true" if the option was given without a value.</summary>
     private static ImmutableArray<string> GetValues(IReadOnlyList<Token> tokens) =>
         tokens.Count == 0 ? ["true"] : [.. tokens.Select(token => token.Value)];
 }

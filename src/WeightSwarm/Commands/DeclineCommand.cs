@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>decline</c>: adds a rule for models that this node will not store.</summary>
+/// <summary><c>decline</c>: adds a rule that stops this node from storing matching models.</summary>
 internal static class DeclineCommand
 {
     /// <param name="Licence">Licence pattern; empty for any.</param>

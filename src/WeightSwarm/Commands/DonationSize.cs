@@ -43,7 +43,9 @@ internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
         return _none;
     }
 
-    /// <summary>A unit needs at least two letters, because a folder may be called "g".</summary>
+    /// <summary>
+    /// Whether a word is a size unit or "%". Single letters do not count, because a folder may be named "g".
+    /// </summary>
     private static bool IsUnit(string word) => word == "%" ||
         word.Length > 1 && char.IsAsciiLetter(word[0]) && ByteSize.TryParseUnsigned("1" + word, out _);
 

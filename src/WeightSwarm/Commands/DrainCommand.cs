@@ -5,7 +5,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>drain</c>: starts, shows or cancels the handover of all data stored for the network.</summary>
+/// <summary>
+/// <c>drain</c>: starts, shows or cancels moving all data that this node stores for the network to other nodes.
+/// </summary>
 internal static class DrainCommand
 {
     /// <param name="Action">Start, show or cancel.</param>

@@ -20,7 +20,7 @@ internal static class ExportCommand
         ["hf-cache"] = new(KnownStores.HuggingFace, FileSelection.ForHubCache, name =>
             $"Load it as {name}; set HF_HUB_OFFLINE=1 if it is no longer on Hugging Face"),
         ["ollama"] = new(KnownStores.Ollama, FileSelection.ForOllama, name => $"Run it with 'ollama run {name}'"),
-        ["lmstudio"] = new(KnownStores.LmStudio, FileSelection.ForLmStudio, name => $"It is listed as {name}"),
+        ["lmstudio"] = new(KnownStores.LmStudio, FileSelection.ForLmStudio, name => $"LM Studio lists it as {name}"),
     };
 
     /// <summary>A program that models can be exported to.</summary>
@@ -109,7 +109,10 @@ internal static class ExportCommand
         return new StoreWriter(folder, tree, exporter).Write(layout, session.Cancellation);
     }
 
-    /// <summary>Has the daemon verify the model, so that the damaged copy stops counting. Returns the remedy.</summary>
+    /// <summary>
+    /// Has the daemon verify the model, so that the damaged replica is no longer counted. Returns advice for the user
+    /// on getting an intact copy.
+    /// </summary>
     private static async Task<string> ReportDamageAsync(DaemonConnection daemon, ModelInfo model)
     {
         var name = ShellText.Quote(model.InfoHashV2);

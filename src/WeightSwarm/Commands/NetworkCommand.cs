@@ -81,25 +81,26 @@ internal static class NetworkCommand
 
     private static IEnumerable<string> GetSuccessorWarnings(LeavePreview current)
     {
-        yield return "The successor gets the catalogue and the rules, but no members or curators. Members keep their "
-            + "copies when they join it with a new invite.";
+        yield return "The new network gets the catalogue and the rules, but no members or curators. Members keep " +
+            "their copies when they join it with a new invite.";
         if (current.Curators.Count > 0)
             yield return $"The curators were {string.Join(", ", current.Curators.Select(DisplayText.Abbreviate))}. " +
                 "To add one " +
                 "again after it has joined: weightswarm network curator add NODE";
         if (!current.CaughtUp)
-            yield return "This node has not caught up with another member, so its catalogue may be out of date.";
+            yield return "This node has not finished syncing with another member, so its catalogue may be out of date.";
     }
 
     private static IEnumerable<string> GetJoinWarnings(LeavePreview current)
     {
         if (current.Private)
-            yield return "That network is private. Its models are shared in the new one only if you offer them or " +
-                "the new catalogue also lists them.";
+            yield return "The network you are leaving is private. Its models are shared in the new one only if you " +
+                "offer them or the new catalogue also lists them.";
     }
 
     /// <summary>
-    /// Waits briefly for the charter and peers, so that an interactive user sees the network and its warnings.
+    /// After joining, waits briefly for the network rules and the first peers, so that an interactive user sees the
+    /// network's details and warnings.
     /// </summary>
     private static async Task<NetworkReply> WaitForPeersAsync(
         DaemonConnection daemon, Session session, NetworkReply reply)
@@ -122,7 +123,9 @@ internal static class NetworkCommand
         return Print(session, await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary()));
     }
 
-    /// <summary>Like <c>show</c>, but adds hints and succeeds if the node has no network.</summary>
+    /// <summary>
+    /// Runs <c>network</c> without a subcommand: shows the network with hints, and succeeds even if the node has none.
+    /// </summary>
     private static async Task<ExitCode> ShowWithHintsAsync(ShowOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();

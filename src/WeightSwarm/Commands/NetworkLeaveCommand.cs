@@ -23,7 +23,9 @@ internal static class NetworkLeaveCommand
     public static Option<bool> CreateYesOption() =>
         new("--yes", "-y") { Description = "Leave the current network without asking" };
 
-    /// <summary>Prints the consequences of leaving, and asks unless <paramref name="yes"/> is set.</summary>
+    /// <summary>
+    /// Prints the consequences of leaving the network, and asks for confirmation unless <paramref name="yes"/> is set.
+    /// </summary>
     /// <param name="daemon">The node that would leave.</param>
     /// <param name="session">The terminal.</param>
     /// <param name="yes">Whether <c>--yes</c> was given.</param>

@@ -7,7 +7,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>network offer</c>: offers local models that the catalogue lacks.</summary>
+/// <summary>
+/// <c>network offer</c>: submits models that this node holds but the network's catalogue does not list.
+/// </summary>
 internal static class NetworkOfferCommand
 {
     private static readonly TimeSpan _syncTimeout = TimeSpan.FromSeconds(10), _poll = TimeSpan.FromMilliseconds(500);
@@ -46,7 +48,9 @@ internal static class NetworkOfferCommand
         return (all, includePrivate);
     }
 
-    /// <summary>The models that the command line selects; null for none.</summary>
+    /// <summary>
+    /// Returns the models that the command line selects for offering to the network, or null if none.
+    /// </summary>
     public static OfferSelection? ReadSelection(
         ParseResult parsed, string[]? models, Option<bool> all, Option<bool> includePrivate) =>
         models is null or [] && !parsed.GetValue(all) ? null : new OfferSelection
@@ -60,7 +64,8 @@ internal static class NetworkOfferCommand
     public static async Task FollowUpAsync(DaemonConnection daemon, Session session, bool mayAsk)
     {
         if (session.Json) return;
-        session.AfterInterrupt = "the node is in the new network; 'weightswarm network offer' offers its models";
+        session.AfterInterrupt =
+            "the node is now in the new network; run 'weightswarm network offer' to offer its models";
         var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
         if (reply.Models.Count == 0) return;
         if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))

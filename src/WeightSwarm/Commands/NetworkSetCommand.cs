@@ -77,7 +77,7 @@ internal static class NetworkSetCommand
             {
                 text.Fact("Model", $"{reply.Name}@{DisplayText.Abbreviate(reply.Revision)}");
                 text.Fact(
-                    "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? ", by the network's rules" : "")}");
+                    "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? " (the network's default)" : "")}");
                 text.Notes(reply.Notes);
             });
         return ExitCode.Ok;

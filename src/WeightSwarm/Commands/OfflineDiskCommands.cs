@@ -30,7 +30,10 @@ internal static class OfflineDiskCommands
         return ExitCode.Ok;
     }
 
-    /// <summary>Restores or verifies a folder, and adds read errors and damage to the warnings.</summary>
+    /// <summary>
+    /// Restores a model from donated disks into a folder, or verifies that folder. Adds read errors and damaged data to
+    /// the warnings.
+    /// </summary>
     /// <exception cref="CliException">The operation failed, or byte ranges are missing.</exception>
     public static async Task<RestoreResult> RestoreAsync(
         RestoreRequest request, string[] disks, List<string> warnings, Session session)

@@ -41,7 +41,8 @@ internal static class OpenCommand
     }
 
     /// <summary>
-    /// Writes a private page that redirects to the address, because command lines are visible to all users.
+    /// Writes an HTML page, readable only by this user, that redirects to the secret dashboard link. This keeps the
+    /// link off the browser's command line, which all users can see.
     /// </summary>
     /// <returns>The page's path, or null if there is no desktop session.</returns>
     private static string? WriteRedirectPage(string address, Func<string, string?> environment)
@@ -62,7 +63,7 @@ internal static class OpenCommand
         return path;
     }
 
-    /// <summary>Returns the ssh command that forwards the port, or null outside an ssh session.</summary>
+    /// <summary>Returns the ssh command that forwards the dashboard's port, or null outside an ssh session.</summary>
     private static string? GetForwardCommand(Func<string, string?> environment, uint port)
     {
         // CLIENT PORT SERVER PORT, see sshd(8).

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>plan</c>: shows the planned action for each slice, and the reason.</summary>
+/// <summary><c>plan</c>: shows what this node plans to do with each model slice, and why.</summary>
 internal static class PlanCommand
 {
     /// <param name="WhatIf">A scenario to simulate; empty for the current plan.</param>
@@ -19,13 +19,13 @@ internal static class PlanCommand
         var whatIf = new Option<string>("--what-if")
         {
             Description =
-                $"Simulate a scenario and show its effect on the models and on all planners: {WhatIfSyntax.Forms}",
+                $"Simulate a scenario and show its effect on the models and on every node's plan: {WhatIfSyntax.Forms}",
             HelpName = "QUESTION",
         };
         whatIf.Validators.Add(result =>
         {
             if (result.Tokens.Count == 1 && !WhatIfSyntax.IsValid(result.Tokens[0].Value))
-                result.AddError($"'{result.Tokens[0].Value}' is not a supported question: use {WhatIfSyntax.Forms}");
+                result.AddError($"'{result.Tokens[0].Value}' is not a supported scenario: use {WhatIfSyntax.Forms}");
         });
         var seed = new Option<ulong>("--seed")
         {

@@ -127,7 +127,7 @@ internal static class RestoreCommand
         ? $"fetching from {Plural.Format(at.Sources, "node")}"
         : $"{at.Phase} {Path.GetFileName(at.File)}".TrimEnd();
 
-    /// <summary>The command's arguments and options, and their valid combinations.</summary>
+    /// <summary>The arguments and options of <c>restore</c>, and their valid combinations.</summary>
     private sealed class Syntax
     {
         public Argument<string> Model { get; } = CommonOptions.Model();

@@ -8,7 +8,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>show MODEL</c>: shows a model's details, magnet link, .torrent or commit proof.</summary>
+/// <summary>
+/// <c>show MODEL</c>: shows a model's details, magnet link or .torrent, or the proof that its files match a git commit.
+/// </summary>
 internal static class ShowCommand
 {
     /// <param name="Model">The model to show.</param>
@@ -149,7 +151,7 @@ internal static class ShowCommand
                     ? DependencyText.FormatRemedy(needed) : DependencyText.FormatState(needed)));
         text.Fact("Licence", DisplayText.OrDash(model.Licence));
         text.Fact("Source", DisplayText.OrDash(model.Source));
-        if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not a copy)");
+        if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not counted as a copy)");
         text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
         text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
             $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}");

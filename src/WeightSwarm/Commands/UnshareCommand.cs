@@ -15,7 +15,7 @@ internal static class UnshareCommand
         var model = CommonOptions.Model();
         var now = new Option<bool>("--now")
         {
-            Description = "Delete it from donated folders without waiting for other copies",
+            Description = "Delete the model from donated folders without waiting for other nodes to copy it",
         };
         var yes = new Option<bool>(
             "--yes", "-y") { Description = "With --now: delete without asking for confirmation" };

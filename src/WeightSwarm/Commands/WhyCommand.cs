@@ -76,7 +76,7 @@ internal static class WhyCommand
     }
 
     /// <summary>
-    /// Groups consecutive slices with the same status; returns each run's first slice and last index.
+    /// Groups consecutive slices that have the same status. Returns each group's first slice and last index.
     /// </summary>
     private static IEnumerable<(WhySlice First, uint Last)> GroupRuns(IEnumerable<WhySlice> slices)
     {

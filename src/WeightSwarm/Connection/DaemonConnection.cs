@@ -8,7 +8,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>A connection to a daemon over the control socket in its state folder.</summary>
+/// <summary>A gRPC connection to a daemon over the Unix control socket in its state folder.</summary>
 internal sealed class DaemonConnection : IDisposable
 {
     /// <summary>Error code for a socket that this user may not access.</summary>
@@ -35,7 +35,7 @@ internal sealed class DaemonConnection : IDisposable
 
     public V1.Control.ControlClient Client { get; }
 
-    /// <summary>Connects after probing the socket, to distinguish an absent daemon from a failing one.</summary>
+    /// <summary>Connects to the daemon. Probes the socket first, to tell a stopped daemon from a failing one.</summary>
     /// <exception cref="CliException">The daemon is unreachable.</exception>
     public static async Task<DaemonConnection> OpenAsync(
         string stateFolder, TimeProvider clock, CancellationToken cancellation)

@@ -6,7 +6,10 @@ namespace WeightSwarm.Cli.Connection;
 /// <summary>Converts RPC errors to CLI errors.</summary>
 internal static class DaemonErrors
 {
-    /// <summary>Uses the exit code and error code in the trailers, or derives them from the gRPC status.</summary>
+    /// <summary>
+    /// Converts an RPC error, taking the exit code and error code from its trailers if present, and otherwise from its
+    /// gRPC status.
+    /// </summary>
     public static CliException From(RpcException error)
     {
         var (exitCode, code) = FromStatus(error.StatusCode);

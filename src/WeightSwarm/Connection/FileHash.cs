@@ -9,8 +9,8 @@ internal static class FileHash
     private const int   Digits = 64;
 
     /// <summary>
-    /// Returns the SHA-256 in hex. A file named after a hash, as in model caches, is not read: the result is only used
-    /// for a lookup.
+    /// Returns a file's SHA-256 in hex. If the file name is itself a hash, as in model caches, returns that without
+    /// reading the file, because the result is only used as a search key.
     /// </summary>
     public static async Task<string> ComputeAsync(
         string path, ProgressDisplay.Report report, CancellationToken cancellation)

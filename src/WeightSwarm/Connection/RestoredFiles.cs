@@ -28,7 +28,10 @@ internal sealed class RestoredFiles
         throw new CliException(ExitCode.Usage, "bad-environment", $"SUDO_UID is '{text}', which is not a user id");
     }
 
-    /// <summary>Changes the owner of the files and their new folders. Skips anything the daemon does not own.</summary>
+    /// <summary>
+    /// Changes the owner of the restored files and of the folders created for them. Skips anything that the daemon's
+    /// user does not own.
+    /// </summary>
     /// <param name="files">Relative paths of the files that the restore created.</param>
     /// <param name="daemon">The daemon's user id.</param>
     /// <param name="caller">The new owner's user id.</param>

@@ -8,7 +8,7 @@ namespace WeightSwarm.Cli.Exporting;
 /// <summary>Compares open files with the SHA-256 in the model's manifest.</summary>
 internal sealed class FileDigest(ProgressDisplay.Report report, CancellationToken cancellation)
 {
-    /// <summary>The error code for a file of the node that fails verification.</summary>
+    /// <summary>Error code for a stored file whose hash does not match the manifest.</summary>
     public const string Corrupt = "corrupt";
 
     /// <summary>Returns whether an open file matches the model's file, optionally copying it while reading.</summary>
@@ -23,7 +23,9 @@ internal sealed class FileDigest(ProgressDisplay.Report report, CancellationToke
         return FileHasher.Compute(source, (long)file.Bytes, OnBlock, cancellation).ToString() == file.Sha256;
     }
 
-    /// <summary>Like <see cref="Matches"/>, but throws on a mismatch. Used for the node's own files.</summary>
+    /// <summary>
+    /// Throws if an open file's SHA-256 does not match the manifest. Used for files that the node stores.
+    /// </summary>
     /// <exception cref="CliException">The hash does not match.</exception>
     public void Verify(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle? copy = null)
     {

@@ -6,8 +6,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Exporting;
 
 /// <summary>
-/// Puts one verified file into another program's folder, so that editing it there cannot change the node's copy: as a
-/// reflink, else as a read-only hard link if it is large, else as a copy.
+/// Exports one verified file to another program's folder in such a way that edits there cannot change the node's copy.
+/// Uses a reflink if possible; otherwise hard-links a large file read-only and copies a small one.
 /// </summary>
 /// <param name="daemon">The user id of the daemon.</param>
 /// <param name="alwaysCopy">Whether --copy was given.</param>
@@ -24,7 +24,9 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
     // Settings and tokenizers, which tools rewrite in place.
     private static readonly string[] _textExtensions = [".json", ".txt", ".model", ".tiktoken", ".jinja", ".yaml"];
 
-    /// <summary>Number of the owner's large files that were copied because they are writable.</summary>
+    /// <summary>
+    /// Number of large files from the user's own model folder that were copied, not linked, because they are writable.
+    /// </summary>
     public int OwnersFilesCopied { get; private set; }
 
     /// <summary>Exports a non-empty file. It gets its final name only after verification.</summary>
@@ -89,7 +91,10 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
         return false;
     }
 
-    /// <summary>Whether a large file gets a hard link. The mode of an owner's own file is never changed.</summary>
+    /// <summary>
+    /// Whether to hard-link a large file instead of copying it. A file in the user's own model folder is linked only if
+    /// it is already read-only, because its permissions are never changed.
+    /// </summary>
     private bool ShouldLink(LocatedFileInfo file, SafeFileHandle source, UserFolder folder)
     {
         if (FileStamp.Read(source).Device != FileStamp.Read(folder.GetEntryPath("."))?.Device)

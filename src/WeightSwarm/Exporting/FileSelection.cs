@@ -12,7 +12,7 @@ internal static class FileSelection
     // The name that llama.cpp's converter gives to a multimodal projector.
     private const string Projector = "mmproj";
 
-    /// <summary>Builds the layout for Ollama.</summary>
+    /// <summary>Selects the files to export to Ollama and maps them to paths in its model folder.</summary>
     /// <exception cref="CliException">The GGUF file is ambiguous or not stored on this node.</exception>
     public static ToolCacheLayout ForOllama(LocateReply model, string[] globs)
     {
@@ -35,7 +35,10 @@ internal static class FileSelection
         return ToolCacheLayouts.CreateForOllama(model, weights[0], projector);
     }
 
-    /// <summary>Builds the layout for LM Studio. By default, only the GGUF files if the model has any.</summary>
+    /// <summary>
+    /// Selects the files to export to LM Studio and maps them to paths in its model folder. By default, selects only
+    /// the GGUF files if the model has any.
+    /// </summary>
     /// <exception cref="CliException">A file is not stored on this node.</exception>
     public static ToolCacheLayout ForLmStudio(LocateReply model, string[] globs)
     {
@@ -45,7 +48,7 @@ internal static class FileSelection
         return ToolCacheLayouts.CreateForLmStudio(model, files);
     }
 
-    /// <summary>Builds the layout for the Hugging Face cache.</summary>
+    /// <summary>Selects the files to export to the Hugging Face cache and maps them to paths in it.</summary>
     /// <exception cref="CliException">A file is not stored on this node.</exception>
     public static ToolCacheLayout ForHubCache(LocateReply model, string[] globs)
     {

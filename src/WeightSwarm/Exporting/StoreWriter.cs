@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Exporting;
 
-/// <summary>Writes a model's layout into another program's folder without replacing existing files.</summary>
+/// <summary>Writes a model's files into another program's model folder without replacing existing files.</summary>
 /// <param name="root">Absolute path of that program's folder.</param>
 /// <param name="tree">Opens the folders below it.</param>
 /// <param name="exporter">Exports single files.</param>
@@ -15,7 +15,9 @@ internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exp
     /// <summary>Numbers of files that were linked, copied or already present.</summary>
     public sealed record Outcome(int Linked, int Copied, int Kept)
     {
-        /// <summary>Optional text files that exist with different content.</summary>
+        /// <summary>
+        /// Optional metadata files that were not written because they already exist with different content.
+        /// </summary>
         public IReadOnlyList<ToolCacheText> ConflictingTexts { get; init; } = [];
 
         /// <inheritdoc cref="FileExporter.OwnersFilesCopied"/>
@@ -73,7 +75,7 @@ internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exp
         FileStamp.Read(at) is { Kind: FileKind.File, Bytes: <= MaxTextBytes }
             && File.ReadAllText(at).Contains(text.SignificantText, StringComparison.Ordinal));
 
-    /// <summary>Also true for a dangling link.</summary>
+    /// <summary>Whether anything exists at the path, including a dangling symbolic link.</summary>
     private bool Exists(string path) => Inspect(path, at => FileMetadata.Read(at) is not null);
 
     private string GetLinkTarget(string link) => Inspect(link, at => new FileInfo(at).LinkTarget) is { } target

@@ -2,7 +2,10 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Exporting;
 
-/// <summary>The folders that an export opens and creates. Disposing removes created folders that are empty.</summary>
+/// <summary>
+/// Opens and creates the destination folders of an export. On disposal, removes any that it created and that are still
+/// empty.
+/// </summary>
 /// <param name="caller">The user who gets entries that root creates in root-owned folders; 0 leaves them with
 /// root.</param>
 internal sealed class TargetTree(uint caller) : IDisposable
@@ -21,10 +24,10 @@ internal sealed class TargetTree(uint caller) : IDisposable
     public UserFolder CreateParent(string path) => Open(Path.GetDirectoryName(path)!, create: true)
         ?? throw new IOException($"the folder of '{path}' was removed during the export");
 
-    /// <summary>Returns the user who will own entries created in a folder.</summary>
+    /// <summary>Returns the id of the user who will own new files and subfolders in a folder.</summary>
     public uint GetRecipient(UserFolder folder) => folder.User == 0 ? caller : folder.User;
 
-    /// <summary>Transfers a new entry to the invoking user if it was created as root.</summary>
+    /// <summary>Gives ownership of a new file or folder to the user who ran sudo, if it was created as root.</summary>
     public void HandOver(UserFolder folder, string name)
     {
         if (folder.User == 0 && caller != 0) FileOwner.Change(folder.GetEntryPath(name), 0, caller);

@@ -8,7 +8,9 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints the results of <c>add</c>.</summary>
 internal static class AddReport
 {
-    /// <summary>In JSON, a single result is the object itself; several results are a "models" list.</summary>
+    /// <summary>
+    /// Prints the added models. In JSON, one result is the top-level object and several form a "models" list.
+    /// </summary>
     public static ExitCode Print(Session session, IReadOnlyList<AddResult> results)
     {
         session.Print("add",
@@ -21,7 +23,9 @@ internal static class AddReport
         return ExitCode.Ok;
     }
 
-    /// <summary>Prints what <c>adopt</c> shared as a list "models", and what it skipped as "skipped".</summary>
+    /// <summary>
+    /// Prints the results of <c>adopt</c>. In JSON, shared models are listed in "models" and the rest in "skipped".
+    /// </summary>
     public static void PrintAdopted(
         Session session, IReadOnlyList<AddResult> results, IReadOnlyList<AdoptRow> skipped) => session.Print(
         "adopt",

@@ -5,10 +5,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>A local model and its status in the network.</summary>
+/// <summary>A model that <c>adopt</c> found on this machine, with its status in the network.</summary>
 internal sealed record AdoptRow(FoundModel Model, StandingInfo Status)
 {
-    /// <summary>Display name.</summary>
     public string Title => Model.Title;
 
     /// <summary>Whether this node shares the model.</summary>
@@ -17,7 +16,7 @@ internal sealed record AdoptRow(FoundModel Model, StandingInfo Status)
     /// <summary>Whether the model is complete and not yet shared.</summary>
     public bool CanBeShared => !IsShared && Reason.Length == 0;
 
-    /// <summary>Whether the network needs another copy.</summary>
+    /// <summary>Whether the network has fewer copies of the model than it wants, or none.</summary>
     public bool NeedsCopy => Status.Standing is "missing" or "few";
 
     /// <summary>Whether the model is uncatalogued and its name is unknown.</summary>
@@ -27,8 +26,8 @@ internal sealed record AdoptRow(FoundModel Model, StandingInfo Status)
     public bool HasNoLicence => Status.Model.Length == 0 && Model.Licence.Length == 0;
 
     /// <summary>
-    /// Why the model is shared only when named, as a phrase to follow its name; otherwise empty. Files whose hashes are
-    /// already catalogued reveal nothing.
+    /// Why the model may be private, so that it is shared only if the user names it; empty if it is not. Phrased to
+    /// follow the model's name. A model whose file hashes are already catalogued is not private.
     /// </summary>
     public string PrivateReason =>
         Status.Model.Length > 0 && Model.Files.All(file => file.Sha256.Length > 0) ? ""
@@ -46,7 +45,7 @@ internal sealed record AdoptRow(FoundModel Model, StandingInfo Status)
         : Model.Problem.Length > 0 ? $"cannot be shared: {Model.Problem}"
         : !Model.HasWeights ? "has no weight files"
         : Status.IsTooSmall
-            ? $"is less than one part of the catalogued {Status.Model}: 'weightswarm restore " +
+            ? $"does not contain a complete part of the catalogued model {Status.Model}: 'weightswarm restore " +
                 $"{ShellText.Quote(Status.Model)} DIR' downloads the rest"
         : "";
 

@@ -18,7 +18,7 @@ internal static class DeclineReport
             },
             text);
 
-    /// <summary>Writes the new rule, the models it matches, and what to do about those already stored.</summary>
+    /// <summary>Writes a new decline rule, the models it matches, and what to do about those already stored.</summary>
     public static void WriteNewRule(TextOutput text, DeclinedReply reply)
     {
         if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } added) return;

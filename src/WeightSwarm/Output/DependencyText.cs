@@ -10,7 +10,7 @@ internal static class DependencyText
     /// <summary>Whether the network has lost the dependency or never had it, and is not fetching it.</summary>
     public static bool IsMissing(NeededInfo needed) => needed.State is "none" or "lost";
 
-    /// <summary>Writes the "needed" field.</summary>
+    /// <summary>Writes a model's dependencies as the JSON field "needed".</summary>
     public static void Write(Utf8JsonWriter writer, IEnumerable<NeededInfo> needed) =>
         writer.WriteObjects("needed", needed, (item, model) =>
         {
@@ -19,7 +19,7 @@ internal static class DependencyText
             item.WriteString("state", model.State);
         });
 
-    /// <summary>Returns text such as "ORG/MODEL (base model, tokenizer)".</summary>
+    /// <summary>Formats a dependency's name and roles, such as "ORG/MODEL (base model, tokenizer)".</summary>
     public static string FormatName(NeededInfo needed) =>
         $"{needed.Model} ({string.Join(", ", needed.Parts.Select(part => part.Replace('-', ' ')))})";
 

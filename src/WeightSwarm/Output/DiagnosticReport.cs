@@ -11,7 +11,9 @@ internal static class DiagnosticReport
 {
     private const string Note = "note";
 
-    /// <summary>Counts the problems that need the owner's attention. Those with the same remedy count as one.</summary>
+    /// <summary>
+    /// Counts the problems that need the node owner's attention. Problems with the same remedy count as one.
+    /// </summary>
     public static int CountActionable(IEnumerable<TroubleInfo> diagnostics) => ActionItems.Group(diagnostics).Count;
 
     /// <summary>Returns the summary line. For a single problem, it includes the problem and the next step.</summary>

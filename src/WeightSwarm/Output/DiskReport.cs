@@ -5,7 +5,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints the models and missing ranges on donated disks.</summary>
+/// <summary>
+/// Prints the models found on donated disks that are read without a daemon, and their missing byte ranges.
+/// </summary>
 internal static class DiskReport
 {
     public static void Print(

@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints donations for <c>donate</c>, <c>donations</c> and <c>status</c>.</summary>
 internal static class DonationReport
 {
-    /// <summary>Prints the donations, the data being released, and the trash.</summary>
+    /// <summary>Prints the donated folders, the replicas being handed over before deletion, and the trash.</summary>
     public static void Print(string command, Session session, DonationsReply reply) => session.Print(
         command,
         json =>

@@ -9,8 +9,8 @@ namespace WeightSwarm.Cli.Output;
 internal static class FactsOutput
 {
     /// <summary>
-    /// Writes "facts", or null if the files were not inspected. Unknown values are 0 for "parameters" and a dtype's
-    /// "bytes", and null for "architecture".
+    /// Writes the weight metadata as the JSON field "facts", which is null if the files were not inspected. If unknown,
+    /// "parameters" and a data type's "bytes" are 0, and "architecture" is null.
     /// </summary>
     public static void WriteFacts(this Utf8JsonWriter writer, ModelFactsInfo? facts)
     {

@@ -51,7 +51,9 @@ internal sealed class HealthText
         if (text.IsWide) WriteBasis(text);
     }
 
-    /// <summary>Lists the models whose origin has changed, most recent first.</summary>
+    /// <summary>
+    /// Lists the models whose status at their download origin (such as Hugging Face) has changed, most recent first.
+    /// </summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
         var changed = _reply.Models.Where(OriginText.HasChanged).OrderByDescending(m => m.Origin.SinceMs).ToList();
@@ -60,7 +62,8 @@ internal sealed class HealthText
         foreach (var model in changed.Take(shown))
             text.Sentence($"{GetName(model)} {OriginText.DescribeChange(model, now)}");
         if (changed.Count > shown)
-            text.Sentence($"The origin of {changed.Count - shown} more has changed; see `weightswarm health --wide`");
+            text.Sentence($"The origin has changed for {Plural.Format(changed.Count - shown, "more model")}; see " +
+                $"`weightswarm health --wide`");
     }
 
     private string Summarise()
@@ -81,7 +84,9 @@ internal sealed class HealthText
         return summary + missingNote;
     }
 
-    /// <summary>Returns the risk level, or "not safe" for a safe model with a high probability of loss.</summary>
+    /// <summary>
+    /// Returns the model's risk level, but "not safe" instead of "safe" if its annual probability of loss is high.
+    /// </summary>
     private static string GetRisk(ModelHealth model) =>
         model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
             ? "not safe" : model.Risk;
@@ -151,9 +156,9 @@ internal sealed class HealthText
     private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)
     {
         if (next.BeginsMs > 0)
-            return $"the next one starts by {FriendlyTime.Format(next.BeginsMs, _clock)}, because {next.WaitsFor}";
-        if (next.BytesDone == 0) return hasStarted ? "the next one is in progress" : "the next one is about to start";
-        return $"the next one is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
+            return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, _clock)}, because {next.WaitsFor}";
+        if (next.BytesDone == 0) return hasStarted ? "another copy is in progress" : "another copy is about to start";
+        return $"another copy is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
             $"{ByteSize.FormatCompact(next.Bytes)}"
             + (next.ExpectedMs == 0 ? "" : $", expected around {FriendlyTime.Format(next.ExpectedMs, _clock)}");
     }

@@ -50,18 +50,18 @@ internal static class JsonOutput
         writer.WriteEndArray();
     }
 
-    /// <summary>Writes a string, or null if it is empty (the protocol's "none").</summary>
+    /// <summary>Writes a string, or null if it is empty, which the daemon's replies use for "none".</summary>
     public static void WriteOptional(this Utf8JsonWriter writer, string name, string value) =>
         writer.WriteString(name, value.Length == 0 ? null : value);
 
-    /// <summary>Writes a number, or null for 0 (the protocol's "none").</summary>
+    /// <summary>Writes a number, or null for 0, which the daemon's replies use for "none".</summary>
     public static void WriteOptional(this Utf8JsonWriter writer, string name, uint value)
     {
         if (value > 0) writer.WriteNumber(name, value);
         else writer.WriteNull(name);
     }
 
-    /// <summary>Writes Unix milliseconds as a time, or null for 0 (the protocol's "unknown").</summary>
+    /// <summary>Writes Unix milliseconds as an ISO 8601 time, or null for 0, which means "unknown".</summary>
     public static void WriteTime(this Utf8JsonWriter writer, string name, ulong unixMs) =>
         writer.WriteString(name, unixMs == 0 ? null : DisplayText.FormatIsoTime(unixMs));
 

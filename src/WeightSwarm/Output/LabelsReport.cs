@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints a node's labels and how many other nodes share them.</summary>
+/// <summary>Prints a node's owner and location labels, and how many other nodes have the same ones.</summary>
 internal static class LabelsReport
 {
     public static void Print(Session session, LabelsReply reply) => session.Print(

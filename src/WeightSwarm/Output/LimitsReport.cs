@@ -67,12 +67,15 @@ internal static class LimitsReport
             text.Line($"Times are in this machine's time zone ({reply.InForce?.TimeZone}).");
     }
 
-    /// <summary>Returns a rule's source. <c>limits clear</c> removes only rules set by a command.</summary>
+    /// <summary>
+    /// Returns whether a bandwidth rule comes from the "configuration" or a "command". <c>limits clear</c> removes only
+    /// the latter.
+    /// </summary>
     private static string GetSource(LimitRuleInfo rule) => rule.IsConfigured ? "configuration" : "command";
 
     private static string FormatRate(ulong rate) => rate == 0 ? "unlimited" : $"{ByteSize.FormatCompact(rate)}/s";
 
-    /// <summary>0 means unlimited; null defers to the next rule.</summary>
+    /// <summary>Writes a rule's rate: 0 for unlimited, or null if the rule leaves it to the next rule.</summary>
     private static void WriteRate(Utf8JsonWriter json, string name, bool isSet, ulong rate)
     {
         if (isSet) json.WriteNumber(name, rate);

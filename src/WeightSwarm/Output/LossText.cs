@@ -9,7 +9,9 @@ internal static class LossText
 {
     private const double MinProbability = 1e-9;
 
-    /// <summary>Returns text such as "1 in 40,000", or a dash if there is no estimate.</summary>
+    /// <summary>
+    /// Formats a model's annual probability of loss, such as "1 in 40,000", or a dash if there is no estimate.
+    /// </summary>
     public static string Format(ModelHealth model) =>
         !model.HasLossWithinAYear ? "-" : model.Risk == "lost" ? "lost now" : Format(model.LossWithinAYear);
 
@@ -20,12 +22,12 @@ internal static class LossText
         : chance < 0.995 ? $"{FormatNumber(Math.Round(100 * chance))} in 100"
         : "almost certain";
 
-    /// <summary>Describes the assumptions behind the estimate.</summary>
+    /// <summary>Describes the node lifetime that the estimated probability of loss assumes.</summary>
     public static string DescribeBasis(LifetimeInfo lifetime) => lifetime.Days == 0
         ? $"Chance of loss: {lifetime.Words}"
         : $"Chance of loss: {lifetime.Words}, independently of others; see docs/internals/durability.md";
 
-    /// <summary>Writes the assumptions as JSON, or nothing if the daemon did not report them.</summary>
+    /// <summary>Writes the assumed node lifetime as JSON, or nothing if the daemon did not report it.</summary>
     public static void WriteLifetime(Utf8JsonWriter json, LifetimeInfo? lifetime)
     {
         if (lifetime is null) return;

@@ -8,7 +8,8 @@ namespace WeightSwarm.Cli.Output;
 internal static class MissingText
 {
     /// <summary>
-    /// Returns a remark if a model has, or may have, only some of its commit's files; otherwise empty.
+    /// Returns a notice if a model has, or may have, only some of the files in its source git commit; otherwise returns
+    /// an empty string.
     /// </summary>
     public static string DescribeExtent(string extent, string name, string revision)
     {
@@ -22,19 +23,21 @@ internal static class MissingText
         };
     }
 
-    /// <summary>The label appended to a state or risk level.</summary>
+    /// <summary>Label appended to the state or risk level of a model that has missing files.</summary>
     public const string IncompleteLabel = "incomplete";
 
     private const int MaxListed = 3;
 
-    /// <summary>Writes "incomplete" and "missing", which lists the known file names.</summary>
+    /// <summary>
+    /// Writes the JSON fields "incomplete" and "missing" (the names of the missing files, where known).
+    /// </summary>
     public static void Write(Utf8JsonWriter writer, MissingFiles? missing)
     {
         writer.WriteBoolean("incomplete", missing is not null);
         writer.WriteStrings("missing", missing?.Paths ?? []);
     }
 
-    /// <summary>Appends the label to a state or risk level if files are missing.</summary>
+    /// <summary>Appends "incomplete" to a model's state or risk level if it has missing files.</summary>
     public static string AppendLabel(string state, MissingFiles? missing) =>
         missing is null ? state : $"{state}, {IncompleteLabel}";
 

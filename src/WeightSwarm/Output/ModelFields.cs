@@ -37,7 +37,7 @@ internal static class ModelFields
         writer.WriteOptional("sha256", file.Sha256);
     }
 
-    /// <summary>Writes the fields in a nested "model" object.</summary>
+    /// <summary>Writes a model's fields as a nested JSON object named "model".</summary>
     public static void WriteObject(Utf8JsonWriter writer, ModelInfo model)
     {
         writer.WriteStartObject("model");

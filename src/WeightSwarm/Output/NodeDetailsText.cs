@@ -52,7 +52,7 @@ internal static class NodeDetailsText
         var (gossip, torrent) => $"forwards port {gossip} to the gossip port, and {torrent} to BitTorrent",
     };
 
-    /// <summary>An older daemon reports only one address.</summary>
+    /// <summary>Formats the daemon's listen addresses. An older daemon reports only one.</summary>
     private static string FormatListenAddresses(StatusReply reply) =>
         reply.ListenAddresses.Count == 0 ? reply.Listen : string.Join(" and ", reply.ListenAddresses);
 }

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints the local models that are, or could be, offered to the network.</summary>
+/// <summary>Prints the local models that this node has offered, or could offer, for the network's catalogue.</summary>
 internal static class OfferReport
 {
     public static void WriteFields(Utf8JsonWriter writer, OffersReply reply)

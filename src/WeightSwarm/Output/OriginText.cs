@@ -3,21 +3,28 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Describes the state of a model at its origin.</summary>
+/// <summary>Describes a model's availability at its download origin (the URL that it came from).</summary>
 internal static class OriginText
 {
-    /// <summary>Whether the model is no longer available unchanged at its origin.</summary>
+    /// <summary>Whether the model is no longer available, unchanged, from the URL that it came from.</summary>
     public static bool HasChanged(ModelHealth model) => model.Origin is { ExtraCopies: > 0 };
 
-    /// <summary>Describes the change and its effect on the target, as a phrase to follow the model's name.</summary>
+    /// <summary>
+    /// Describes what changed at the model's download origin, and the resulting target number of copies. Phrased to
+    /// follow the model's name.
+    /// </summary>
     public static string DescribeChange(ModelHealth model, DateTimeOffset now) =>
         $"{model.Origin.Words}, first seen {DisplayText.FormatAge(model.Origin.SinceMs, now)}. Its target is now " +
         $"{model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
 
-    /// <summary>Returns the state for a table cell, or a dash if it is unknown.</summary>
+    /// <summary>
+    /// Formats the model's status at its download origin for a table cell, or a dash if it is unknown.
+    /// </summary>
     public static string FormatState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
 
-    /// <summary>Writes the <c>origin</c> field; null if the state is unknown.</summary>
+    /// <summary>
+    /// Writes the model's status at its download origin as the JSON field <c>origin</c>; null if unknown.
+    /// </summary>
     public static void Write(Utf8JsonWriter json, OriginInfo? origin)
     {
         if (origin is null)

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints a preview of <c>add</c>.</summary>
+/// <summary>Prints what <c>add</c> would publish, before anything is added.</summary>
 internal static class PreviewReport
 {
     private const int MaxFiles = 12;

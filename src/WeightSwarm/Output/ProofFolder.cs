@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Writes the objects of a commit proof as a git repository.</summary>
+/// <summary>Writes the git objects that prove a model's files belong to a commit, as a git repository.</summary>
 internal static class ProofFolder
 {
     /// <summary>Creates the repository in a new or empty folder.</summary>

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints the proof that binds a model to a commit, as text and JSON.</summary>
+/// <summary>Prints the proof that a model's files match a git commit, as text and JSON.</summary>
 internal static class ProofReport
 {
     /// <summary>Writes the "proof" object; null if there is no valid proof.</summary>
@@ -49,11 +49,13 @@ internal static class ProofReport
         text.Fact("Compared", FormatCompared(proof));
         text.Line();
         text.Line(
-            "Only the commit id shows whose model this is: compare it with an independent source, such as a paper, a " +
-            "model card that cites it, or an archived page of the model's history.");
+            "Only the commit id establishes where this model came from: compare it with an independent source, such " +
+            "as a paper, a model card that cites it, or an archived page of the model's history.");
     }
 
-    /// <summary>Returns a sentence about the compared files, or an empty string if there is no proof.</summary>
+    /// <summary>
+    /// Returns a sentence on whether the files match the git commit, or an empty string if there is no proof.
+    /// </summary>
     /// <param name="files">The subject of the sentence.</param>
     /// <param name="proof">The result of the comparison.</param>
     public static string FormatResult(string files, ProofInfo? proof) =>

@@ -32,7 +32,9 @@ internal static class ReadReport
             text.Fact("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, read more recently");
     }
 
-    /// <summary>Returns text such as "3 days ago", plus the number of suspect slices.</summary>
+    /// <summary>
+    /// Formats when a model was last read, such as "3 days ago", and how many of its slices may be damaged.
+    /// </summary>
     public static string Format(ModelReadInfo read, DateTimeOffset now)
     {
         var suspect = read.SlicesDoubted == 0 ? ""

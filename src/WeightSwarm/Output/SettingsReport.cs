@@ -26,7 +26,7 @@ internal static class SettingsReport
             foreach (var fault in reply.Faults) text.Line($"  {FormatFault(fault)}");
         });
 
-    /// <summary>Prints a file's errors, and whether the running daemon has loaded it.</summary>
+    /// <summary>Prints a configuration file's errors, and whether the running daemon has loaded it.</summary>
     /// <param name="session">The session to print to.</param>
     /// <param name="read">The settings as read by this command.</param>
     /// <param name="running">The settings of the daemon that uses this file; null if there is none.</param>

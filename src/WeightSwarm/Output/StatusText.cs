@@ -39,7 +39,8 @@ internal static class StatusText
                 ? "This node stores no models yet." : "This node stores no catalogued models.")
                 + (reply.Donations.Count == 0 ? "" : " It fetches copies automatically when the network needs them.");
         var kept =
-            $"You keep {Plural.Format(reply.ModelsHeld, "model")} alive, {ByteSize.FormatCompact(reply.BytesHeld)}.";
+            $"You are preserving {Plural.Format(reply.ModelsHeld, "model")}, " +
+            $"{ByteSize.FormatCompact(reply.BytesHeld)}.";
         return $"{kept} {LastCopyText.Format(reply)}".TrimEnd();
     }
 
@@ -64,7 +65,8 @@ internal static class StatusText
     }
 
     /// <summary>
-    /// Returns the usable space: the lesser of the unused quota and the free space above the reserve.
+    /// Returns a donated folder's usable space: the lesser of its unused quota and the volume's free space beyond the
+    /// amount that must stay free.
     /// </summary>
     private static ulong GetFreeBytes(DonationInfo donation) => donation.State != "present" ? 0 : Math.Min(
         donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),

@@ -97,7 +97,9 @@ internal sealed class TableLayout
         yield return Gap;
     }
 
-    /// <summary>Formats a row as a block: its name, then each value with its label.</summary>
+    /// <summary>
+    /// Formats a row that is too wide for the terminal as a block: its name, then each value with its label.
+    /// </summary>
     private IEnumerable<IReadOnlyList<Cell>> BuildBlock(Cell[] row)
     {
         var (column, first) = (_table.Columns[_shown[0]], row[_shown[0]]);

@@ -55,7 +55,9 @@ internal static partial class TextWrapper
         yield return word;
     }
 
-    /// <summary>Returns the end index of the last character that fits. Always includes the first character.</summary>
+    /// <summary>
+    /// Returns the index at which to break a word so that it fits the width. Always keeps at least one character.
+    /// </summary>
     private static int FindFittingEnd(string word, int columns)
     {
         var end = StringInfo.GetNextTextElementLength(word);

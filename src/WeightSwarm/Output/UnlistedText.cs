@@ -12,7 +12,9 @@ internal static class UnlistedText
         $"{Plural.Format(count, "model")} on this node {(count == 1 ? "is" : "are")} not in the catalogue, so no "
         + "copies are tracked or repaired: `weightswarm ls`";
 
-    /// <summary>Explains the states in a list of models; writes nothing if all are catalogued.</summary>
+    /// <summary>
+    /// Explains the state of each uncatalogued model in a list; writes nothing if all are catalogued.
+    /// </summary>
     public static void WriteHint(TextOutput text, IReadOnlyCollection<ModelInfo> models)
     {
         var states = models.Select(UnlistedModelText.Explain).Where(state => state.Length > 0).Distinct().ToList();

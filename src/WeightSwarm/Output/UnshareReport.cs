@@ -23,7 +23,7 @@ internal static class UnshareReport
         json.WriteStrings("pending_folders", reply.PendingFolders);
     }
 
-    /// <summary>Writes what a deletion would lose.</summary>
+    /// <summary>Writes how much <c>unshare --now</c> would delete, and whether other nodes have copies.</summary>
     public static void WriteLoss(TextOutput text, UnshareReply preview)
     {
         text.Line($"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders.");
@@ -34,7 +34,7 @@ internal static class UnshareReport
             { OtherCopies: 0 } =>
                 $"This node has the last online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
                 "another copy appears, the network loses the model.",
-            _ => $"Every part was last reported on at least {Plural.Format(preview.OtherCopies, "other node")}.",
+            _ => $"When last reported, every part was on at least {Plural.Format(preview.OtherCopies, "other node")}.",
         });
     }
 

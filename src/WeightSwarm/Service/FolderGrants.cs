@@ -1,8 +1,8 @@
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// The systemd drop-in that grants the service access to the owner's folders. It survives upgrades: lines are only
-/// added, and the owner's edits are kept.
+/// The systemd drop-in file that gives the service access to the user's folders. Upgrades only add lines to it, so
+/// manual edits are kept.
 /// </summary>
 internal sealed class FolderGrants
 {
@@ -26,7 +26,9 @@ internal sealed class FolderGrants
     /// <summary>Parses the drop-in; empty text grants no folders.</summary>
     public static FolderGrants Parse(string text) => new([.. text.TrimEnd().Split('\n').Where(l => l.Length > 0)]);
 
-    /// <summary>Returns the directive that grants write access, subject to the folder's own permissions.</summary>
+    /// <summary>
+    /// Returns the systemd directive that lets the service write to a folder, subject to its permissions.
+    /// </summary>
     public static string FormatWritable(string path) =>
         (OwnerPaths.IsHome(path) ? "BindPaths=" : "ReadWritePaths=") + UnitText.Quote("-" + path);
 
@@ -41,8 +43,8 @@ internal sealed class FolderGrants
     }
 
     /// <summary>
-    /// Migrates the folders listed in an older unit. They lacked the '-' prefix, so a missing folder stopped the
-    /// service from starting.
+    /// Migrates the writable folders listed in an older systemd unit, adding the '-' prefix without which a missing
+    /// folder stops the service from starting.
     /// </summary>
     public void AddFromUnit(string unit)
     {

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>The result of running a program.</summary>
+/// <summary>The exit code and output of an external program.</summary>
 /// <param name="Code">The exit code.</param>
 /// <param name="Output">Stdout followed by stderr, trimmed.</param>
 internal sealed record ProgramResult(int Code, string Output);
@@ -35,7 +35,9 @@ internal sealed record Machine
         Run = RunProgramAsync,
     };
 
-    /// <summary>Prefixes an absolute path with the machine's root.</summary>
+    /// <summary>
+    /// Prefixes an absolute path with the file system root that tests substitute; unchanged in production.
+    /// </summary>
     public string ResolvePath(string path) => Root + path;
 
     /// <summary>Whether systemd is the init system, using the same test as sd_booted(3).</summary>

@@ -10,12 +10,15 @@ namespace WeightSwarm.Cli.Service;
 internal sealed record WritableFolder(string Path, bool Exists, string Line);
 
 /// <summary>
-/// Grants the service access to the owner's folders. Never changes the owner or mode of an existing folder: if another
-/// user owns it, the service gets a subfolder.
+/// Gives the system service access to the user's folders. Never changes the owner or mode of an existing folder: if the
+/// service's user does not own it, the service gets a subfolder.
 /// </summary>
 internal sealed class OwnerFolders(Machine machine, Action<string> log, CancellationToken cancellation)
 {
-    /// <summary>Determines the folder that the service would get at a path, without changing anything.</summary>
+    /// <summary>
+    /// Chooses the folder that the service would write to, either the path itself or a subfolder, without changing
+    /// anything.
+    /// </summary>
     /// <exception cref="CliException">The path cannot be used.</exception>
     public async Task<WritableFolder> ChooseAsync(string path)
     {
@@ -71,7 +74,7 @@ internal sealed class OwnerFolders(Machine machine, Action<string> log, Cancella
     }
 
     /// <summary>
-    /// Returns the directives that let the service read a folder or file, and the targets of its links.
+    /// Returns the systemd directives that let the service read a path and the targets of its symbolic links.
     /// </summary>
     /// <exception cref="CliException">The path does not exist or is not readable.</exception>
     public async Task<IReadOnlyList<string>> GetReadGrantsAsync(string path)
@@ -95,8 +98,9 @@ internal sealed class OwnerFolders(Machine machine, Action<string> log, Cancella
     }
 
     /// <summary>
-    /// Prefers the volume's mount point, because mounting a subfolder would keep the disk busy after the owner unmounts
-    /// it. File permissions still limit what the service can write.
+    /// Returns the path to make writable in the service's sandbox. Prefers the volume's mount point, because mounting a
+    /// subfolder would keep the disk busy after the user unmounts it. File permissions still limit what the service can
+    /// write.
     /// </summary>
     private async Task<string> GetPathToGrantAsync(string folder)
     {
@@ -109,7 +113,7 @@ internal sealed class OwnerFolders(Machine machine, Action<string> log, Cancella
 
     private bool IsDonation(string folder) => DonationFolder.IsDonation(machine.ResolvePath(folder));
 
-    /// <summary>Returns the owner's user name, or null if the folder does not exist.</summary>
+    /// <summary>Returns the name of the user who owns a folder, or null if it does not exist.</summary>
     private async Task<string?> GetOwnerAsync(string folder) =>
         Directory.Exists(machine.ResolvePath(folder)) ? await StatAsync("%U", folder) : null;
 
@@ -131,7 +135,9 @@ internal sealed class OwnerFolders(Machine machine, Action<string> log, Cancella
         return found.Output.Split('\n').FirstOrDefault(line => line.StartsWith('/'));
     }
 
-    /// <summary>Finds the folders that links point to. A Hugging Face snapshot links into a nearby folder.</summary>
+    /// <summary>
+    /// Finds the folders that symbolic links under the path point to, as in a Hugging Face cache snapshot.
+    /// </summary>
     private async Task<IReadOnlyList<string>> FindLinkedFoldersAsync(string path)
     {
         var links = await machine.Run("find",

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>Decides which absolute paths may be granted to the service, without accessing the disk.</summary>
+/// <summary>Decides which absolute paths the system service may be given access to, without reading the disk.</summary>
 internal static class OwnerPaths
 {
     // The unit makes these appear empty to the service.
@@ -15,7 +15,9 @@ internal static class OwnerPaths
 
     private static readonly string[] _temporary = ["/tmp", "/var/tmp"];
 
-    /// <summary>Whether a path is in a home folder, which the unit hides unless access is granted.</summary>
+    /// <summary>
+    /// Whether a path is in a home folder, which systemd hides from the service unless access is granted.
+    /// </summary>
     public static bool IsHome(string path) => _homes.Any(home => IsWithin(path, home));
 
     /// <summary>Whether a path is the folder or is inside it.</summary>

@@ -1,11 +1,11 @@
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// The installed program: either a package's files, or a copy of the build with a <c>weightswarm</c> command.
+/// The installed program: either a package's files, or a copy of this build with a <c>weightswarm</c> launcher.
 /// </summary>
 internal sealed class ProgramFiles(Machine machine, Action<string> log)
 {
-    /// <summary>Location of the copy.</summary>
+    /// <summary>Folder that <c>service install</c> copies the program to.</summary>
     public const string CopiedFolder = "/usr/local/lib/weightswarm";
 
     private const string PackagedFolder = "/usr/lib/weightswarm";
@@ -17,7 +17,7 @@ internal sealed class ProgramFiles(Machine machine, Action<string> log)
     /// <summary>Whether the running program was installed by a package.</summary>
     public bool IsPackaged => machine.ProgramFolder == PackagedFolder;
 
-    /// <summary>The executable that the unit starts.</summary>
+    /// <summary>Path of the executable that the systemd unit starts.</summary>
     public string ExecutablePath => IsPackaged ? PackagedFolder + "/weightswarm" : Command;
 
     /// <summary>
@@ -46,8 +46,8 @@ internal sealed class ProgramFiles(Machine machine, Action<string> log)
     }
 
     /// <summary>
-    /// Removes the copy and its command. Call this last: if the program runs from that folder, it cannot load further
-    /// assemblies afterwards.
+    /// Removes the installed copy of the program and its launcher. Call this last: if the program runs from that
+    /// folder, it cannot load further assemblies afterwards.
     /// </summary>
     public void RemoveCopy()
     {
@@ -69,7 +69,9 @@ internal sealed class ProgramFiles(Machine machine, Action<string> log)
             File.CreateSymbolicLink(command, machine.ResolvePath(program));
     }
 
-    /// <summary>Whether the command points to our copy. Any other command of that name is left alone.</summary>
+    /// <summary>
+    /// Whether the <c>weightswarm</c> launcher starts the copy that was installed here, rather than another program.
+    /// </summary>
     private bool IsOurs(FileInfo command)
     {
         if (command.LinkTarget is { } target)

@@ -16,7 +16,9 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
     private readonly ProgramFiles _program = new(machine, log);
     private readonly OwnerFolders _folders = new(machine, log, cancellation);
 
-    /// <summary>The effective unit: the one written by <c>service install</c>, or else the package's.</summary>
+    /// <summary>
+    /// Path of the systemd unit in effect: the one written by <c>service install</c>, otherwise the package's.
+    /// </summary>
     public string UnitPath => !FileExists(ServiceUnit.Path) && FileExists(ServiceUnit.PackagedPath)
         ? ServiceUnit.PackagedPath
         : ServiceUnit.Path;
@@ -70,8 +72,8 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
     }
 
     /// <summary>
-    /// Stops the service and removes the unit. Keeps the state, donated folders, folder grants and user. Call
-    /// <see cref="RemoveProgram"/> afterwards.
+    /// Stops the service and removes its systemd unit. Keeps the state folder, donated folders, folder access settings
+    /// and system user. Call <see cref="RemoveProgram"/> afterwards.
     /// </summary>
     public async Task RemoveServiceAsync()
     {
@@ -105,7 +107,7 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
         return result.Output.Length == 0 || result.Output.Contains(' ') ? "unknown" : result.Output.Split('\n')[0];
     }
 
-    /// <summary>A packaged program is started by the package's unit, if it has one.</summary>
+    /// <summary>Whether the program was installed by a package that includes its own systemd unit.</summary>
     private bool UsesPackagedUnit => _program.IsPackaged && FileExists(ServiceUnit.PackagedPath);
 
     private bool FileExists(string path) => File.Exists(machine.ResolvePath(path));

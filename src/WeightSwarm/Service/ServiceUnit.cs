@@ -2,7 +2,9 @@ using System.Text;
 
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>The systemd unit that packages ship, with the program's path substituted.</summary>
+/// <summary>
+/// The service's systemd unit file: the same one that packages ship, with the program's path filled in.
+/// </summary>
 internal static class ServiceUnit
 {
     public const string Name = "weightswarm.service";

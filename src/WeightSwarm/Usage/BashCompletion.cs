@@ -5,7 +5,7 @@ namespace WeightSwarm.Cli.Usage;
 /// <summary>Generates the bash completion script.</summary>
 internal static class BashCompletion
 {
-    /// <summary>Returns the script, to be sourced.</summary>
+    /// <summary>Returns the bash completion script, for the shell to source.</summary>
     public static string Generate(CommandUsage program)
     {
         var common = program.Options.Where(option => option.IsGlobal).SelectMany(option => option.Names);

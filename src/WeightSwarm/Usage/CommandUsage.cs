@@ -32,7 +32,7 @@ internal sealed record CommandUsage(
     internal static string TrimFullStop(string? description) => (description ?? "").TrimEnd('.');
 }
 
-/// <summary>Describes an option.</summary>
+/// <summary>Describes a command-line option for the completion scripts and the manual page.</summary>
 /// <param name="Names">The names, longest first.</param>
 /// <param name="Value">The option's value; null for a switch.</param>
 /// <param name="Description">One sentence without a full stop.</param>
@@ -47,7 +47,9 @@ internal sealed record OptionUsage(IReadOnlyList<string> Names, ValueUsage? Valu
         CommandUsage.TrimFullStop(option.Description), option.Recursive);
 }
 
-/// <summary>Describes an argument or an option's value.</summary>
+/// <summary>
+/// Describes a positional argument or an option's value for the completion scripts and the manual page.
+/// </summary>
 /// <param name="Name">The placeholder shown in the help, such as <c>SIZE</c>.</param>
 /// <param name="Description">One sentence without a full stop.</param>
 /// <param name="Choices">The allowed values; empty if unrestricted.</param>
@@ -62,7 +64,7 @@ internal sealed record ValueUsage(
     public bool IsPath => _paths.Contains(Name)
         || Description.Split(' ', ',', ';', ':').Any(word => _paths.Contains(word));
 
-    /// <summary>Whether the value is a catalogued model.</summary>
+    /// <summary>Whether the value names a catalogued model, so that the shell can complete model names.</summary>
     public bool IsModel => Name == "MODEL" && !IsPath;
 
     public static ValueUsage From(Argument argument) => new(

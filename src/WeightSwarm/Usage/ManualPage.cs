@@ -113,7 +113,10 @@ internal static class ManualPage
         page.Append($".TP\n{names}{value}\n{Escape(option.Description)}\n");
     }
 
-    /// <summary>Escapes text so that no line is read as a roff request and dashes can be copied.</summary>
+    /// <summary>
+    /// Escapes text so that roff reads no line as a formatting request and prints dashes as ASCII hyphens, which can be
+    /// pasted into a shell.
+    /// </summary>
     private static string Escape(string text)
     {
         var safe = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)
