@@ -39,8 +39,7 @@ internal static class StatusText
                 ? "This node stores no models yet." : "This node stores no catalogued models.")
                 + (reply.Donations.Count == 0 ? "" : " It fetches copies automatically when the network needs them.");
         var kept =
-            $"You are preserving {Plural.Format(reply.ModelsHeld, "model")}, " +
-            $"{ByteSize.FormatCompact(reply.BytesHeld)}.";
+            $"You keep {Plural.Format(reply.ModelsHeld, "model")} alive, {ByteSize.FormatCompact(reply.BytesHeld)}.";
         return $"{kept} {LastCopyText.Format(reply)}".TrimEnd();
     }
 
