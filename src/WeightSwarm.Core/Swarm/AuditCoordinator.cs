@@ -4,15 +4,18 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Drives audits, timed challenges and progress challenges, and applies their results.</summary>
+/// <summary>
+/// Runs this node's checks of other nodes (replica audits, timed challenges and proofs of fetch progress) and applies
+/// their results.
+/// </summary>
 internal sealed class AuditCoordinator(SwarmComponents parts)
 {
     /// <summary>Time (monotonic) of the next audit or timed challenge.</summary>
     public long NextDueMs => Math.Min(parts.Audits.NextDueMs, parts.Timed.NextDueMs);
 
     /// <summary>
-    /// Issues due challenges and publishes the audit report. <paramref name="planned"/> indicates a new plan, and
-    /// therefore a new view.
+    /// Issues the challenges that are due and publishes the audit report. <paramref name="planned"/> is true if the
+    /// planner has just run, so that the network view is new.
     /// </summary>
     public void Update(bool planned, Instant now)
     {
@@ -44,7 +47,7 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
             parts.Audits.ConfirmMismatch(ended.Copy, now);
     }
 
-    /// <summary>Restores the verdicts of an earlier run.</summary>
+    /// <summary>Restores the audit results saved before the last restart.</summary>
     public void Restore(CoreInput.AuditsRestored saved)
     {
         parts.Audits.Restore(saved.Saved);

@@ -14,8 +14,8 @@ internal sealed class ClockRecovery(SwarmComponents parts, ISequence sequence)
     private bool _awaitsConfirmation;
 
     /// <summary>
-    /// Returns how far the clock is behind the stored records. Returns 0 if it is not behind, once peers confirm it,
-    /// and after a day.
+    /// Returns how far the wall clock is behind the timestamps of stored records. Returns 0 if it is not behind, if
+    /// peers confirm that the clock is right, or once a day has passed.
     /// </summary>
     public long GetBehindMs(Instant now) =>
         _newestStoredMs - now.UnixMs > parts.Records.ClockSkewMs && now.MonotonicMs - _startedMs < ReportBehindForMs
@@ -30,7 +30,7 @@ internal sealed class ClockRecovery(SwarmComponents parts, ISequence sequence)
             _newestStoredMs = Math.Max(_newestStoredMs, record.IssuedMs);
     }
 
-    /// <summary>Checks the clock before an input is handled.</summary>
+    /// <summary>Checks the wall clock for errors before the core handles an input.</summary>
     /// <returns>Whether this node has records to publish again.</returns>
     public bool Update(Instant now)
     {
@@ -46,7 +46,9 @@ internal sealed class ClockRecovery(SwarmComponents parts, ISequence sequence)
         return true;
     }
 
-    /// <summary>Acts on new information about the peers' clocks.</summary>
+    /// <summary>
+    /// Repairs this node's records, if necessary, after learning how its clock compares with its peers' clocks.
+    /// </summary>
     /// <returns>Whether this node has records to publish again.</returns>
     public bool Recover(Instant now)
     {
@@ -66,8 +68,8 @@ internal sealed class ClockRecovery(SwarmComponents parts, ISequence sequence)
     }
 
     /// <summary>
-    /// Rewinds sequence numbers that are in the future. If the clock is actually behind, peers ignore the lower
-    /// numbers, and the sequence follows the clock again once it is corrected.
+    /// Rewinds this node's clock-based record sequence numbers if they are in the future. If the clock is actually
+    /// behind, peers ignore the lower numbers until the clock is corrected.
     /// </summary>
     private bool TryRewind(Instant now)
     {

@@ -10,7 +10,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>The state of this node that affects releases.</summary>
+/// <summary>The conditions on this node that determine whether it may release (delete) replicas.</summary>
 /// <param name="BlockedReason">The reason why it may not release anything, or null if it may.</param>
 /// <param name="ClockSuspect">Whether the wall clock is unreliable, in which case no deadline counts as passed.</param>
 /// <param name="MonitorsUnreachable">Whether fewer than half of its monitors are reachable.</param>
@@ -18,7 +18,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal readonly record struct ReleaseConditions(
     string? BlockedReason, bool ClockSuspect, bool MonitorsUnreachable, int Neighbours);
 
-/// <summary>The status of one release, for display.</summary>
+/// <summary>The status of one release (deletion) of a local replica, for display.</summary>
 /// <param name="Model">The model id.</param>
 /// <param name="Slice">The slice index.</param>
 /// <param name="Reason">The reason for the release.</param>
@@ -32,17 +32,17 @@ public sealed record SliceReleaseStatus(
     string StatusText);
 
 /// <summary>
-/// Manages this node's releases: starts them for owner demands and surplus replicas, advances each with
-/// <see cref="ReleaseRule"/>, and performs the resulting actions.
+/// Manages the release (deletion) of this node's replicas: starts a release when the owner wants space back or a
+/// replica is surplus, advances it with <see cref="ReleaseRule"/>, and performs the resulting actions.
 /// </summary>
 internal sealed class ReleaseState(
     NodeId self, Outbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random,
     Publisher publisher)
 {
-    /// <summary>Maximum number of open intents, which limits the damage that one mistake can do.</summary>
+    /// <summary>Maximum number of replica deletions announced at a time, to limit the damage of a mistake.</summary>
     public const int MaxPending = 32;
 
-    /// <summary>Maximum number of open intents that are trims.</summary>
+    /// <summary>Maximum number of announced deletions that remove surplus replicas.</summary>
     public const int MaxTrims = 8;
 
     private readonly SortedDictionary<(Hash256 Model, int Slice), Release> _releases = [];
@@ -59,10 +59,12 @@ internal sealed class ReleaseState(
 
     public void SetDemands(ImmutableArray<ReleaseDemand> demands) => _demands = demands;
 
-    /// <summary>Marks an intent left over from an earlier run for withdrawal.</summary>
+    /// <summary>
+    /// Schedules the withdrawal of a release intent (deletion notice) published before the last restart.
+    /// </summary>
     public void WithdrawStaleIntent(Hash256 model, int slice) => _staleIntents.Add((model, slice));
 
-    /// <summary>Returns the issue time of this node's pending intent for a slice in Unix milliseconds, or 0.</summary>
+    /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>
     public long GetTicketMs(Hash256 model, int slice) =>
         _releases.TryGetValue((model, slice), out var release) && release.IsPending ? release.Ticket.IssuedMs : 0;
 
@@ -80,7 +82,7 @@ internal sealed class ReleaseState(
         })];
     }
 
-    /// <summary>Re-evaluates which slices to release. Runs about as often as the planner.</summary>
+    /// <summary>Re-evaluates which slices to release (delete). Runs about as often as the planner.</summary>
     public void Plan(SwarmView view, ReleaseConditions conditions, Instant now)
     {
         _selector.Choose(view, _demands, conditions, now);
@@ -104,8 +106,8 @@ internal sealed class ReleaseState(
     }
 
     /// <summary>
-    /// Advances releases, safest first because the number of open intents is limited. Between planner passes only
-    /// announced releases advance, so that thousands of waiting ones are not examined every second.
+    /// Advances replica deletions, safest first because only a limited number may be announced at a time. Between
+    /// planner passes only announced ones advance, so that thousands of waiting ones are not examined every second.
     /// </summary>
     public void Update(SwarmView view, ReleaseConditions conditions, bool planned, Instant now)
     {
@@ -122,7 +124,8 @@ internal sealed class ReleaseState(
     }
 
     /// <summary>
-    /// Handles the end of a challenge and advances the release immediately, while the proofs are fresh.
+    /// Records the result of a proof-of-possession challenge and immediately advances the replica deletion that
+    /// requested it, while the proofs are fresh.
     /// </summary>
     public void OnProofReceived(
         CoreInput.ProofEnded proof, SwarmView? view, ReleaseConditions conditions, Instant now)
@@ -142,8 +145,8 @@ internal sealed class ReleaseState(
     private ReleaseRule CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
 
     /// <summary>
-    /// Adds the facts that are not in the view. No node can prove a slice of an unknown entry, so such a slice is
-    /// released only at a deadline.
+    /// Adds this node's own conditions to the release facts read from the view. No node can prove that it holds a slice
+    /// of an unknown model, so such a slice is deleted only when a deadline passes.
     /// </summary>
     private ReleaseFacts CompleteFacts(Release release, ReleaseFacts? facts, ReleaseConditions conditions, Instant now)
     {
@@ -201,8 +204,8 @@ internal sealed class ReleaseState(
     }
 
     /// <summary>
-    /// Publishes the holding, then moves the data to the trash. The intent is left to expire, since it only makes other
-    /// nodes more cautious.
+    /// Announces that this node no longer holds the slice, then moves its data to the trash. The release intent record
+    /// is left to expire, since it only makes other nodes more cautious.
     /// </summary>
     private void CompleteRelease(Release release, int copiesLeft, bool unproven, Timings timings, Instant now)
     {

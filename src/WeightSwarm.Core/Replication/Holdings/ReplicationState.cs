@@ -13,9 +13,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Tracks the slices that this node holds and fetches, and publishes its holdings and claims. A plan becomes claims and
-/// fetches, and finished fetches become holdings. Never blocks: the driver performs the outputs and reports the
-/// results.
+/// Tracks the slices that this node stores and downloads, and announces them in holding and fetch claim records. Starts
+/// the downloads that the planner chooses. Never blocks: the host performs the I/O and reports the results.
 /// </summary>
 internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher publisher)
 {
@@ -39,13 +38,13 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         public bool InPlace { get; set; }
 
         /// <summary>
-        /// Whether an earlier run held part of the model and this run has not yet reported what remains.
+        /// Whether the node held part of the model before its restart and has not yet reported what remains.
         /// </summary>
         public bool IsAwaitingRecovery { get; set; }
         public bool Dirty { get; set; }
         public long PublishedMs { get; set; } = long.MinValue;
 
-        /// <summary>Id of the last published holding.</summary>
+        /// <summary>Id of the holding record last published for this model.</summary>
         public Hash256 PublishedId { get; set; }
     }
 
@@ -67,7 +66,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
 
     public DeclineRuleSet Declines { get; set; } = DeclineRuleSet.None;
 
-    /// <summary>Models that can currently be fetched from their origin.</summary>
+    /// <summary>Models that can currently be downloaded from their origin URL.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
 
     public ImmutableSortedDictionary<Hash256, SliceSet> HeldSlices =>
@@ -76,7 +75,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetching.Keys
         .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
 
-    /// <summary>Models that are held, in the trash, being fetched, or possibly held by an earlier run.</summary>
+    /// <summary>Models that are stored, in the trash, being fetched, or possibly left from before a restart.</summary>
     public IEnumerable<Hash256> RelevantModels => _held
         .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsAwaitingRecovery).Select(h => h.Key)
         .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model));
@@ -95,7 +94,9 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         held.Dirty = true;
     }
 
-    /// <summary>Returns the slices of a model that are stored in a donation. Only these can be released.</summary>
+    /// <summary>
+    /// Returns the slices of a model that are stored in donated space. Only these can be released (deleted).
+    /// </summary>
     public SliceSet GetReleasable(Hash256 model) =>
         _held.TryGetValue(model, out var held) && !held.InPlace
             ? SliceSet.Create(held.Slices.Slices.Except(held.Away.Slices))
@@ -130,7 +131,8 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// Publishes the holding without a slice, before its data moves to the trash. Only releases call this.
+    /// Publishes the model's holding record without the slice, before its data moves to the trash. Called only when a
+    /// replica is deliberately deleted.
     /// </summary>
     public void ReleaseSlice(Hash256 model, int slice, Timings timings, Instant now)
     {
@@ -156,7 +158,9 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         PublishHolding(model, held, timings, now);
     }
 
-    /// <summary>Starts an unplanned fetch for a local reader, unless the model is declined.</summary>
+    /// <summary>
+    /// Starts fetching a slice that a local program wants to read, unless this node declines the model.
+    /// </summary>
     public void OnFetchRequested(Entry entry, int slice)
     {
         if (Declines.FindMatchingRule(entry) is null) outbox.Add(new CoreOutput.StartFetch(entry.ModelId, slice));
@@ -165,7 +169,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     public void OnSliceVerified(Hash256 model, int slice) =>
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
 
-    /// <summary>Immediately publishes the holding without a lost slice.</summary>
+    /// <summary>Removes a lost slice from the model's holding record and publishes the record immediately.</summary>
     public void OnSliceLost(Hash256 model, int slice, Timings timings, Instant now)
     {
         // Even an empty holding would reveal the id of a model that this node never offered.
@@ -176,7 +180,9 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         PublishHolding(model, held, timings, now);
     }
 
-    /// <summary>Retracts the holding of a model with one record; does nothing if it was never reported.</summary>
+    /// <summary>
+    /// Announces that this node no longer holds a model; does nothing if it never announced holding it.
+    /// </summary>
     public void DropModel(Hash256 model, Timings timings, Instant now)
     {
         if (!_held.TryGetValue(model, out var held)
@@ -198,7 +204,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
     }
 
-    /// <summary>Marks a claim left over from an earlier run for withdrawal.</summary>
+    /// <summary>Schedules the withdrawal of a fetch claim published before the last restart.</summary>
     public void WithdrawStaleClaim(Hash256 model, int slice) => _staleClaims.Add((model, slice));
 
     /// <summary>Whether a planner pass is due.</summary>
@@ -208,8 +214,8 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     public long PlanDueMs => _nextPassMs;
 
     /// <summary>
-    /// Returns the time (monotonic) at which the next record is due. During startup recovery, ignores records that wait
-    /// for the recovery to finish.
+    /// Returns the monotonic time at which the next record must be published. During startup recovery, ignores records
+    /// that wait for the recovery to finish.
     /// </summary>
     public long GetNextDueMs(Timings timings, bool isRecovering, Instant now)
     {
@@ -241,8 +247,8 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// Publishes changed holdings and the claims of fetches that have progressed. Holdings from earlier runs are not
-    /// retracted during startup recovery.
+    /// Publishes changed holding records and the claims of fetches that have progressed. Holdings published before the
+    /// last restart are not retracted until startup recovery has finished.
     /// </summary>
     public void Update(Timings timings, bool isRecovering, Instant now)
     {
@@ -260,8 +266,8 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// Registers a holding from an earlier run, so that a new one is published even if nothing is held. Slices that are
-    /// still unavailable keep their original <paramref name="awaySinceMs"/>.
+    /// Registers a holding record from before the last restart, so that it is replaced even if nothing is held now.
+    /// Slices that are still unavailable keep their original <paramref name="awaySinceMs"/>.
     /// </summary>
     public void RestoreHolding(Hash256 model, long awaySinceMs)
     {
@@ -281,13 +287,13 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         _idleUntilMs = long.MinValue;
     }
 
-    /// <summary>Time (monotonic) at which the oldest holding of this run was published.</summary>
+    /// <summary>Monotonic publication time of the oldest holding record published since startup.</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>
-    /// Returns up to <paramref name="max"/> current holdings published by this run and, during startup recovery, by
-    /// earlier runs. The rest are marked for republishing, since a record from a clone cannot be trusted.
+    /// Returns up to <paramref name="max"/> current holding records published since startup or, during startup
+    /// recovery, before it. The rest are marked for republishing, since they may come from another node using this key.
     /// </summary>
     public IReadOnlyList<Record> GetCurrentHoldings(int max, bool isRecovering)
     {
@@ -307,7 +313,10 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     private static bool IsDue(Held held, Timings timings, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
-    /// <summary>Publishes every 10 %, and any progress before the shortest claim lifetime would expire.</summary>
+    /// <summary>
+    /// Whether to publish a fetch's progress: after every 10 %, or after any progress once half of the shortest claim
+    /// lifetime has passed.
+    /// </summary>
     private static bool IsWorthPublishing(Fetch fetch, Timings timings, Instant now)
     {
         var (grown, age) = (fetch.Percent - fetch.PublishedPercent, now.MonotonicMs - fetch.PublishedMs);
@@ -315,8 +324,8 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// Returns the size of the fetches for which the driver has not reserved space yet. Without it, successive passes
-    /// would allocate the same space again, and other nodes would wait for claims that cannot complete.
+    /// Returns the size of the fetches for which no disk space is reserved yet. Without it, successive planner passes
+    /// would allocate the same space again, and other nodes would wait for fetches that cannot complete.
     /// </summary>
     private long GetUnreservedBytes() => _space.Reserved is not { } reserved ? 0 : _fetching
         .Where(f => !reserved.GetValueOrDefault(f.Key.Model, SliceSet.Empty).Contains(f.Key.Slice))

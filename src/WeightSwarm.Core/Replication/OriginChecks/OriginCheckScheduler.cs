@@ -5,7 +5,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
-/// <summary>A watcher's task for one model.</summary>
+/// <summary>A task to check that a model's origin URL is still available, or to republish the last result.</summary>
 /// <param name="Model">The model.</param>
 /// <param name="Place">The model's origin.</param>
 /// <param name="Own">This node's last reported finding, or null.</param>
@@ -14,9 +14,9 @@ namespace WeightSwarm.Core.Replication.OriginChecks;
 public sealed record OriginTask(ModelView Model, OriginLocation Place, OriginFinding? Own, bool IsCheck);
 
 /// <summary>
-/// Schedules this node's origin checks. A holder is a watcher unless three higher-ranked holders report, so the next
-/// one takes over from a holder that is offline, may not check, or runs a version without checks. The time of the last
-/// check is stored in the report and therefore survives a restart.
+/// Schedules this node's checks that the origin URLs of its models are still available. A holder checks a model unless
+/// three higher-ranked holders already report on it, so it takes over from one that is offline or cannot check. The
+/// time of the last check is stored in the published report and therefore survives a restart.
 /// </summary>
 public sealed class OriginCheckScheduler
 {
@@ -48,8 +48,8 @@ public sealed class OriginCheckScheduler
     }
 
     /// <summary>
-    /// Handles the end of a check and returns the finding to report, or null. <paramref name="state"/> is
-    /// <see cref="OriginState.Unknown"/> if this node could not perform the check.
+    /// Handles the result of checking a model's origin URL and returns the finding to publish, or null.
+    /// <paramref name="state"/> is <see cref="OriginState.Unknown"/> if this node could not perform the check.
     /// </summary>
     public OriginFinding? OnChecked(OriginTask task, OriginState state, string detail, Timings timings, Instant now)
     {

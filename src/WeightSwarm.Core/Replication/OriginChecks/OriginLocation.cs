@@ -10,12 +10,12 @@ namespace WeightSwarm.Core.Replication.OriginChecks;
 /// <param name="Revision">A commit, a branch or a tag.</param>
 public sealed record HubLocation(Uri Root, string Model, string Revision);
 
-/// <summary>The location at which watchers check a model's origin.</summary>
+/// <summary>The address at which nodes check whether a model can still be downloaded from its origin.</summary>
 /// <param name="Files">The base address of the model's files.</param>
 /// <param name="Hub">The repository, if the address has the Hugging Face form; otherwise null.</param>
 public sealed record OriginLocation(Origin Files, HubLocation? Hub)
 {
-    /// <summary>Returns the location for an entry, or null if its origin is unknown.</summary>
+    /// <summary>Returns the download origin of a catalogue entry, or null if it is unknown.</summary>
     public static OriginLocation? FromEntry(Entry entry, Policy policy)
     {
         var address = entry.Origin.Length > 0 ? entry.Origin : InferAddress(entry, policy);
@@ -29,8 +29,8 @@ public sealed record OriginLocation(Origin Files, HubLocation? Hub)
     }
 
     /// <summary>
-    /// Assumes Hugging Face for a commit without a source, which came from its cache or a clone. Skips private
-    /// networks, whose model names must not leak, and drills, whose names are fictitious.
+    /// Infers a Hugging Face URL for an entry that has a commit but no source, as when added from a local cache or
+    /// clone. Skips private networks, whose model names must not leak, and test networks, whose names are fictitious.
     /// </summary>
     private static string? InferAddress(Entry entry, Policy policy) =>
         !policy.IsPrivate && policy.Timings == Timings.Real && entry.Source.Length == 0

@@ -27,7 +27,7 @@ internal sealed record BreakerState(bool Open, string Reason);
 /// </summary>
 internal sealed class OutageBreaker(Timings timings)
 {
-    /// <summary>Minimum number of missing nodes that can open the breaker.</summary>
+    /// <summary>Minimum number of missing nodes for the circuit breaker to treat an outage as a mass outage.</summary>
     public const int MinMissingNodes = 3;
 
     private const int SeenPercent = 85;
@@ -40,13 +40,16 @@ internal sealed class OutageBreaker(Timings timings)
     public long AverageSeen => (long)(_average >> FractionBits);
 
     /// <summary>
-    /// Counts the nodes seen within the recent window, so that nightly shutdowns do not count as losses. New nodes on
-    /// probation are excluded, or an attacker could open every breaker by creating and removing many.
+    /// Counts the recently seen nodes, including offline ones so that nightly shutdowns do not count as losses. New
+    /// nodes are excluded; otherwise an attacker could halt repairs everywhere by creating and removing many.
     /// </summary>
     public static int CountRecentlySeen(SwarmView view, Instant now) => view.Nodes.Values.Count(n =>
         n.Id == view.Self || !n.IsOnProbation(now) && n.GetAbsentMs(now) <= view.Policy.Timings.RecentMs);
 
-    /// <summary>Takes a reading and returns the breaker's state. Call it about once per planner pass.</summary>
+    /// <summary>
+    /// Updates the circuit breaker with the current node counts and returns its state. Call it about once per planner
+    /// pass.
+    /// </summary>
     /// <param name="seen">Recently seen nodes, including this one, from <see cref="CountRecentlySeen"/>.</param>
     /// <param name="reached">Number of monitored nodes that are currently reachable.</param>
     /// <param name="monitored">Number of nodes that this node monitors. Monitoring is mutual.</param>

@@ -9,9 +9,9 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// <param name="Steps">One step for every slice that has a deficit or involves this node.</param>
 public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<PlanStep> Steps)
 {
-    /// <summary>Other nodes' claims that must prove their progress.</summary>
+    /// <summary>Other nodes' fetch claims for which this node must request proof of progress.</summary>
     public ImmutableArray<ClaimCheck> ClaimChecks { get; init; } = [];
 
-    /// <summary>A plan without decisions.</summary>
+    /// <summary>A plan with no steps.</summary>
     public static Plan Empty { get; } = new(0, 0, []);
 }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
 /// The first half of a planner pass: examines every slice once and classifies it as being fetched, held or missing.
-/// <see cref="FetchSelector"/>, the second half, decides about the missing ones.
+/// <see cref="FetchSelector"/>, the second half, decides which missing slices to fetch.
 /// </summary>
 internal sealed class PlanPass
 {
@@ -38,7 +38,8 @@ internal sealed class PlanPass
     }
 
     /// <summary>
-    /// Runs the pass, and replaces <paramref name="memory"/> with the deficits that are still awaited.
+    /// Runs the planner pass, and replaces <paramref name="memory"/> with the under-replicated slices that this node is
+    /// still waiting to fetch.
     /// </summary>
     public Plan Run(ref SortedDictionary<(Hash256 Model, int Slice), FirstSeen> memory)
     {
@@ -70,7 +71,9 @@ internal sealed class PlanPass
         }
     }
 
-    /// <summary>A node that distrusts its own view does not challenge claims.</summary>
+    /// <summary>
+    /// Whether this node trusts its view of the network enough to ask others to prove their fetch progress.
+    /// </summary>
     private bool CanChallengeClaims =>
         !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalHealth.DegradedScore;
 
@@ -141,9 +144,7 @@ internal sealed class PlanPass
         PlanAction.Keep, model.ModelId, slice, Urgency.None, model.GetSliceBytes(slice), 0, 0,
         $"held; {Plural.Format(count.Counts.Durable, "copy", "copies")} of {count.Counts.Target}");
 
-    /// <summary>
-    /// Cancels fetches of models that were removed from the catalogue, once the startup quiet period is over.
-    /// </summary>
+    /// <summary>Cancels fetches of models that were removed from the catalogue, except just after startup.</summary>
     private void CancelUnknown()
     {
         if (_own.InStartupQuiet) return;

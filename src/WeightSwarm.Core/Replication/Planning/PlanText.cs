@@ -5,7 +5,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning;
 
-/// <summary>Consecutive slices of one model with the same action, urgency and reason.</summary>
+/// <summary>Consecutive slices of one model for which the planner chose the same action, urgency and reason.</summary>
 /// <param name="Action">The planned action.</param>
 /// <param name="Model">The model id.</param>
 /// <param name="First">The first slice.</param>

@@ -6,9 +6,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// Computes how long a plan stays valid. The same view, situation and saved state give the same plan, except for what
-/// time alone changes: the presence of absent nodes, the end of probations, claim lifetimes, the age of unavailable
-/// volumes, and the plan's own waits.
+/// Computes how long a replication plan stays valid. With unchanged inputs, only time can change a plan: nodes and
+/// volumes stay offline for longer, probation periods end, fetch claims expire, and the plan's own delays elapse.
 /// </summary>
 internal static class PlanValidity
 {
@@ -35,9 +34,9 @@ internal static class PlanValidity
     }
 
     /// <summary>
-    /// Returns the monotonic time of the next pass. That is normally a minute later, but sooner if an urgent wait ends
-    /// (the first candidate for a last replica waits only two seconds) or a replica stops being recent. Passes are at
-    /// least half a U0 step apart, so that many short waits do not cause as many passes.
+    /// Returns the monotonic time of the next planner pass: normally a minute later, but sooner if an urgent delay ends
+    /// (two seconds for the first node in line to copy a last replica) or a replica no longer counts as recently seen.
+    /// The minimum interval, half the delay between ranks at top urgency, keeps short delays from causing many passes.
     /// </summary>
     public static long GetNextPassMs(SwarmView view, Plan plan, Instant now)
     {
@@ -53,7 +52,8 @@ internal static class PlanValidity
     }
 
     /// <summary>
-    /// Whether a model has unavailable slices or open claims. A claim on a slice now held is finished.
+    /// Whether time alone can change a model's plan, because it has unavailable slices or unfinished fetch claims. A
+    /// claim is finished once its node holds the slice.
     /// </summary>
     private static bool IsTimeDependent(ModelView model)
     {

@@ -19,10 +19,14 @@ internal sealed class Planner
 {
     private SortedDictionary<(Hash256 Model, int Slice), FirstSeen> _firstSeen = [];
 
-    /// <summary>Number of deficits that this node was waiting on in the last pass.</summary>
+    /// <summary>
+    /// Number of under-replicated slices that this node was waiting its turn to fetch in the last pass.
+    /// </summary>
     public int Waiting => _firstSeen.Count;
 
-    /// <summary>Runs one pass. <paramref name="now"/> must be on the same clock as the view's absence times.</summary>
+    /// <summary>
+    /// Runs one planner pass. <paramref name="now"/> must use the same clock as the view's offline times.
+    /// </summary>
     public Plan Plan(SwarmView view, LocalSituation own, Instant now) =>
         new PlanPass(view, own, now).Run(ref _firstSeen);
 }

@@ -4,11 +4,11 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// Detects correlated failures: groups of nodes that went offline together, presumably from one cause. <para> A home
 /// machine that is switched off at night comes back, so waiting for it saves traffic. When a provider, a power grid or
 /// a software release takes down many nodes at once, it is unknown which will return, and a slice with one reachable
-/// replica cannot wait a day for the others to stop being recent. Absences that started within one online window are
-/// correlated if there are at least <see cref="MinNodes"/> of them, and at least one in <see cref="MinShareDivisor"/>
-/// of the nodes present at the time. Evening shutdowns stay below that: if six in ten of 2,000 nodes go offline within
-/// four hours, about one in thirty does so per quarter of an hour. </para> <para>Correlated failures are the main cause
-/// of loss: Haeberlen, Mislove, Druschel, "Glacier", NSDI 2005.</para>
+/// replica cannot wait a day for repair. Outages that started within one online window are correlated if they affect at
+/// least <see cref="MinNodes"/> nodes, and at least one in <see cref="MinShareDivisor"/> of the nodes present at the
+/// time. Evening shutdowns stay below that: if six in ten of 2,000 nodes go offline within four hours, about one in
+/// thirty does so per quarter of an hour. </para> <para>Correlated failures are the main cause of loss: Haeberlen,
+/// Mislove, Druschel, "Glacier", NSDI 2005.</para>
 /// </summary>
 internal static class CorrelatedFailures
 {
@@ -20,7 +20,7 @@ internal static class CorrelatedFailures
     /// <summary>A correlated failure affects at least one in this many of the nodes that were present.</summary>
     public const int MinShareDivisor = 8;
 
-    /// <summary>Marks the absences that belong to a correlated failure.</summary>
+    /// <summary>Flags the offline nodes whose outage is part of a correlated failure.</summary>
     /// <param name="sinceMs">Monotonic start times of all recent absences, ascending.</param>
     /// <param name="present">Number of nodes that are present now.</param>
     /// <param name="windowMs">Maximum spread of the start times within one correlated failure.</param>

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Determines which nodes of a view decline which models. A model is matched against all nodes' rules once per pass, on
-/// first use. Nodes without rules cost nothing. Not thread-safe.
+/// Determines which nodes decline to store which models. A model is matched against all nodes' decline rules once per
+/// planner pass, on first use. Nodes without rules cost nothing. Not thread-safe.
 /// </summary>
 internal sealed class DeclineIndex
 {

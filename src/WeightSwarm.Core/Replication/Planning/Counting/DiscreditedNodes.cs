@@ -5,18 +5,19 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Finds the nodes with at least two slices marked as failed by this node's audits. Their other slices may be bad too,
-/// so their replicas and claims count like those of nodes on probation (<see cref="ModelTally"/>). This lasts until
-/// fewer than two failures remain, because they were cleared or have long not been advertised. <para> Counting each
-/// replica as half would be fairer, but need and failure domains work with whole replicas, and the probation limit has
-/// a similar effect. A slice's only replica on such a node still counts, so one bad disk does not trigger mass repairs.
-/// For N from 3 to 5, only one of two counts if other nodes could take over. </para>
+/// Finds the nodes that failed this node's audits for at least two slices. Their other slices may be bad too, so only a
+/// limited number of their replicas and fetch claims count, as for nodes on probation (<see cref="ModelTally"/>). This
+/// lasts until fewer than two failures remain, because they were cleared or the slices are long gone from the node's
+/// holdings. <para> Counting each replica as half would be fairer, but the planner works with whole replicas, and the
+/// limit has a similar effect. A slice's only replica on such a node still counts, so one bad disk does not trigger
+/// mass repairs. With a target of 3 to 5 replicas, only one of two such replicas counts if other nodes could take over.
+/// </para>
 /// </summary>
 internal static class DiscreditedNodes
 {
     private const int FailedSlices = 2;
 
-    /// <summary>Returns the discredited nodes. The failures are ordered by holder.</summary>
+    /// <summary>Returns the nodes that failed audits for at least two slices. The input is ordered by holder.</summary>
     public static ImmutableSortedSet<NodeId> Find(ImmutableSortedDictionary<CopyKey, long> failed)
     {
         if (failed.Count < FailedSlices) return [];

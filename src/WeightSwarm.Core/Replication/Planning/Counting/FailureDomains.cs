@@ -7,8 +7,8 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 public static class FailureDomains
 {
     /// <summary>
-    /// Returns labels such as "operator acme", "site attic" and "subnet 203.0.113.0/24". They do not apply under the
-    /// "node" rule.
+    /// Returns a node's failure domain labels, such as "operator acme", "site attic" and "subnet 203.0.113.0/24". They
+    /// are ignored in a network that treats every node as its own failure domain.
     /// </summary>
     public static ImmutableArray<string> FromNode(NodeView node)
     {

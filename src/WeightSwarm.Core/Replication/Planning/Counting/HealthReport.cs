@@ -11,11 +11,11 @@ public enum Risk
 {
     /// <summary>Every slice has its target number of replicas.</summary>
     Safe,
-    /// <summary>Below target.</summary>
+    /// <summary>At least one slice has fewer replicas than its target.</summary>
     Thin,
-    /// <summary>At or below half of the target.</summary>
+    /// <summary>At least one slice has half of its target number of replicas, or fewer.</summary>
     Endangered,
-    /// <summary>Only one replica.</summary>
+    /// <summary>At least one slice has only one replica.</summary>
     Critical,
     /// <summary>At least one slice has no replica.</summary>
     Lost,
@@ -50,7 +50,7 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     /// <summary>Counts the models at a risk level.</summary>
     public int Count(Risk risk) => Models.Count(model => model.Risk == risk);
 
-    /// <summary>Counts every slice of every model, without formatting explanations.</summary>
+    /// <summary>Builds the report by counting the replicas of every slice, without formatting explanations.</summary>
     public static HealthReport FromView(SwarmView view, Instant now)
     {
         var counter = new SliceCounter(view, now);

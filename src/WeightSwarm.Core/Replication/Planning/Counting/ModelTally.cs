@@ -8,13 +8,13 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 internal enum CopyCountStatus
     : byte { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
-/// <summary>Whether a claim was counted, and if not, why.</summary>
+/// <summary>Whether a fetch claim was counted as a replica in progress, and if not, why.</summary>
 internal enum ClaimCountStatus : byte
 {
     Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
 }
 
-/// <summary>The numeric result of counting one slice.</summary>
+/// <summary>The result of counting the replicas of one slice, as numbers without explanations.</summary>
 /// <param name="Counts">The counts that the need depends on.</param>
 /// <param name="Need">Number of additional replicas needed.</param>
 /// <param name="NeedBeforeClaims">The need if claims are ignored.</param>
@@ -32,9 +32,9 @@ internal readonly record struct SliceTally(
 }
 
 /// <summary>
-/// Counts the slices of one model without allocating per slice. Holders are resolved and sorted by preference once, and
-/// each slice then takes one pass over its holders and claims. The pass leaves marks in the <see cref="NodeIndex"/> for
-/// candidate selection, and a status per holder for explanations.
+/// Counts the replicas of each slice of one model, without allocating per slice. Holders are resolved and sorted by
+/// preference once, and each slice then takes one pass over its holders and fetch claims. The pass leaves marks in the
+/// <see cref="NodeIndex"/> for choosing new holders, and a status per holder for explanations.
 /// </summary>
 internal sealed class ModelTally
 {
@@ -71,25 +71,28 @@ internal sealed class ModelTally
 
     public ModelView Model { get; }
 
-    /// <summary>Number of further replicas on probation that would count for the last counted slice.</summary>
+    /// <summary>How many more replicas on new or distrusted nodes would count for the last counted slice.</summary>
     public int ProbationLeft => _probation.Remaining;
 
-    /// <summary>Maximum number of replicas and claims on probation that count for the last counted slice.</summary>
+    /// <summary>Limit on replicas and fetch claims of new or distrusted nodes for the last counted slice.</summary>
     public int ProbationMax => _probation.GetMax();
 
-    /// <summary>The status of each holder in the last count, in the order of <see cref="ModelView.Holders"/>.</summary>
+    /// <summary>
+    /// Whether each holder's replica of the last counted slice counts, in the order of <see cref="ModelView.Holders"/>.
+    /// </summary>
     public ReadOnlySpan<CopyCountStatus> Statuses => _statuses;
 
     /// <summary>Each holder's position in the node index, or -1.</summary>
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
     /// <summary>
-    /// The valid claims of the last count, best first, each with its claimant's position in the node index.
+    /// The valid fetch claims on the last counted slice, best first, each with the index of the claiming node.
     /// </summary>
     public IReadOnlyList<(SliceClaim Claim, int Node)> ValidClaims => _valid;
 
     /// <summary>
-    /// Counts one slice. The planner excludes this node's own claim to see whether it is still needed.
+    /// Counts the replicas of one slice. The planner excludes this node's own fetch claim to see whether that fetch is
+    /// still needed.
     /// </summary>
     public SliceTally Count(int slice, bool withOwnClaim)
     {
@@ -105,7 +108,7 @@ internal sealed class ModelTally
             NeedRule.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
     }
 
-    /// <summary>Returns the index of the first claim on the given slice or a later one.</summary>
+    /// <summary>Returns the index of the first fetch claim on the given slice or a later one.</summary>
     public int FindFirstClaim(int slice)
     {
         var low = 0;
@@ -119,7 +122,7 @@ internal sealed class ModelTally
         return low;
     }
 
-    /// <summary>Determines whether a claim is valid, ignoring failure domains.</summary>
+    /// <summary>Determines whether a fetch claim is valid, ignoring failure domains.</summary>
     public ClaimCountStatus EvaluateClaim(SliceClaim claim, int node, Urgency urgency) =>
         node < 0 ? ClaimCountStatus.NoRecord
         : _nodes.IsHolding(node) ? ClaimCountStatus.Holds
@@ -186,7 +189,7 @@ internal sealed class ModelTally
         _nodeIndexes[holder] < 0 ? Presence.Lost : _nodes.Presences[_nodeIndexes[holder]];
 
     /// <summary>
-    /// Returns the presence of a replica: that of its node, or of its volume if that has been away longer.
+    /// Classifies a replica by how long its node or its volume has been unavailable, whichever is longer.
     /// </summary>
     public Presence GetPresence(int holder, int slice)
     {
@@ -208,7 +211,9 @@ internal sealed class ModelTally
         return awayMs < -_nodes.Timings.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
     }
 
-    /// <summary>Whether the owner wants the space back. Such a replica counts, but needs a replacement.</summary>
+    /// <summary>
+    /// Whether the holder's owner wants the slice's space back. The replica counts, but needs a replacement.
+    /// </summary>
     private bool IsLeaving(int holder, int slice) =>
         _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);
@@ -285,7 +290,7 @@ internal sealed class ModelTally
     }
 
     /// <summary>
-    /// Only the best claim per failure domain counts, because the other replicas would not count either.
+    /// Only the best fetch claim in each failure domain counts, because a second replica there would not.
     /// </summary>
     private bool DoesNotFit((SliceClaim Claim, int Node) claim)
     {

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>The replica counts of one slice that its need depends on.</summary>
+/// <summary>The replica counts of one slice that determine how many more replicas it needs.</summary>
 /// <param name="Target">Target number of replicas (N).</param>
 /// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
 /// <param name="Recent">Counted replicas seen within the recent window (R).</param>
@@ -13,10 +13,10 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 internal readonly record struct CopyCounts(
     int Target, int Durable, int Recent, int Online, int Claims, int StayingDurable, int StayingRecent)
 {
-    /// <summary>Number of recent replicas that are offline because of a correlated failure.</summary>
+    /// <summary>Number of recently seen replicas that are offline because of a correlated failure.</summary>
     public int Correlated { get; init; }
 
-    /// <summary>Number of recent replicas not affected by a correlated failure.</summary>
+    /// <summary>Number of recently seen replicas that are not affected by a correlated failure.</summary>
     public int Reliable => Recent - Correlated;
 }
 
@@ -48,12 +48,12 @@ internal static class NeedRule
     private static bool HasTooFewOnline(CopyCounts c) =>
         c.Online < Math.Min(2, c.Target) && c.Reliable <= 2;
 
-    /// <summary>Returns the urgency class of a deficit.</summary>
+    /// <summary>Returns how urgent it is to repair a slice that has too few replicas.</summary>
     public static Urgency GetClass(CopyCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
-    /// Returns U0, U1 or U2 for a number of recent replicas. The class does not depend on claims, so that a claim's
-    /// lifetime can depend on it.
+    /// Returns the repair urgency, U0 (highest) to U2, for a number of recently seen replicas. Ignores fetch claims,
+    /// because their lifetime depends on the result.
     /// </summary>
     public static Urgency GetClass(int target, int recent) =>
         recent <= 1 ? Urgency.U0
@@ -61,8 +61,8 @@ internal static class NeedRule
         : Urgency.U2;
 
     /// <summary>
-    /// Returns the overall urgency: none without need, and U3 instead of U2 if enough replicas exist but some share a
-    /// failure domain.
+    /// Returns a slice's repair urgency: none if no replica is needed, and U3 (lowest) instead of U2 if enough replicas
+    /// exist but some share a failure domain.
     /// </summary>
     /// <param name="counts">The replica counts.</param>
     /// <param name="need">The result of <see cref="ComputeNeed"/>.</param>

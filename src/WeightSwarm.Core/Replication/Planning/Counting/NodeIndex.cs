@@ -8,27 +8,27 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>How long a node has been absent, in the steps used for counting. Lower values are preferred.</summary>
+/// <summary>Classifies a node by how long it has been unreachable. Replicas with lower values are preferred.</summary>
 internal enum Presence : byte
 {
     /// <summary>Currently reachable.</summary>
     Present,
-    /// <summary>Absent, within the online window.</summary>
+    /// <summary>Unreachable for so short a time that the node still counts as online.</summary>
     Online,
-    /// <summary>Absent, within the recent window.</summary>
+    /// <summary>Offline, but the node still counts as recently seen.</summary>
     Recent,
-    /// <summary>Absent, within the grace period.</summary>
+    /// <summary>Offline, but within the grace period during which the node's replicas still count.</summary>
     Grace,
-    /// <summary>Absent for longer than the grace period.</summary>
+    /// <summary>Offline for longer than the grace period, so the node's replicas no longer count.</summary>
     OverGrace,
-    /// <summary>Absent for so long that its replicas are considered lost.</summary>
+    /// <summary>Offline for so long that the node's replicas are considered lost.</summary>
     Lost,
 }
 
 /// <summary>
-/// The nodes of one view, laid out for counting as parallel arrays ordered by node id, with all values that do not
+/// All known nodes, laid out for replica counting as parallel arrays ordered by node id, with all values that do not
 /// depend on the slice precomputed. Also stores per-slice marks (holders and occupied failure domains), which are
-/// cleared by incrementing a generation number. Valid for one pass at one time. Not thread-safe.
+/// cleared by incrementing a generation number. Valid for one planner pass at one time. Not thread-safe.
 /// </summary>
 internal sealed class NodeIndex
 {
@@ -79,7 +79,7 @@ internal sealed class NodeIndex
     public NodeView[] Nodes { get; }
     public long[] AbsentMs { get; }
     public Presence[] Presences { get; }
-    /// <summary>Numbers of each node's failure domains; empty under the "node" rule.</summary>
+    /// <summary>The ids of each node's failure domains; empty if every node is its own failure domain.</summary>
     public int[][] Domains { get; }
     public ulong[] Digests { get; }
     public ulong[] Weights { get; }
@@ -98,16 +98,18 @@ internal sealed class NodeIndex
     /// </summary>
     public bool[] OnProbation { get; }
 
-    /// <summary>Whether each node is part of a correlated failure and is recent but no longer online.</summary>
+    /// <summary>Whether each node went offline in a correlated failure and still counts as recently seen.</summary>
     public bool[] InCorrelatedFailure { get; }
 
-    /// <summary>Whether some nodes follow only certain buckets of the catalogue.</summary>
+    /// <summary>Whether some nodes subscribe to only certain shards (buckets) of the catalogue.</summary>
     public bool IsSharded { get; private set; }
 
-    /// <summary>Returns a model's bucket, or none if the catalogue is not sharded.</summary>
+    /// <summary>Returns the catalogue shard (bucket) of a model, or none if the catalogue is not sharded.</summary>
     public int GetBucket(Entry model) => IsSharded ? Bucket.Compute(model.ModelId, View.BucketBits) : Bucket.None;
 
-    /// <summary>Whether a node follows a bucket. A node takes no models from other buckets.</summary>
+    /// <summary>
+    /// Whether a node subscribes to a catalogue shard (bucket). It stores no models from other shards.
+    /// </summary>
     public bool FollowsBucket(int node, int bucket) =>
         bucket == Bucket.None || Nodes[node].Buckets.IsEmpty || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
 
@@ -131,19 +133,20 @@ internal sealed class NodeIndex
 
     public void MarkHolding(int node) => _holding[node] = _mark;
 
-    /// <summary>Whether the node holds the slice or has a valid claim on it.</summary>
+    /// <summary>Whether the node holds the current slice or has a valid claim to be fetching it.</summary>
     public bool IsHolding(int node) => _holding[node] == _mark;
 
     public void MarkIdle(int node) => _idle[node] = _mark;
 
-    /// <summary>Whether the node claimed the slice and let the claim lapse.</summary>
+    /// <summary>Whether the node announced that it would fetch the current slice, but let that claim lapse.</summary>
     public bool IsIdle(int node) => _idle[node] == _mark;
 
     /// <summary>Marks the node's failure domains as containing a counted replica.</summary>
     public void MarkCounted(int node) => Mark(node, _counted, _countedBy);
 
     /// <summary>
-    /// Closes the node's failure domains to further candidates, and counts it at its reported location.
+    /// Marks the node's failure domains as taken, so that no other node in them is chosen for the slice, and adds the
+    /// node to the replica count of its location.
     /// </summary>
     public void MarkOccupied(int node)
     {
@@ -157,7 +160,8 @@ internal sealed class NodeIndex
     public int FindCountedConflict(int node, out int by) => FindConflict(node, _counted, _countedBy, out by);
 
     /// <summary>
-    /// Returns a failure domain of the node that has a staying replica or valid claim, and its node; or -1.
+    /// Returns a failure domain of the node in which another node is keeping or fetching the slice, and that other
+    /// node; -1 if there is none.
     /// </summary>
     public int FindOccupiedConflict(int node, out int by) => FindConflict(node, _occupied, _occupiedBy, out by);
 
@@ -234,7 +238,7 @@ internal sealed class NodeIndex
             InCorrelatedFailure[recent[i].Node] = correlated[i] && Presences[recent[i].Node] == Presence.Recent;
     }
 
-    /// <summary>Classifies an absence by its length; 0 means present.</summary>
+    /// <summary>Classifies a node by how long it has been unreachable; 0 ms means that it is reachable.</summary>
     public static Presence GetPresence(long absentMs, Timings timings) =>
         absentMs == 0 ? Presence.Present
         : absentMs > timings.LostMs ? Presence.Lost

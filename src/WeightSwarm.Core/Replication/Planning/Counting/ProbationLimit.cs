@@ -20,26 +20,28 @@ internal sealed class ProbationLimit(NodeIndex nodes, ModelView model, int targe
     private int? _max;
 
     /// <summary>
-    /// Returns the maximum number of replicas and claims on probation that count. Call it only after all established
-    /// holders have been counted.
+    /// Returns how many replicas and fetch claims of nodes on probation (new or distrusted) may count. Call it only
+    /// after all established holders have been counted.
     /// </summary>
     public int GetMax() => _max ??= target - CountEstablished(target - target / 3);
 
-    /// <summary>Number of further replicas or claims on probation that would count.</summary>
+    /// <summary>How many more replicas or fetch claims of nodes on probation (new or distrusted) would count.</summary>
     public int Remaining => GetMax() - _counted;
 
     /// <summary>Resets the count for another slice.</summary>
     public void StartSlice(int slice) => (_slice, _counted, _established, _max) = (slice, 0, 0, null);
 
-    /// <summary>Records a staying replica on an established node.</summary>
+    /// <summary>Records a replica on an established node (one not on probation) that intends to keep it.</summary>
     public void AddEstablished() => _established++;
 
     /// <summary>
-    /// Records a replica or claim on probation that was counted, or would have been without the limit.
+    /// Records a replica or fetch claim of a node on probation, whether or not it was within the limit.
     /// </summary>
     public void Add() => _counted++;
 
-    /// <summary>Counts the established nodes that hold a staying replica or could take one, up to a maximum.</summary>
+    /// <summary>
+    /// Counts the nodes not on probation that are keeping a replica or could store one, up to a maximum.
+    /// </summary>
     private int CountEstablished(int max)
     {
         var found = Math.Min(max, _established);

@@ -4,14 +4,14 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>Whether a replica is counted, and why.</summary>
+/// <summary>Whether a replica counts towards the replication target, and why.</summary>
 /// <param name="Node">The holder or claimant.</param>
 /// <param name="Counted">Whether it counts as durable.</param>
 /// <param name="Online">Whether it counts as online.</param>
 /// <param name="Reason">The explanation for users.</param>
 public sealed record CopyVerdict(NodeId Node, bool Counted, bool Online, string Reason);
 
-/// <summary>The counts of one slice.</summary>
+/// <summary>The result of counting the replicas of one slice.</summary>
 /// <param name="Target">Target number of replicas (N).</param>
 /// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
 /// <param name="Recent">Counted replicas seen within the recent window (R).</param>

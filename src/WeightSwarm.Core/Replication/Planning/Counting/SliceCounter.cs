@@ -16,14 +16,19 @@ public sealed class SliceCounter
     private readonly NodeIndex _nodes;
     private ModelTally? _tally;
 
-    /// <summary>Creates a counter for a view.</summary>
+    /// <summary>Creates a replica counter for a snapshot of the network.</summary>
     public SliceCounter(SwarmView view, Instant now) => _nodes = new NodeIndex(view, now);
 
-    /// <summary>Counts one slice, leaving <see cref="SliceCount.Copies"/> empty.</summary>
+    /// <summary>
+    /// Counts the replicas of one slice, without the per-node explanations in <see cref="SliceCount.Copies"/>.
+    /// </summary>
     public SliceCount Count(ModelView model, int slice) =>
         ToCount(GetModelTally(model).Count(slice, withOwnClaim: true), []);
 
-    /// <summary>Counts one slice with a verdict for every holder and claimant, ordered by node id.</summary>
+    /// <summary>
+    /// Counts the replicas of one slice and explains, in node id order, whether each node that holds or fetches it
+    /// counts.
+    /// </summary>
     public SliceCount Explain(ModelView model, int slice)
     {
         var tally = GetModelTally(model);
@@ -31,7 +36,7 @@ public sealed class SliceCounter
         return ToCount(count, new VerdictWriter(_nodes, tally, slice, count).Write());
     }
 
-    /// <summary>Counts a single slice. To count many slices of a view, reuse one instance instead.</summary>
+    /// <summary>Counts the replicas of a single slice. To count many slices, reuse one instance instead.</summary>
     public static SliceCount Count(ModelView model, int slice, SwarmView view, Instant now) =>
         new SliceCounter(view, now).Count(model, slice);
 

@@ -7,8 +7,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Formats the result of one count for users, as "counted: reason" or "not counted: reason". Must run before the next
-/// slice is counted, because it reads the marks left by the count.
+/// Explains to users whether each replica of a slice counts, as "counted: reason" or "not counted: reason". Must run
+/// before the next slice is counted, because it reads the marks left by the count.
 /// </summary>
 internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice, SliceTally count)
 {

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>This node's estimate of the next replica of a model that is below its target.</summary>
+/// <summary>An estimate of when an under-replicated model will get its next replica.</summary>
 /// <param name="Bytes">Total size of the slices with the fewest replicas.</param>
 /// <param name="BytesDone">Bytes of those slices that other nodes report as fetched.</param>
 /// <param name="StartsInMs">Expected time until a node starts fetching: 0 if one has started or is about to, negative
@@ -20,16 +20,16 @@ public sealed record NextCopyEstimate(long Bytes, long BytesDone, long StartsInM
 }
 
 /// <summary>
-/// Estimates when models get their next replica, from the rate of a running fetch or else from the planner's delays.
-/// <see cref="Selection.UnplaceableSlices"/> determines whether any node can take it. An instance is valid for one view
-/// at one time, and is not thread-safe.
+/// Estimates when models get their next replica, from the rate of a running fetch if there is one, otherwise from the
+/// planner's delays. <see cref="Selection.UnplaceableSlices"/> determines whether any node can store it. An instance is
+/// valid for one view at one time, and is not thread-safe.
 /// </summary>
 public sealed class NextCopyEstimator(SwarmView view, Instant now)
 {
     private readonly SliceCounter _counter = new(view, now);
 
     /// <summary>
-    /// Returns the estimate for a model, or null if it has reached its target or has no replica to copy.
+    /// Estimates a model's next replica. Returns null if the model has enough replicas or none to copy from.
     /// </summary>
     public NextCopyEstimate? Estimate(ModelView model)
     {
@@ -53,7 +53,10 @@ public sealed class NextCopyEstimator(SwarmView view, Instant now)
             bytes, done, 0, done == 0 ? null : (long)((double)tookMs * (bytes - done) / done), "");
     }
 
-    /// <summary>Estimates the start from the nodes' startup quiet period and the confirmation time.</summary>
+    /// <summary>
+    /// Estimates when a fetch will start, from the delays that nodes observe after startup and before they act on a
+    /// missing replica.
+    /// </summary>
     private NextCopyEstimate EstimateStart(ModelView model, SliceCount count, long bytes)
     {
         var timings = view.Policy.Timings;

@@ -8,7 +8,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>The forecast for one model once every node has carried out its plan.</summary>
+/// <summary>The predicted state of one model after all nodes have finished their repairs.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Target">Target number of replicas.</param>
 /// <param name="Copies">Durable replicas of the worst slice before repair.</param>
@@ -20,9 +20,9 @@ public sealed record ModelForecast(
     Entry Entry, int Target, int Copies, int Repaired, Risk Risk, long BytesToCopy, long BytesUnplaced);
 
 /// <summary>
-/// Simulates the repairs of all nodes in a view to completion, using the planner's counting, need, work order,
-/// candidates and rendezvous order, but ignoring time. Replicas are placed one layer at a time, slices with the fewest
-/// first, and each uses up free space. Deterministic and not thread-safe.
+/// Predicts the outcome of all pending repairs by applying the planner's rules to every node, ignoring time. Replicas
+/// are placed in rounds, starting with the slices that have the fewest, and each uses up free space. Deterministic and
+/// not thread-safe.
 /// </summary>
 internal sealed class RepairForecast
 {
@@ -37,7 +37,7 @@ internal sealed class RepairForecast
         _placement = new Placement(_nodes);
     }
 
-    /// <summary>Returns the forecast for every model, in view order.</summary>
+    /// <summary>Returns the predicted state of every model after repair, in the order of the view's models.</summary>
     public static ImmutableArray<ModelForecast> Compute(SwarmView view, Instant now) =>
         // Treat the local node like any other: it may be absent, and it may be a source.
         new RepairForecast(view with { Self = default }, now).Run();
@@ -132,7 +132,10 @@ internal sealed class RepairForecast
             totals.Copied, totals.Unplaced);
     }
 
-    /// <summary>The order of <see cref="Deficit.Compare"/>, without its node-specific keys.</summary>
+    /// <summary>
+    /// Orders slices by repair priority like <see cref="Deficit.Compare"/>, but without the criteria that differ
+    /// between nodes.
+    /// </summary>
     private static int Compare(SliceNeed a, SliceNeed b)
     {
         var order = (a.IsAddition, a.Urgency, a.Copies, a.Online)

@@ -20,7 +20,9 @@ public abstract record WhatIf
     /// <summary>A percentage of the nodes, chosen at random, fail permanently at the same time.</summary>
     public sealed record Lose(int Percent) : WhatIf;
 
-    /// <summary>The network's default target changes. Entries with their own target keep it.</summary>
+    /// <summary>
+    /// A scenario in which the network's default replica count changes. Models with their own target keep it.
+    /// </summary>
     public sealed record Copies(int Wanted) : WhatIf;
 
     /// <summary>A node leaves permanently without handing over its replicas.</summary>
@@ -42,11 +44,11 @@ public abstract record WhatIf
         return null;
     }
 
-    /// <summary>Returns the view with a different default target.</summary>
+    /// <summary>Returns a copy of the network view with a different default number of replicas.</summary>
     public static SwarmView WithCopies(SwarmView view, int wanted) =>
         view with { Policy = view.Policy with { Copies = wanted } };
 
-    /// <summary>Returns the view with the given nodes absent for long enough to be considered lost.</summary>
+    /// <summary>Returns a copy of the network view in which the given nodes are offline and considered lost.</summary>
     public static SwarmView WithoutNodes(SwarmView view, IReadOnlyCollection<NodeId> gone, Instant now)
     {
         var nodes = view.Nodes.ToBuilder();
@@ -58,8 +60,8 @@ public abstract record WhatIf
     }
 
     /// <summary>
-    /// Selects the nodes lost in one trial: the given percentage, rounded up, of the nodes that count, in a rendezvous
-    /// order derived from the seed and the trial number.
+    /// Selects the nodes that fail in one simulated trial: the given percentage, rounded up, of the nodes whose
+    /// replicas count. The choice is pseudo-random and determined by the seed and the trial number.
     /// </summary>
     public static ImmutableArray<NodeId> DrawLostNodes(SwarmView view, int percent, ulong seed, int draw, Instant now)
     {

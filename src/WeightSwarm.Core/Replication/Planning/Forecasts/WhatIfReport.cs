@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// <param name="Worst">The worst forecast over all trials.</param>
 public sealed record ModelWhatIf(int Now, ModelForecast Median, ModelForecast Worst);
 
-/// <summary>Totals of one trial. Risk levels are those before repair.</summary>
+/// <summary>Totals over all models for one trial of a what-if scenario. Risk levels are those before repair.</summary>
 /// <param name="Thin">Number of thin models.</param>
 /// <param name="Endangered">Number of endangered models.</param>
 /// <param name="Critical">Number of critical models.</param>
@@ -42,14 +42,17 @@ public sealed record WhatIfTotal(
 public sealed record WhatIfReport(
     ImmutableArray<ModelWhatIf> Models, int Draws, int NodesGone, WhatIfTotal Median, WhatIfTotal Worst)
 {
-    /// <summary>Maximum number of trials. Large networks get fewer.</summary>
+    /// <summary>Maximum number of random trials of a what-if scenario. Large networks get fewer.</summary>
     public const int MaxDraws = 100;
 
     // Budget of candidate evaluations over all trials: about ten seconds.
     private const long MaxEvaluations = 400_000_000;
     private const int MinDraws = 10;
 
-    /// <summary>Evaluates "lose X %" with random trials that are reproducible for the same view and seed.</summary>
+    /// <summary>
+    /// Simulates the loss of a percentage of the nodes, in random trials that are reproducible for the same view and
+    /// seed.
+    /// </summary>
     public static WhatIfReport ForLoss(SwarmView view, int percent, ulong seed, Instant now)
     {
         var evaluations = Math.Max(1, view.Models.Sum(m => (long)m.Entry.Slices) * Math.Max(1, view.Nodes.Count));
@@ -58,11 +61,11 @@ public sealed record WhatIfReport(
         return Evaluate(view, [.. gone.Select(g => WhatIf.WithoutNodes(view, g, now))], gone[0].Length, now);
     }
 
-    /// <summary>Evaluates "leave NODE".</summary>
+    /// <summary>Simulates one node leaving the network permanently.</summary>
     public static WhatIfReport ForLeaving(SwarmView view, NodeId node, Instant now) =>
         Evaluate(view, [WhatIf.WithoutNodes(view, [node], now)], 1, now);
 
-    /// <summary>Evaluates "copies=N".</summary>
+    /// <summary>Simulates a change to the network's default number of replicas.</summary>
     public static WhatIfReport ForCopies(SwarmView view, int copies, Instant now) =>
         Evaluate(view, [WhatIf.WithCopies(view, copies)], 0, now);
 

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// Ranks candidates when some report their autonomous system and country: least crowded first, then by lowest score.
-/// Each ranked candidate is counted at its location, as it will be once it has claimed, so the remaining order does not
-/// change when the first ones act. Without crowding, this is the rendezvous order.
+/// Ranks the nodes that could store a slice so as to spread replicas across autonomous systems and countries: nodes in
+/// the locations with the fewest replicas first, then by rendezvous hash score. Each ranked node is counted as a
+/// replica at its location, so the remaining order does not change when the first ones start fetching.
 /// </summary>
 /// <param name="locations">Location counts of the slice's replicas and claims.</param>
 /// <param name="candidates">Positions in the node index, ascending.</param>
@@ -35,7 +35,9 @@ internal sealed class LocationAwareRanking(
         }
     }
 
-    /// <summary>Adds this node's rank to the count, with the location limit that lowers it, if any.</summary>
+    /// <summary>
+    /// Returns the count with this node's rank filled in, and any per-location replica limit that lowers it.
+    /// </summary>
     public CandidateCount RankSelf(CandidateCount count)
     {
         var waiting = CollectEligible();
@@ -67,7 +69,10 @@ internal sealed class LocationAwareRanking(
         return count;
     }
 
-    /// <summary>Ranks the waiting candidates up to a crowding level. Returns true on reaching this node.</summary>
+    /// <summary>
+    /// Ranks the remaining candidates whose location is no more crowded with replicas than the given level. Returns
+    /// true on reaching this node.
+    /// </summary>
     private bool RankUpTo(Crowding maxCrowding, ref int waiting, ref int ahead)
     {
         var left = 0;

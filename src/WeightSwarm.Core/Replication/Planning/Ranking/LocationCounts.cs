@@ -3,20 +3,25 @@ using WeightSwarm.Core.Cluster.Views;
 
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
-/// <summary>Where a candidate would exceed a location limit. Lower values are preferred.</summary>
+/// <summary>
+/// The per-location replica limits that a new replica on a node would exceed. Lower values are preferred.
+/// </summary>
 internal enum Crowding : byte
 {
-    /// <summary>Nowhere, or its location is unknown.</summary>
+    /// <summary>No limit would be exceeded, or the node's location is unknown.</summary>
     None,
-    /// <summary>In its country.</summary>
+    /// <summary>The limit on replicas per country would be exceeded.</summary>
     Country,
-    /// <summary>In its autonomous system.</summary>
+    /// <summary>The limit on replicas per autonomous system would be exceeded.</summary>
     AutonomousSystem,
-    /// <summary>In both.</summary>
+    /// <summary>Both the country limit and the autonomous system limit would be exceeded.</summary>
     Both,
 }
 
-/// <summary>A location that has reached its share of a slice's replicas, or will once earlier candidates act.</summary>
+/// <summary>
+/// A country or autonomous system that has reached its limit of a slice's replicas, or will once higher-ranked nodes
+/// fetch the slice.
+/// </summary>
 /// <param name="Name">The name, such as "AS3320" or "DE".</param>
 /// <param name="Kind">"AS" or "country".</param>
 /// <param name="Copies">Counted replicas and claims at the location.</param>
@@ -24,7 +29,7 @@ internal enum Crowding : byte
 /// <param name="Target">Target number of replicas.</param>
 internal sealed record LocationShare(string Name, string Kind, int Copies, int Limit, int Target)
 {
-    /// <summary>Describes the location's count and limit for users.</summary>
+    /// <summary>Describes for users how many replicas the location has and how many it may have.</summary>
     public string Describe() => $"{Name} holds or is fetching {Copies} of {Target} copies (limit per {Kind}: {Limit})"
         + (Copies < Limit ? ", and other nodes there rank higher" : "");
 }
@@ -65,10 +70,12 @@ internal sealed class LocationCounts
     /// <summary>Formats an autonomous system number as "AS3320".</summary>
     public static string FormatAsn(uint asn) => string.Create(CultureInfo.InvariantCulture, $"AS{asn}");
 
-    /// <summary>Returns the limit per autonomous system for a target.</summary>
+    /// <summary>
+    /// Returns the preferred maximum number of replicas in one autonomous system, for a replica target.
+    /// </summary>
     public static int GetAsLimit(int target) => (target + 1) / 2;
 
-    /// <summary>Returns the limit per country for a target.</summary>
+    /// <summary>Returns the preferred maximum number of replicas in one country, for a replica target.</summary>
     public static int GetCountryLimit(int target) => ((2 * target) + 2) / 3;
 
     /// <summary>Clears the counts and sets the target for the next slice.</summary>
@@ -78,14 +85,14 @@ internal sealed class LocationCounts
         (_target, _maxInSystem, _maxInCountry) = (target, GetAsLimit(target), GetCountryLimit(target));
     }
 
-    /// <summary>Counts a node's replica or claim.</summary>
+    /// <summary>Counts a node's replica or fetch claim towards its autonomous system and country.</summary>
     public void Add(int node) => Change(node, 1);
 
     /// <summary>Reverts <see cref="Add"/>.</summary>
     public void Remove(int node) => Change(node, -1);
 
     /// <summary>
-    /// Returns the limits that one more replica on a node would exceed. -1 denotes a node without a record.
+    /// Returns the location limits that one more replica on a node would exceed. Index -1 means an unknown node.
     /// </summary>
     public Crowding GetCrowding(int node)
     {
@@ -96,7 +103,7 @@ internal sealed class LocationCounts
             ? Crowding.Country : Crowding.None;
     }
 
-    /// <summary>Returns the current state of the location in which a node is crowded, or null if it is not.</summary>
+    /// <summary>Returns the country or autonomous system whose replica limit the node would exceed, or null.</summary>
     public LocationShare? Explain(int node, Crowding crowding) => crowding switch
     {
         Crowding.None => null,

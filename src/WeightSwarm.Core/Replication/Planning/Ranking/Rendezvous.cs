@@ -30,14 +30,18 @@ public static class Rendezvous
     /// <summary>Group size for models larger than <see cref="LargeModelBytes"/>.</summary>
     public const int SlicesPerLargeGroup = 32;
 
-    /// <summary>Size above which a model uses the larger groups: 500 GiB.</summary>
+    /// <summary>
+    /// Size above which a model uses larger placement groups (runs of slices placed together): 500 GiB.
+    /// </summary>
     public const long LargeModelBytes = 500L << 30;
 
     private const int ScoreShift = 16;
     private const ulong OrderSeed = 0x6F72_6465_722D_7631, NodeSeed = 0x6E6F_6465_2D76_3131;
     private const ulong JitterSeed = 0x6A69_7474_6572_2D31;
 
-    /// <summary>Computes a node's score for a placement group. Lower is better.</summary>
+    /// <summary>
+    /// Computes a node's rendezvous score for a group of slices that are placed together. Lower is better.
+    /// </summary>
     /// <param name="salt">The epoch's salt.</param>
     /// <param name="groupKey">From <see cref="GetGroupKey"/>.</param>
     /// <param name="node">The candidate.</param>
@@ -49,11 +53,13 @@ public static class Rendezvous
     public static ulong ComputeScore(ulong orderDigest, ulong nodeDigest, ulong weight) =>
         (NegLog2.Compute(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
 
-    /// <summary>Computes H64, a uniform 64-bit hash of salt, group and node.</summary>
+    /// <summary>Computes a uniform 64-bit hash (H64) of the epoch salt, the placement group and the node id.</summary>
     public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
         SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
 
-    /// <summary>Mixes salt and group into a digest that is reused for all candidates.</summary>
+    /// <summary>
+    /// Hashes the epoch salt and a placement group's key into a digest that is reused for all candidate nodes.
+    /// </summary>
     public static ulong ComputeOrderDigest(Hash256 salt, Hash256 groupKey) =>
         SplitMix64.Absorb(SplitMix64.Absorb(OrderSeed, salt), groupKey);
 

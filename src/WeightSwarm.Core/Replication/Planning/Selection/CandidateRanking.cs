@@ -6,9 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Ranks this node among the candidates for a slice: nodes that are present, accepting, have space, are not on
-/// probation, do not hold, claim or decline it, and share no failure domain with a replica. Scores are computed once
-/// per placement group, so a slice costs a few nanoseconds per candidate.
+/// Ranks this node among the nodes that could store a slice: those that are reachable, accept new slices, have space,
+/// are not on probation, do not already hold, fetch or decline it, and share no failure domain with a replica. Scores
+/// are computed once per placement group, so a slice costs a few nanoseconds per candidate.
 /// </summary>
 internal sealed class CandidateRanking
 {
@@ -45,8 +45,8 @@ internal sealed class CandidateRanking
     }
 
     /// <summary>
-    /// Bytes of the slices counted so far that other nodes can be relied on to take: per node, three quarters of its
-    /// free space, or everything it is eligible for if that is less.
+    /// How many bytes of the missing slices other nodes can be expected to store: per node, three quarters of its free
+    /// space, or all the slices counted so far that it is eligible for, if that is less.
     /// </summary>
     public Int128 OthersUsableBytes
     {
@@ -65,10 +65,12 @@ internal sealed class CandidateRanking
     public static Int128 GetUsableBytes(long freeBytes, Int128 requested) =>
         Int128.Min(requested, (Int128)freeBytes * 3 / 4);
 
-    /// <summary>This node's score in the current placement group.</summary>
+    /// <summary>This node's rendezvous hash score for the current group of slices.</summary>
     public ulong OwnScore { get; private set; }
 
-    /// <summary>The digest of the current placement group.</summary>
+    /// <summary>
+    /// The hash of the epoch salt and the current placement group, from which node scores are computed.
+    /// </summary>
     public ulong OrderDigest { get; private set; }
 
     /// <summary>Selects a slice's placement group. Must be called before any query about the slice.</summary>
@@ -83,7 +85,9 @@ internal sealed class CandidateRanking
         OwnScore = Rendezvous.ComputeScore(OrderDigest, _ownDigest, _ownWeight);
     }
 
-    /// <summary>Counts the candidates for the last counted slice, which must be in the current group.</summary>
+    /// <summary>
+    /// Counts the nodes that could store the last counted slice, which must be in the selected placement group.
+    /// </summary>
     public CandidateCount Count(long bytes)
     {
         var count = Peek(bytes);
@@ -119,8 +123,8 @@ internal sealed class CandidateRanking
     }
 
     /// <summary>
-    /// Returns the first eligible node, this one included, for the last counted slice, or -1. The slice must be in the
-    /// current group. <paramref name="freeBytes"/> is each node's remaining space, by node index.
+    /// Returns the highest-ranked node, possibly this one, that could store the last counted slice, or -1. The slice
+    /// must be in the selected placement group. <paramref name="freeBytes"/> is each node's remaining space, by index.
     /// </summary>
     public int FindFirst(long bytes, long[] freeBytes)
     {
@@ -139,10 +143,12 @@ internal sealed class CandidateRanking
         }
     }
 
-    /// <summary>Returns this node's jitter for a slice of the current group.</summary>
+    /// <summary>
+    /// Returns this node's pseudo-random extra delay before fetching a slice of the selected placement group.
+    /// </summary>
     public long GetJitterMs(int slice, long boundMs) => Rendezvous.GetJitterMs(OrderDigest, _ownDigest, slice, boundMs);
 
-    /// <summary>Whether other nodes wait for this node's turn.</summary>
+    /// <summary>Whether a node is eligible to fetch the slice, so that lower-ranked nodes wait for it.</summary>
     public bool IsCandidate(int node) =>
         _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;
 

@@ -29,16 +29,16 @@ internal sealed class ClaimBudget
         ClaimsLimit = slots == 0 ? 0 : (int)Math.Min(1 << 10, own.ClaimLimit) * SmallClaimsPerClaim;
     }
 
-    /// <summary>Maximum total size of open claims. A single claim may exceed it.</summary>
+    /// <summary>Maximum total size of the slices claimed but not yet fetched. A single slice may exceed it.</summary>
     public long BytesLimit { get; }
 
-    /// <summary>Maximum number of open claims.</summary>
+    /// <summary>Maximum number of slices claimed but not yet fetched.</summary>
     public int ClaimsLimit { get; }
 
-    /// <summary>Number of open claims.</summary>
+    /// <summary>Number of slices claimed but not yet fetched.</summary>
     public int Open => _open.Claims;
 
-    /// <summary>Counts a claim that is already open.</summary>
+    /// <summary>Counts an existing fetch claim against the budget.</summary>
     public void Add(long bytes, Urgency urgency)
     {
         _open = (_open.Claims + 1, _open.Bytes + bytes);
@@ -46,7 +46,7 @@ internal sealed class ClaimBudget
             _openForLastCopies = (_openForLastCopies.Claims + 1, _openForLastCopies.Bytes + bytes);
     }
 
-    /// <summary>Opens another claim if the budget allows it.</summary>
+    /// <summary>Reserves budget for another fetch claim. Returns false if the budget is used up.</summary>
     public bool TryOpen(long bytes, Urgency urgency)
     {
         if (!Fits(bytes, urgency)) return false;

@@ -5,26 +5,26 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Selects the claims that this node challenges. Only the first <see cref="Challengers"/> candidates that would replace
-/// a claimant challenge it, so a claim costs a few challenges however large the network is. Lower-ranked nodes trust
-/// the claim, as they trust the challengers' own. New claims are not challenged, since most fetches finish quickly.
+/// Selects the fetch claims for which this node requests proof of progress. Only the first <see cref="Challengers"/>
+/// nodes in line to take over a fetch challenge it, so a claim costs a few challenges however large the network is.
+/// Lower-ranked nodes trust the claim. New claims are not challenged, since most fetches finish quickly.
 /// </summary>
 internal sealed class ClaimCheckSelector(NodeIndex nodes, CandidateRanking candidates)
 {
-    /// <summary>Number of nodes that challenge a claimant.</summary>
+    /// <summary>Number of nodes that ask a fetching node to prove its progress.</summary>
     public const int Challengers = 3;
 
-    /// <summary>Maximum number of claims that one node challenges.</summary>
+    /// <summary>Maximum number of fetch claims for which one node requests proof of progress.</summary>
     public const int MaxChecks = 256;
 
     private readonly List<ClaimCheck> _found = [];
 
-    /// <summary>The claims selected in this pass.</summary>
+    /// <summary>The fetch claims that this planner pass selected for a proof-of-progress challenge.</summary>
     public IReadOnlyList<ClaimCheck> Found => _found;
 
     /// <summary>
-    /// Examines the claims on the slice that was counted last. <paramref name="count"/> excludes this node's own claim,
-    /// and <paramref name="mayTake"/> returns whether this node could take the slice.
+    /// Selects which fetch claims on the last counted slice to challenge. <paramref name="count"/> excludes this node's
+    /// own claim, and <paramref name="mayTake"/> returns whether this node could store the slice.
     /// </summary>
     public void Examine(ModelTally tally, int slice, SliceTally count, Func<bool> mayTake)
     {

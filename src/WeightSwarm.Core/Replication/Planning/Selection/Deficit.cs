@@ -5,19 +5,21 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>A slice that needs more replicas, with all the inputs for deciding about it.</summary>
+/// <summary>A slice that needs more replicas, with the data needed to decide whether this node fetches it.</summary>
 internal sealed record Deficit
 {
     public required Entry Model { get; init; }
     public required int Slice { get; init; }
-    /// <summary>Whether the model was catalogued recently. Such models come after established ones.</summary>
+    /// <summary>
+    /// Whether the model was added to the catalogue recently. Such models are replicated after older ones.
+    /// </summary>
     public bool IsAddition { get; init; }
     public required SliceTally Tally { get; init; }
     public required long Bytes { get; init; }
-    /// <summary>This node's score.</summary>
+    /// <summary>This node's rendezvous hash score for the slice; lower is better.</summary>
     public required ulong Score { get; init; }
     public required CandidateCount Candidates { get; init; }
-    /// <summary>This node's jitter.</summary>
+    /// <summary>This node's pseudo-random extra delay before fetching the slice.</summary>
     public required long JitterMs { get; init; }
     /// <summary>Why this node cannot take the slice regardless of free space, or null if it can.</summary>
     public required string? Obstacle { get; init; }
@@ -27,14 +29,13 @@ internal sealed record Deficit
     /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Tally.Copies;
 
-    /// <summary>Whether this deficit has a strictly higher priority than the other.</summary>
+    /// <summary>Whether this slice has a strictly higher repair priority than the other.</summary>
     public bool IsBefore(Deficit other) =>
         (IsAddition, Urgency, Copies).CompareTo((other.IsAddition, other.Urgency, other.Copies)) < 0;
 
     /// <summary>
-    /// Defines the work order: recent additions last, whoever added them; then by class, fewest replicas (a proxy for
-    /// survival probability) and fewest online; then by this node's rank and score, so that nodes start on different
-    /// slices.
+    /// Orders slices for repair: recently added models last, whoever added them; then by urgency, fewest replicas and
+    /// fewest online replicas; then by this node's rank and score, so that nodes start on different slices.
     /// </summary>
     public static int Compare(Deficit a, Deficit b)
     {

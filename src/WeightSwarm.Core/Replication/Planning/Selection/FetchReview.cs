@@ -5,9 +5,9 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Decides whether a fetch should continue. Two nodes that could not see each other may have claimed the same slice.
-/// All nodes order claims in the same way, so the worse claim is cancelled and the best never are. From 90 % on, it is
-/// cheaper to finish.
+/// Decides whether a running fetch should be cancelled. Two nodes that could not see each other may have started to
+/// fetch the same slice. All nodes rank fetch claims in the same way, so only the lower-ranked fetch is cancelled. A
+/// fetch that is at least 90 % done continues, since it is cheaper to finish.
 /// </summary>
 internal static class FetchReview
 {
@@ -34,7 +34,8 @@ internal static class FetchReview
     }
 
     /// <summary>
-    /// Returns a reason to cancel if a counted replica or a better claim is in the same failure domain.
+    /// Returns a reason to cancel the fetch if this node's failure domain already has a counted replica or a
+    /// higher-ranked fetch claim.
     /// </summary>
     private static string? FindDomainConflict(NodeIndex nodes, ModelTally tally, SliceClaim claim)
     {
@@ -52,7 +53,7 @@ internal static class FetchReview
     }
 
     /// <summary>
-    /// Returns this node's claim on a slice as the network sees it, or will once the record is published.
+    /// Returns this node's fetch claim on a slice as other nodes see it, or will once it is published.
     /// </summary>
     public static SliceClaim GetOwnClaim(NodeIndex nodes, ModelTally tally, int slice, ulong score)
     {

@@ -27,7 +27,7 @@ internal sealed class FetchSelector(
     SortedDictionary<(Hash256 Model, int Slice), FirstSeen> memory, Int128 othersUsableBytes,
     SpaceAllocation? allocation)
 {
-    /// <summary>A node whose turn is later than this reserves no space for the slice.</summary>
+    /// <summary>A node further back than this in the line to fetch a slice reserves no space for it.</summary>
     private const int LastReservingSlot = 16;
 
     private readonly Timings _timings = nodes.Timings;
@@ -35,10 +35,12 @@ internal sealed class FetchSelector(
     private Int128 _reserved, _reservedInLevel;
     private bool _spaceIsScarce;
 
-    /// <summary>The state for the next pass.</summary>
+    /// <summary>
+    /// The under-replicated slices that this node still waits to fetch, carried over to the next planner pass.
+    /// </summary>
     public SortedDictionary<(Hash256 Model, int Slice), FirstSeen> StillWaiting { get; } = [];
 
-    /// <summary>Returns one step per deficit, in work order.</summary>
+    /// <summary>Returns one plan step per under-replicated slice, in order of repair priority.</summary>
     public List<PlanStep> Decide(List<Deficit> deficits)
     {
         _spaceIsScarce = IsSpaceScarce(deficits);
@@ -85,7 +87,9 @@ internal sealed class FetchSelector(
         return WaitOrTake(deficit);
     }
 
-    /// <summary>A model that is already in a donation can grow only in that donation.</summary>
+    /// <summary>
+    /// Returns the free space available for the slice. All slices of a model must be in the same donated folder.
+    /// </summary>
     private long GetFreeBytes(Deficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
 
@@ -130,7 +134,10 @@ internal sealed class FetchSelector(
         return TakeIfAllowed(deficit, slot, key);
     }
 
-    /// <summary>Expressed in steps, so that the count restarts once there is no node left to yield to.</summary>
+    /// <summary>
+    /// Returns how many turns this node lets better-placed nodes go first. Counting turns rather than time makes the
+    /// wait restart once no such node is left.
+    /// </summary>
     private int GetStepsToYield(CandidateCount candidates, AcquireDelays waits) =>
         (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);
 

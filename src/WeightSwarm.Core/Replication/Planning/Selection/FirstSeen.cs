@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// When a deficit was first seen in each urgency class, and this node's turn. This is the planner's only state between
-/// passes. Times are monotonic milliseconds, or null if the class has not been seen.
+/// When this node first saw that a slice needs replicas, per urgency class, and its place in the line to fetch it. This
+/// is the planner's only state between passes. Times are monotonic milliseconds, or null if never seen.
 /// </summary>
 /// <param name="U0">When the deficit was first seen at U0.</param>
 /// <param name="U1">When it was first seen at U1.</param>
@@ -18,14 +18,16 @@ internal readonly record struct FirstSeen(long? U0, long? U1, long? U2, long? U3
     public static FirstSeen None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
 
     /// <summary>
-    /// Returns the time from which a class's turns are counted: after the confirmation time, and not before the turn
-    /// last moved forward. It moves when earlier candidates drop out or a claim lapses. Many later candidates may be
-    /// overdue by then, and without a restart they would all act together.
+    /// Returns the time from which nodes take turns to fetch the slice: after the confirmation delay, and not before
+    /// this node last moved up in line. It moves up when nodes ahead drop out or a fetch claim lapses; many later nodes
+    /// may be overdue by then, and without this restart they would all act together.
     /// </summary>
     public long GetTurnsStartMs(Urgency urgency, long confirmMs) =>
         Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
 
-    /// <summary>Returns when the deficit was first seen in a class, which must have been recorded.</summary>
+    /// <summary>
+    /// Returns when the slice was first seen to need replicas at the given urgency, which must have been recorded.
+    /// </summary>
     public long GetSinceMs(Urgency urgency) => (urgency switch
     {
         Urgency.U0 => U0,
@@ -35,13 +37,14 @@ internal readonly record struct FirstSeen(long? U0, long? U1, long? U2, long? U3
     })!.Value;
 
     /// <summary>
-    /// The highest number of replicas and claims seen while space was scarce. Each increase restarts the wait, so that
-    /// all nodes see one replica before the next is placed.
+    /// The highest number of replicas and fetch claims seen while space was scarce. Each increase restarts this node's
+    /// wait, so that all nodes see one replica before the next is placed.
     /// </summary>
     public int Copies { get; init; }
 
     /// <summary>
-    /// Returns this state with the current class and turn recorded. An earlier time for the class is kept.
+    /// Returns a copy that records the slice's current urgency and this node's place in line. An earlier time for the
+    /// same urgency is kept.
     /// </summary>
     /// <param name="urgency">The current class.</param>
     /// <param name="slot">The current turn.</param>

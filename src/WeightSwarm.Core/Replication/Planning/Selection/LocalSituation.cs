@@ -11,36 +11,43 @@ internal sealed record LocalSituation
     /// Bytes available for another slice: the most on any one volume, allowing for quota, reserve and running fetches.
     /// </summary>
     public required long FreeBytes { get; init; }
-    /// <summary>Bytes available to each model whose donation has less space than that.</summary>
+    /// <summary>
+    /// Bytes available to each model that is stored in a donated folder with less than <see cref="FreeBytes"/> free.
+    /// </summary>
     public ImmutableSortedDictionary<Hash256, long> FreeBytesByModel { get; init; } =
         ImmutableSortedDictionary<Hash256, long>.Empty;
-    /// <summary>Sum of all quotas.</summary>
+    /// <summary>Total size of this node's donated space, in bytes.</summary>
     public required long DonatedBytes { get; init; }
     /// <summary>Slices that this node is fetching, by model id.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; init; }
-    /// <summary>Slices that this node holds or has files of, by model id. These are never claimed again.</summary>
+    /// <summary>
+    /// Slices that this node holds or has files of, by model id. The planner never fetches these again.
+    /// </summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Held { get; init; }
-    /// <summary>Lifeguard local health score, from 0 (healthy) to 8. At 3 and above the node takes nothing.</summary>
+    /// <summary>
+    /// Local health score as in SWIM Lifeguard, from 0 (healthy) to 8. At 3 and above no new slices are fetched.
+    /// </summary>
     public int Health { get; init; }
     /// <summary>Whether the node has just started and does not yet report peers as down.</summary>
     public bool InStartupQuiet { get; init; }
     /// <summary>
-    /// Whether the circuit breaker is open after a mass outage or loss of neighbours. Only U0 and U1 run.
+    /// Whether the circuit breaker is open after a mass outage or loss of neighbours, so that only the two most urgent
+    /// classes of repair (U0 and U1) run.
     /// </summary>
     public bool CircuitBreakerOpen { get; init; }
     /// <summary>Whether another node is running with this node's key.</summary>
     public bool IsCloned { get; init; }
-    /// <summary>Whether the owner is draining the node, so that it takes nothing new.</summary>
+    /// <summary>Whether the owner is draining the node, so that it accepts no new slices.</summary>
     public bool Draining { get; init; }
-    /// <summary>Whether transfers are paused, so that the node takes nothing new.</summary>
+    /// <summary>Whether transfers are paused, so that the node accepts no new slices.</summary>
     public bool IsPaused { get; init; }
     /// <summary>The owner's rules for declining models.</summary>
     public DeclineRuleSet Declines { get; init; } = DeclineRuleSet.None;
-    /// <summary>Models that can currently be fetched from their origin, as far as this node knows.</summary>
+    /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// Maximum number of open claims for slices of about 1 GiB; the planner also applies free space / 100 GiB + 1.
-    /// Smaller slices count by size, up to four times as many claims.
+    /// Maximum number of concurrent fetch claims for slices of about 1 GiB; the planner also caps it at free space /
+    /// 100 GiB + 1. Smaller slices count by size, which allows up to four times as many claims.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
 }

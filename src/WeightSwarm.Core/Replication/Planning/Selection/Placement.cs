@@ -7,10 +7,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Predicts which node takes a slice if all act in turn: the first eligible one in rendezvous order. Established nodes
-/// come before those on probation, for which nobody waits. Next, nodes that follow the model's bucket come before those
-/// that would subscribe to it only when candidates are scarce. Last, uncrowded nodes come before crowded ones
-/// (<see cref="LocationCounts"/>). Scores are computed once per placement group.
+/// Predicts which node will fetch a slice: the first eligible one in rendezvous hash order. Established nodes are
+/// preferred to those on probation, then nodes already subscribed to the model's catalogue shard (bucket), then nodes
+/// in locations with few replicas (<see cref="LocationCounts"/>). Scores are computed once per placement group.
 /// </summary>
 internal sealed class Placement
 {
@@ -27,7 +26,7 @@ internal sealed class Placement
         _scores = new ulong[_candidates.Length];
     }
 
-    /// <summary>Returns the node that takes the slice that was counted last, or -1.</summary>
+    /// <summary>Returns the index of the node expected to fetch the last counted slice, or -1.</summary>
     public int FindFirst(Entry model, int slice, long bytes, bool withProbation)
     {
         SelectGroup(model, slice);

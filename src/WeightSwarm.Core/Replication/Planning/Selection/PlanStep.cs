@@ -6,13 +6,13 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>The action of a plan step.</summary>
 public enum PlanAction
 {
-    /// <summary>Claim the slice and start fetching it.</summary>
+    /// <summary>Announce a fetch claim for the slice and start fetching it.</summary>
     Take,
     /// <summary>Continue fetching the slice.</summary>
     Fetch,
-    /// <summary>Stop fetching, for example because a better claim exists.</summary>
+    /// <summary>Stop fetching, for example because a higher-ranked node is fetching the same slice.</summary>
     Cancel,
-    /// <summary>Wait, because other candidates rank higher or the deficit is not confirmed yet.</summary>
+    /// <summary>Wait, because other nodes are ahead in line or the need for a replica is not confirmed yet.</summary>
     Wait,
     /// <summary>The slice needs replicas, but this node cannot take it.</summary>
     Blocked,

@@ -21,8 +21,8 @@ internal sealed class SpaceAllocation(NodeIndex nodes, CandidateRanking candidat
         ModelTally Tally, int Slice, (bool IsAddition, Urgency Urgency, int Copies) Level);
 
     /// <summary>
-    /// Adds the slice that was counted last, if it needs replicas. This includes slices that this node holds or
-    /// fetches, since other nodes make the next replica. <paramref name="count"/> includes this node's own claim.
+    /// Adds the last counted slice to the allocation if it needs replicas, even if this node holds or is fetching it,
+    /// since other nodes make the next replica. <paramref name="count"/> includes this node's own fetch claim.
     /// </summary>
     public void Add(ModelTally tally, int slice, SliceTally count, bool isAddition)
     {
@@ -32,8 +32,8 @@ internal sealed class SpaceAllocation(NodeIndex nodes, CandidateRanking candidat
     }
 
     /// <summary>
-    /// Ranks this node first for its share, and lets other nodes go first for the rest. If there are other candidates,
-    /// it waits to see their claims, because there is no space to correct a bad choice.
+    /// Ranks this node first for the slices allocated to it, and behind other nodes for the rest. If other nodes are
+    /// eligible, it waits to see their fetch claims, because there is no space to correct a bad choice.
     /// </summary>
     public void Apply(List<Deficit> deficits)
     {
@@ -71,7 +71,9 @@ internal sealed class SpaceAllocation(NodeIndex nodes, CandidateRanking candidat
         return own;
     }
 
-    /// <summary>Returns the urgency as if all claims had completed, so that it does not change as they do.</summary>
+    /// <summary>
+    /// Returns a slice's urgency as if all running fetches had completed, so that it does not change as they do.
+    /// </summary>
     private static Urgency GetUrgency(SliceTally count) => count.Urgency == Urgency.U3
         ? Urgency.U3 : NeedRule.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
 }

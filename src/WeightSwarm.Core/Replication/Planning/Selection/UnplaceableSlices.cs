@@ -6,7 +6,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Finds slices that need replicas but that no node will take, and explains why. Nodes on probation count as willing.
+/// Finds slices that need replicas but that no node can store, and explains why. Nodes on probation count as eligible.
 /// An instance is valid for one view at one time, and is not thread-safe.
 /// </summary>
 public sealed class UnplaceableSlices
@@ -16,14 +16,16 @@ public sealed class UnplaceableSlices
     private readonly SliceCounter _counter;
     private readonly NodeIndex _nodes;
 
-    /// <summary>Creates an instance for a view.</summary>
+    /// <summary>Creates a finder for a snapshot of the network.</summary>
     public UnplaceableSlices(SwarmView view, Instant now)
     {
         _counter = new SliceCounter(view, now);
         _nodes = _counter.Nodes;
     }
 
-    /// <summary>Explains the model's first slice that no node will take, or returns null if there is none.</summary>
+    /// <summary>
+    /// Explains why the model's first unplaceable slice cannot get another replica; null if it has no such slice.
+    /// </summary>
     public string? Explain(ModelView model)
     {
         for (var slice = 0; slice < model.Entry.Slices; slice++)
