@@ -7,9 +7,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// Monitors this node's subjects and publishes an observation whenever one falls silent or returns. A node that has
-/// just started, is degraded or hears from no peer reports nobody as down, because the fault is probably its own. A new
-/// subject gets a full timeout, since it has yet to connect.
+/// Monitors the nodes assigned to this node (its subjects) and publishes an observation whenever one falls silent or
+/// returns. A node that has just started, is degraded or hears from no peer reports nobody as down, because the fault
+/// is probably its own. A new subject gets a full timeout, since it has yet to connect.
 /// </summary>
 internal sealed class FailureDetector(NodeId self, LivenessState liveness, SilenceTimeout timeout, Members members)
 {
@@ -25,7 +25,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     private long _membership = -1, _departures = -1, _idleUntilMs = long.MinValue, _dueMs = long.MinValue;
     private const long MaxTtlMs = 86_400_000;
 
-    /// <summary>An observation to publish, with its lease.</summary>
+    /// <summary>An up or down observation of a monitored node, to be published with the given time to live.</summary>
     public sealed record Change(NodeId Subject, V1.Observation Body, long TtlMs);
 
     /// <summary>A monitored node and the time at which monitoring started.</summary>
@@ -37,7 +37,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     /// <summary>The monitored nodes, ordered by id. Cached until the set changes.</summary>
     private Watched[] All => _all ??= [.. _watched.Values];
 
-    /// <summary>Returns the monitors of a node. Cached until the membership changes.</summary>
+    /// <summary>Returns the nodes assigned to monitor the given node. Cached until the membership changes.</summary>
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject)
     {
         SyncMembership();
@@ -47,14 +47,16 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
         return monitors;
     }
 
-    /// <summary>Whether either of this node and the other monitors the other.</summary>
+    /// <summary>Whether this node monitors the other node or is monitored by it.</summary>
     public bool HasMonitoringLink(NodeId other) => _watched.ContainsKey(other) || GetMonitors(self).Contains(other);
 
-    /// <summary>Restores an observation from before a restart, so that it is renewed or withdrawn.</summary>
+    /// <summary>
+    /// Restores an up or down observation published before a restart, so that it is renewed or withdrawn.
+    /// </summary>
     public void Restore(NodeId subject, bool down) =>
         (_last[subject], _idleUntilMs) = ((down, long.MinValue), long.MinValue);
 
-    /// <summary>Schedules all down observations for republishing.</summary>
+    /// <summary>Schedules this node's reports of unresponsive nodes for republishing.</summary>
     public void ScheduleRepublish()
     {
         foreach (var subject in _last.Keys.ToList()) _last[subject] = (_last[subject].Down, long.MinValue);
@@ -114,8 +116,8 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     }
 
     /// <summary>
-    /// Returns the deadline from the last tick, postponed by any frames received since, or the current time if a
-    /// subject has fallen silent.
+    /// Returns when the next up or down report is due: the last tick's deadline, postponed by any frames received
+    /// since, or the current time if a monitored node has fallen silent.
     /// </summary>
     public long RefreshDueMs(Timings timings, Instant now)
     {
@@ -125,7 +127,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     }
 
     /// <summary>
-    /// Returns the monotonic time of the next observation, assuming that no frames arrive. Call after a tick.
+    /// Returns the monotonic time at which the next up or down report is due if no frames arrive. Call after a tick.
     /// </summary>
     public long GetNextDueMs(Timings timings, Instant now) => _dueMs = FindDueMs(timings, now);
 
@@ -154,7 +156,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
         now.MonotonicMs - watched.HeardMs >= timeout.GetSilenceMs(timings);
 
     /// <summary>
-    /// A longer timeout due to poor local health does not mark a subject as up again; only a frame does.
+    /// Whether a node reported as down is still silent. Only a frame from it ends that, not a longer timeout.
     /// </summary>
     private bool IsStillSilent(NodeId subject, Watched watched) =>
         _last.GetValueOrDefault(subject) is { Down: true } last && watched.HeardMs <= last.AtMs;

@@ -16,16 +16,16 @@ internal sealed class MonitorAssignments(NodeId self)
     private readonly SortedDictionary<NodeId, int> _ahead = [];
     private bool _isMember;
 
-    /// <summary>The subjects, ordered by id.</summary>
+    /// <summary>The nodes that this node monitors, ordered by id.</summary>
     public IReadOnlyCollection<NodeId> Subjects => _ahead.Keys;
 
     public bool Contains(NodeId subject) => _ahead.ContainsKey(subject);
 
-    /// <summary>The monitors of a node, best first.</summary>
+    /// <summary>Returns the nodes assigned to monitor the given node, highest rendezvous score first.</summary>
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject) =>
         Monitors.Select(subject, CollectionsMarshal.AsSpan(_members));
 
-    /// <summary>Recomputes all subjects.</summary>
+    /// <summary>Recomputes the set of nodes that this node monitors.</summary>
     public void Rebuild(IEnumerable<NodeId> nodes, IReadOnlyCollection<NodeId> reachable)
     {
         _members.Clear();

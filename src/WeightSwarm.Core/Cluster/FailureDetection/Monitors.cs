@@ -13,7 +13,9 @@ internal static class Monitors
     /// <summary>Number of monitors per node.</summary>
     public const int PerNode = 8;
 
-    /// <summary>A candidate monitor, with the subject-independent part of its score.</summary>
+    /// <summary>
+    /// A candidate monitor, with the precomputed part of its rendezvous hash that depends only on its id.
+    /// </summary>
     internal readonly record struct Member(NodeId Node, ulong Mixed)
     {
         public Member(NodeId node)
@@ -21,7 +23,7 @@ internal static class Monitors
         {
         }
 
-        /// <summary>Whether this member ranks ahead of another for a subject.</summary>
+        /// <summary>Whether this member ranks ahead of another as a monitor for the given node.</summary>
         public bool IsAhead(NodeId subject, Member other)
         {
             var (mine, its) = (Score(subject, this), Score(subject, other));
@@ -29,7 +31,7 @@ internal static class Monitors
         }
     }
 
-    /// <summary>The monitors of a node among the members, best first.</summary>
+    /// <summary>Selects the members that monitor the given node, highest rendezvous score first.</summary>
     public static IReadOnlyList<NodeId> Select(NodeId subject, IEnumerable<NodeId> members) =>
         Select(subject, CollectionsMarshal.AsSpan(members.Select(m => new Member(m)).ToList()));
 
@@ -53,7 +55,7 @@ internal static class Monitors
         return monitors;
     }
 
-    /// <summary>Counts the members that rank ahead of the given one for a subject, up to eight.</summary>
+    /// <summary>Counts the members that rank ahead of the given one as monitors for a node, up to eight.</summary>
     internal static int CountAhead(NodeId subject, Member one, ReadOnlySpan<Member> members)
     {
         var (mine, ahead) = (Score(subject, one), 0);

@@ -13,7 +13,9 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// <param name="Prefix">The prefix bits; the remaining low bits are zero.</param>
 public readonly record struct AddressGroup(bool IsV6, ulong Prefix) : IComparable<AddressGroup>
 {
-    /// <summary>Returns the host of an address; null if it is not public.</summary>
+    /// <summary>
+    /// Returns the single-host prefix (IPv4 /32 or IPv6 /64) of an address; null if it is not public.
+    /// </summary>
     public static AddressGroup? GetHost(IPAddress address) => FromMask(address, ulong.MaxValue, ulong.MaxValue);
 
     /// <summary>Returns the IPv4 /24 or IPv6 /56 of an address; null if it is not public.</summary>

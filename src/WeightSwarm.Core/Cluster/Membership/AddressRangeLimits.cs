@@ -20,10 +20,10 @@ internal sealed class AddressRangeLimits
     private readonly SortedDictionary<NodeId, List<(AddressGroup Group, bool IsWide)>> _waiting = [];
     private readonly List<NodeId> _order = [];
 
-    /// <summary>Whether the member exceeds the limit of one of its ranges.</summary>
+    /// <summary>Whether the node is excluded because one of its address ranges has too many members.</summary>
     public bool IsOverLimit(NodeId node) => _waiting.ContainsKey(node);
 
-    /// <summary>Number of members that exceed a limit.</summary>
+    /// <summary>Number of nodes excluded because their address range has too many members.</summary>
     public int OverLimitCount => _waiting.Count;
 
     /// <summary>Adds a member or updates its addresses.</summary>
@@ -84,7 +84,7 @@ internal sealed class AddressRangeLimits
         foreach (var group in groups) _admitted[group] = _admitted.GetValueOrDefault(group) + 1;
     }
 
-    /// <summary>Returns true if a place was freed.</summary>
+    /// <summary>Removes a node; returns true if that freed a place in an address range.</summary>
     private bool Remove(NodeId node)
     {
         if (_waiting.Remove(node)) _order.Remove(node);

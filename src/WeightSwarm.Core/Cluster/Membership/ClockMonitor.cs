@@ -6,9 +6,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// Decides whether this node can trust its wall clock. Tickets and deadlines are wall-clock times, so a node releases
-/// nothing while its clock has recently jumped or differs from its peers'. Peers report their time in every pong, and
-/// the majority decides, so one lying peer has no effect.
+/// Decides whether this node can trust its wall clock. Release tickets and deadlines are wall-clock times, so a node
+/// deletes no replica while its clock has recently jumped or differs from its peers'. Peers report their time in every
+/// pong, and the majority decides, so one lying peer has no effect.
 /// </summary>
 internal sealed class ClockMonitor
 {
@@ -48,8 +48,8 @@ internal sealed class ClockMonitor
     }
 
     /// <summary>
-    /// Removes a disconnected peer. The last median is kept until another peer is heard, because a wrong clock can
-    /// itself cause all streams to close.
+    /// Discards a disconnected peer's clock offset. The last median offset is kept until another peer is heard, because
+    /// a wrong clock can itself cause all streams to close.
     /// </summary>
     public void Forget(NodeId peer)
     {
@@ -68,8 +68,10 @@ internal sealed class ClockMonitor
         return Math.Abs(aheadMs) > timings.ClockSkewMs ? aheadMs : 0;
     }
 
-    /// <summary>Whether the median of the peers heard since the clock was last set agrees with it; null if no peer has
-    /// been heard.</summary>
+    /// <summary>
+    /// Whether the local wall clock agrees with the median of the peers' clocks reported since it was last set; null if
+    /// no peer has reported.
+    /// </summary>
     public bool? IsConfirmed(Instant now, Timings timings)
     {
         if (_median is not var (low, high)) return null;

@@ -13,7 +13,9 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
 internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 {
-    /// <summary>Number of votes needed, or the number of unsuspected monitors if that is smaller.</summary>
+    /// <summary>
+    /// Number of monitors that must report a node as down; all online monitors suffice if there are fewer.
+    /// </summary>
     public const int Quorum = 3;
 
     private readonly FlatMap<NodeId, NodeLiveness?> _pulses = new(salt);
@@ -61,13 +63,15 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     /// <summary>Returns when a node was last known to be alive, or this node's start time if never.</summary>
     public long GetSilentSinceMs(NodeId node) => GetLastHeardMs(node) ?? startedMs;
 
-    /// <summary>Sets whether this node fails to hear from a node that it monitors.</summary>
+    /// <summary>Sets whether a node that this node monitors has fallen silent.</summary>
     public void SetSilent(NodeId node, bool silent)
     {
         if (silent ? _silent.Add(node) : _silent.Remove(node)) UpdateSuspicion(node);
     }
 
-    /// <summary>Records a monitor's observation. Both times are on this node's monotonic clock.</summary>
+    /// <summary>
+    /// Records a monitor's report that a node is up or down. Both times are on this node's monotonic clock.
+    /// </summary>
     public void AddObservation(NodeId monitor, NodeId subject, bool down, long sinceMs, long castMs)
     {
         // A monitor can only withdraw its own vote; it must not be able to overrule the others.
@@ -81,7 +85,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         UpdateSuspicion(subject);
     }
 
-    /// <summary>Removes a monitor's observation, for example when its lease ends.</summary>
+    /// <summary>Removes a monitor's up or down report about a node, for example when the report expires.</summary>
     public void RemoveObservation(NodeId monitor, NodeId subject)
     {
         if (!_votes.TryGetValue(subject, out var votes) || !votes.Remove(monitor)) return;

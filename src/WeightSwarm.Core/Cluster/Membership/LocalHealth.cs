@@ -5,9 +5,10 @@ namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
 /// This node's local health score, from 0 (healthy) to 8, as in Lifeguard (Dadgar, Phillips and Currey, 2017): to a
-/// slow node, all others appear silent. The score rises when the node runs late or hears from fewer than half of its
-/// subjects, and falls by one for each probe period otherwise. Silence timeouts are multiplied by the score plus one.
-/// At <see cref="DegradedScore"/> or above, the node reports no peer as down, and neither takes nor releases slices.
+/// slow node, all others appear silent. The score rises when the node runs late or hears from fewer than half of the
+/// nodes it monitors, and otherwise falls by one per probe period. Silence timeouts are multiplied by the score plus
+/// one. At <see cref="DegradedScore"/> or above, the node reports no peer as down, and neither fetches nor deletes
+/// slices.
 /// </summary>
 internal sealed class LocalHealth
 {
@@ -16,7 +17,7 @@ internal sealed class LocalHealth
 
     private const int MaxScore = 8;
 
-    /// <summary>With fewer subjects than this, their silence says little about this node's own health.</summary>
+    /// <summary>Minimum number of monitored nodes for their silence to count against this node's own health.</summary>
     private const int MinSubjects = 4;
 
     private int _score;
@@ -26,14 +27,14 @@ internal sealed class LocalHealth
     /// <summary>The most recent reason for a non-zero score.</summary>
     public string Reason { get; private set; } = "";
 
-    /// <summary>Whether too few subjects are responding. Any incoming frame may change this.</summary>
+    /// <summary>Whether too few of the monitored nodes are responding. Any incoming frame may change this.</summary>
     public bool IsIsolated => _isolatedSinceMs is not null;
 
     /// <summary>Returns the score, 0 to 8.</summary>
     public int GetScore(Instant now, Timings timings) =>
         Math.Min(MaxScore, GetDecayedScore(now, timings) + GetIsolationScore(now, timings));
 
-    /// <summary>Records that the driver loop ran late.</summary>
+    /// <summary>Records that the event loop ran late.</summary>
     public void OnLag(long byMs, Instant now, Timings timings)
     {
         if (byMs < timings.LagMs) return;
@@ -41,7 +42,7 @@ internal sealed class LocalHealth
         Raise((int)Math.Min(MaxScore, 1 + byMs / (5 * timings.LagMs)), now, timings);
     }
 
-    /// <summary>Records how many subjects are responding. Call whenever that may have changed.</summary>
+    /// <summary>Records how many monitored nodes are responding. Call whenever that may have changed.</summary>
     public void UpdateResponding(int reached, int watched, Instant now, Timings timings)
     {
         var isolated = watched >= MinSubjects && 2 * reached < watched;

@@ -37,7 +37,7 @@ internal sealed class MemberAdmission(NodeId self)
         else if (_known.Count < MaxKnown) _known[node] = (firstMs, firstMs);
     }
 
-    /// <summary>Applies a new charter's policy and recomputes admission, longest-known members first.</summary>
+    /// <summary>Applies new network rules and recomputes which members are admitted, longest-known first.</summary>
     public void ApplyPolicy(Policy policy)
     {
         _policy = policy;
@@ -53,8 +53,8 @@ internal sealed class MemberAdmission(NodeId self)
     }
 
     /// <summary>
-    /// Registers the members that joined under the rule "node", after a change to "subnet". Their age was not tracked,
-    /// so none of them is put on probation.
+    /// Admits the existing members when the failure domain rule changes from "node" to "subnet". Their age was not
+    /// tracked before, so none of them is put on probation.
     /// </summary>
     public void AdmitExisting(IEnumerable<KeyValuePair<NodeId, V1.Node>> nodes)
     {
@@ -87,7 +87,9 @@ internal sealed class MemberAdmission(NodeId self)
         return IsOpen ? _caps.Leave(node) : [];
     }
 
-    /// <summary>Whether a member is counted and dialled, and has its records broadcast.</summary>
+    /// <summary>
+    /// Whether a member is admitted, meaning that it is counted and dialled and its records are relayed.
+    /// </summary>
     public bool IsAdmitted(NodeId node) => !_caps.IsOverLimit(node);
 
     /// <summary>

@@ -20,21 +20,23 @@ internal readonly record struct ClaimAttempt(long StartedMs, int Best, long Best
     /// <summary>The progress proven to this node; null while no proof is required.</summary>
     public ClaimProof? Proof { get; init; }
 
-    /// <summary>Time of the last progress that this node accepts.</summary>
+    /// <summary>Time of the claimant's last fetch progress that this node accepts as real.</summary>
     public long AcceptedAtMs => Proof?.AcceptedAtMs ?? BestAtMs;
 
-    /// <summary>The parts that are reported but not proven.</summary>
+    /// <summary>The portions of the slice that the claimant reports as downloaded but has not proven.</summary>
     public SliceProgressMap Unproven => Proof is { } proof ? Reported.Except(proof.Proven) : Reported;
 
-    /// <summary>Whether the claim is active, is not disproved and has unproven progress to challenge.</summary>
+    /// <summary>
+    /// Whether the fetch claim is active, is not disproved and reports progress that is still unproven.
+    /// </summary>
     public bool NeedsProof =>
         Open && Proof is { Failed: false } proof && BestAtMs > proof.AcceptedAtMs && !Unproven.IsEmpty;
 
-    /// <summary>Creates the attempt for a node's first claim.</summary>
+    /// <summary>Starts tracking a node's first claim to be fetching a slice.</summary>
     public static ClaimAttempt Create(int percent, SliceProgressMap reported, long nowMs) =>
         new(nowMs, percent, nowMs, nowMs, true) { Reported = reported };
 
-    /// <summary>Applies a repeated or updated claim.</summary>
+    /// <summary>Returns a copy updated with the progress in a renewed fetch claim.</summary>
     public ClaimAttempt WithClaim(int percent, SliceProgressMap reported, long nowMs)
     {
         var updated = this with { StartedMs = Open
@@ -42,16 +44,20 @@ internal readonly record struct ClaimAttempt(long StartedMs, int Best, long Best
         return percent > Best ? updated with { Best = percent, BestAtMs = nowMs } : updated;
     }
 
-    /// <summary>Marks the claim as cancelled or expired.</summary>
+    /// <summary>Marks the fetch claim as cancelled or expired.</summary>
     public ClaimAttempt AsEnded(long nowMs) => this with { SeenMs = nowMs, Open = false };
 
     /// <summary>
-    /// Starts requiring proof. The first is due within half the timeout, or the remaining time if that is less.
+    /// Starts requiring the claimant to prove its fetch progress. The first proof is due within half the claim timeout,
+    /// or the remaining time if that is less.
     /// </summary>
     public ClaimAttempt AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
         : this with { Proof = new ClaimProof(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false) };
 
-    /// <summary>Records a proven leaf of these parts, which confirms the progress reported by that time.</summary>
+    /// <summary>
+    /// Records a valid Merkle proof for one block of the given portions of the slice, which confirms the fetch progress
+    /// reported by that time.
+    /// </summary>
     public ClaimAttempt WithProof(SliceProgressMap parts, long reportedAtMs) =>
         Proof is not { } proof ? this : this with
     {
@@ -62,7 +68,7 @@ internal readonly record struct ClaimAttempt(long StartedMs, int Best, long Best
         },
     };
 
-    /// <summary>Marks the claim as disproved.</summary>
+    /// <summary>Marks the fetch claim as false after a failed proof of progress.</summary>
     public ClaimAttempt AsDisproved() => Proof is { } proof ? this with { Proof = proof with { Failed = true } } : this;
 }
 

@@ -4,13 +4,13 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Rates how reliably nodes fulfil their claims, from this node's observations. A claim stops others from fetching, so
-/// a node that claims without fetching delays repairs. A claim is kept when its author ends up holding the slice. It is
-/// broken when another node copies the slice while the author makes no progress on any claim. That shows that the slice
-/// was available, so no node is blamed for a dead source or for fetching slices one at a time. Each node starts with
-/// eight kept claims. Below four kept out of five, its claims are ignored and no node waits for its turn. That lasts
-/// until it completes a fetch, or claims again at least a day (the profile's longest claim timeout) after its last
-/// broken claim. The penalty doubles each time, up to 32 days.
+/// Rates how reliably nodes fulfil their fetch claims, from this node's observations. A claim stops others from
+/// fetching, so a node that claims without fetching delays repairs. A claim is kept when its author ends up holding the
+/// slice. It is broken when another node copies the slice while the author makes no progress on any claim. That shows
+/// that the slice was available, so no node is blamed for a dead source or for fetching slices one at a time. Each node
+/// starts with eight kept claims. If it keeps fewer than four in five, its claims are ignored and no node waits for its
+/// turn. That lasts until it completes a fetch, or claims again at least a day (the timing profile's longest claim
+/// timeout) after its last broken claim. The penalty doubles each time, up to 32 days.
 /// </summary>
 internal sealed class ClaimHistory
 {
@@ -34,7 +34,7 @@ internal sealed class ClaimHistory
         public bool IsPoor => 5 * (Kept + InitialKept) < 4 * (Kept + Broken + InitialKept);
     }
 
-    /// <summary>Whether the node's claims are ignored.</summary>
+    /// <summary>Whether the node has broken so many fetch claims that they are ignored.</summary>
     public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
 
     /// <summary>
@@ -50,14 +50,14 @@ internal sealed class ClaimHistory
         return true;
     }
 
-    /// <summary>Records progress reported by one of the node's claims.</summary>
+    /// <summary>Records that a node has reported progress on one of its fetches.</summary>
     public void RecordProgress(NodeId node, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);
         if (!balance.OwesProof) _balances[node] = balance with { ProgressMs = nowMs };
     }
 
-    /// <summary>Records progress that the node has proven.</summary>
+    /// <summary>Records that a node has proven progress on one of its fetches.</summary>
     public void RecordProof(NodeId node, long nowMs) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
 
@@ -67,15 +67,19 @@ internal sealed class ClaimHistory
     public void RecordMissingProof(NodeId node) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
 
-    /// <summary>Whether none of the node's claims has made progress within the timeout.</summary>
+    /// <summary>Whether none of the node's claimed fetches has made progress within the timeout.</summary>
     public bool IsStalled(NodeId node, long timeoutMs, long nowMs) =>
         _balances.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
 
-    /// <summary>Records a kept claim; returns whether the node's reliability changed.</summary>
+    /// <summary>
+    /// Records that a node completed a claimed fetch; returns whether its reliability rating changed.
+    /// </summary>
     public bool RecordKept(NodeId node, long nowMs) =>
         Change(node, b => (b with { Kept = b.Kept + 1, ProgressMs = nowMs }).Bounded);
 
-    /// <summary>Records a broken claim; returns whether the node's reliability changed.</summary>
+    /// <summary>
+    /// Records that a node failed to complete a claimed fetch; returns whether its reliability rating changed.
+    /// </summary>
     public bool RecordBroken(NodeId node, long nowMs) =>
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 

@@ -8,7 +8,7 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Tracks all nodes' claims: which are active, when each times out, and which nodes fulfil theirs. The claims are
+/// Tracks all nodes' fetch claims: which are active, when each times out, and which nodes fulfil theirs. The claims are
 /// stored with their model's state; only the per-node history is stored here.
 /// </summary>
 internal sealed class ClaimTracker(NodeId self)
@@ -17,10 +17,10 @@ internal sealed class ClaimTracker(NodeId self)
 
     private readonly ClaimHistory _history = new();
 
-    /// <summary>Whether a node's claims are ignored.</summary>
+    /// <summary>Whether a node has broken so many fetch claims that they are ignored.</summary>
     public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
 
-    /// <summary>Applies a new or updated claim.</summary>
+    /// <summary>Applies a new or updated fetch claim record.</summary>
     /// <returns>Whether its author has just become reliable again.</returns>
     public bool Apply(ModelRecords parts, Record record, Timings timings, Instant now)
     {
@@ -39,7 +39,7 @@ internal sealed class ClaimTracker(NodeId self)
         return _history.TryForgive(record.Author, timings, now.MonotonicMs);
     }
 
-    /// <summary>Ends a claim that was cancelled or expired.</summary>
+    /// <summary>Ends a fetch claim that was cancelled or expired.</summary>
     public static void End(ModelRecords parts, Record record, Instant now)
     {
         var key = (RecordBodies.GetSlice(record), record.Author);
@@ -71,13 +71,14 @@ internal sealed class ClaimTracker(NodeId self)
         return changed;
     }
 
-    /// <summary>Marks a claim as suspect, so that only proven progress counts.</summary>
+    /// <summary>Marks a fetch claim as suspect, so that only progress that the claimant proves counts.</summary>
     /// <returns>Whether this node's view of the claim changed.</returns>
     public static bool RequireProof(ModelRecords parts, CopyKey claim, long ttlMs, Instant now) =>
         Change(parts, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
 
     /// <summary>
-    /// Records that a claimant proved a leaf of some parts, confirming the progress it had reported by that time.
+    /// Records a claimant's valid Merkle proof for one downloaded block, which confirms the fetch progress it had
+    /// reported by that time.
     /// </summary>
     /// <inheritdoc cref="RequireProof" path="/returns"/>
     public bool OnProven(ModelRecords? parts, CopyKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
@@ -89,7 +90,7 @@ internal sealed class ClaimTracker(NodeId self)
     /// <summary>Records that a claimant gave no conclusive answer to a challenge.</summary>
     public void OnUnproven(CopyKey claim) => _history.RecordMissingProof(claim.Holder);
 
-    /// <summary>Records that a claim was disproved.</summary>
+    /// <summary>Records that a claimant failed to prove the fetch progress that it reported.</summary>
     /// <inheritdoc cref="RequireProof" path="/returns"/>
     public bool OnDisproved(ModelRecords? parts, CopyKey claim)
     {
@@ -126,7 +127,9 @@ internal sealed class ClaimTracker(NodeId self)
         return next;
     }
 
-    /// <summary>Whether an attempt has failed, stalled or exceeded the maximum fetch time.</summary>
+    /// <summary>
+    /// Whether a node's attempt to fetch a slice has failed, stalled or exceeded the maximum fetch time.
+    /// </summary>
     private bool IsAbandoned(ClaimAttempt attempt, NodeId author, Timings timings, Instant now)
     {
         var (atMs, waits) = (now.MonotonicMs, timings.U0);
@@ -147,7 +150,7 @@ internal sealed class ClaimTracker(NodeId self)
     private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
         slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
 
-    /// <summary>Returns the claim with only the progress that this node accepts.</summary>
+    /// <summary>Returns the fetch claim with its reported progress reduced to what this node accepts as real.</summary>
     private static SliceClaim WithAcceptedProgress(SliceClaim claim, ClaimAttempt attempt) => claim with
     {
         ProgressAtMs = attempt.AcceptedAtMs,

@@ -10,8 +10,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// The network's members, meaning the nodes with a live node record, and their views. A node's view is rebuilt only
-/// when something about it changes.
+/// The network's members, meaning the nodes with an unexpired node record. Caches a snapshot (view) of each member and
+/// rebuilds it only when that member changes.
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
@@ -44,7 +44,7 @@ internal sealed class Members(NodeId self, ulong salt)
     /// <summary>The members that joined or gained an address since the last departure, in order.</summary>
     public IReadOnlyList<Arrival> Arrivals => _arrivals;
 
-    /// <summary>Number of members in sharded mode.</summary>
+    /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>
     internal int ShardedCount { get; private set; }
 
     /// <summary>Whether a node is a member.</summary>
@@ -53,7 +53,7 @@ internal sealed class Members(NodeId self, ulong salt)
     /// <summary>Finds the body of a member's node record; null for a non-member.</summary>
     internal V1.Node? FindBody(NodeId node) => _known.Find(node).Body;
 
-    /// <summary>Applies a new charter's policy and recomputes admission.</summary>
+    /// <summary>Applies new network rules and recomputes which members are admitted.</summary>
     internal void ApplyPolicy(Policy policy)
     {
         Admission.ApplyPolicy(policy);
@@ -63,7 +63,7 @@ internal sealed class Members(NodeId self, ulong salt)
         RecordDeparture();
     }
 
-    /// <summary>Applies a node record.</summary>
+    /// <summary>Adds or updates a member from its node record.</summary>
     /// <returns>Whether it differs from the previous one.</returns>
     internal bool Apply(Record record, Instant now)
     {
@@ -105,7 +105,9 @@ internal sealed class Members(NodeId self, ulong salt)
         RecordDeparture();
     }
 
-    /// <summary>Marks a member's view as stale, for example because its claim reliability changed.</summary>
+    /// <summary>
+    /// Marks a member's cached view as stale, for example because its fetch claim reputation changed.
+    /// </summary>
     internal void Invalidate(NodeId node) => _changed.Add(node);
 
     /// <summary>Returns the current views of all admitted members.</summary>

@@ -8,15 +8,17 @@ internal sealed class ModelRecords
 {
     public SortedDictionary<NodeId, CuratedEntry> Entries { get; } = [];
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
-    /// <summary>The active claims.</summary>
+    /// <summary>The active fetch claims, by slice and claimant.</summary>
     public SortedDictionary<(int Slice, NodeId Node), SliceClaim> Claims { get; } = [];
-    /// <summary>This node's history of each claim, including cancelled ones.</summary>
+    /// <summary>The progress that this node has observed for each fetch claim, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), ClaimAttempt> Attempts { get; } = [];
     public SortedDictionary<(int Slice, NodeId Node), SliceIntent> Intents { get; } = [];
-    /// <summary>Origin reports from all nodes, whether or not they hold the model.</summary>
+    /// <summary>
+    /// Each node's report on whether the model is still at its download URL, whether or not it holds the model.
+    /// </summary>
     public SortedDictionary<NodeId, OriginFinding> OriginReports { get; } = [];
     /// <summary>The cached view; null after a change.</summary>
     public ModelView? View { get; set; }
-    /// <summary>The model's bucket, computed on first use.</summary>
+    /// <summary>The catalogue shard (bucket) that contains the model, computed on first use.</summary>
     public int? Bucket { get; set; }
 }

@@ -6,40 +6,46 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>A holder that checks a model's origin, and its finding.</summary>
+/// <summary>
+/// A node that holds a model and checks that it is still at its download URL, with the result of its check.
+/// </summary>
 public sealed record OriginWatcher(NodeId Node, OriginFinding Finding);
 
 /// <summary>
-/// The immutable majority verdict on a model's origin. The voters are the three lowest-scoring holders that have
-/// published a report, so one that is blocked by the server, or lies, is outvoted.
+/// The immutable majority verdict on whether a model is still available at its download origin. The voters are the
+/// three holders with the lowest hash score that have published a report, so one that is blocked by the server, or
+/// lies, is outvoted.
 /// </summary>
 public sealed class OriginView
 {
-    /// <summary>Number of holders that watch a model's origin.</summary>
+    /// <summary>Number of a model's holders that check whether it is still available at its download URL.</summary>
     public const int MaxWatchers = 3;
 
     private OriginView(ImmutableArray<OriginWatcher> watchers, OriginFinding? verdict) =>
         (Watchers, Verdict) = (watchers, verdict);
 
-    /// <summary>The view of an origin that no node has checked.</summary>
+    /// <summary>The value for a model whose download origin no node has checked.</summary>
     public static OriginView Unwatched { get; } = new([], null);
 
-    /// <summary>The watchers, ordered by score.</summary>
+    /// <summary>The holders that check the download origin, ordered by hash score.</summary>
     public ImmutableArray<OriginWatcher> Watchers { get; }
 
-    /// <summary>The majority finding; null while there is no conclusive report.</summary>
+    /// <summary>
+    /// The majority result of checking the download origin; null while there is no conclusive report.
+    /// </summary>
     public OriginFinding? Verdict { get; }
 
-    /// <summary>Whether the model is no longer available unchanged from its origin.</summary>
+    /// <summary>Whether the model has changed at, or is no longer available from, its download origin.</summary>
     public bool HasChanged => Verdict is { State: > OriginState.There };
 
     /// <summary>
-    /// Computes a holder's score for watching a model. It is the same on every node, and the lowest comes first.
+    /// Computes the hash score that selects which holders check a model's download origin. It is the same on every
+    /// node, and the lowest scores are selected.
     /// </summary>
     public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
         Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
 
-    /// <summary>Computes the verdict from the reports of a model's holders.</summary>
+    /// <summary>Computes the majority verdict on a model's download origin from its holders' reports.</summary>
     public static OriginView FromReports(Hash256 model, IEnumerable<OriginWatcher> reports, Timings timings)
     {
         ImmutableArray<OriginWatcher> watchers =

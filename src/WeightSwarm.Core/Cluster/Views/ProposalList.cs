@@ -4,11 +4,11 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>Extracts the current proposals from the records.</summary>
+/// <summary>Builds the list of models proposed for the catalogue from the gossiped records.</summary>
 internal static class ProposalList
 {
     /// <summary>
-    /// Lists the proposals for models that are not in the view, oldest first, each with its refusal if any.
+    /// Lists the proposals for models not yet in the catalogue, oldest first, each with its refusal if any.
     /// </summary>
     public static IReadOnlyList<Proposal> Build(IEnumerable<Record> records, SwarmView? view)
     {

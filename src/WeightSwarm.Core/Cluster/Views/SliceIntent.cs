@@ -2,10 +2,12 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>Another node's announcement that it intends to release a slice.</summary>
+/// <summary>Another node's announcement that it intends to release (delete) its replica of a slice.</summary>
 public sealed record SliceIntent(int Slice, ReleaseTicket Ticket);
 
-/// <summary>The position of an intent among all intents for a slice. The order is the same on every node.</summary>
+/// <summary>
+/// Orders the nodes that intend to delete their replica of the same slice. The order is the same on every node.
+/// </summary>
 /// <param name="IssuedMs">The author's wall clock at the announcement, in Unix milliseconds.</param>
 /// <param name="Node">The author.</param>
 public readonly record struct ReleaseTicket(long IssuedMs, NodeId Node) : IComparable<ReleaseTicket>

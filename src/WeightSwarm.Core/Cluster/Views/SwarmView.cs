@@ -18,17 +18,19 @@ public sealed record SwarmView
     public required long Version { get; init; }
     /// <summary>The node that this view belongs to.</summary>
     public required NodeId Self { get; init; }
-    /// <summary>The charter's policy.</summary>
+    /// <summary>The network-wide settings from the charter (the signed network rules).</summary>
     public required Policy Policy { get; init; }
-    /// <summary>The salt for this epoch's rendezvous order; the same on every node.</summary>
+    /// <summary>
+    /// The salt for the rendezvous hashing that assigns slices to nodes in this epoch; the same on every node.
+    /// </summary>
     public required Hash256 EpochSalt { get; init; }
-    /// <summary>The epoch of the salt. Claims from earlier epochs take precedence.</summary>
+    /// <summary>The number of the current placement epoch. Fetch claims from earlier epochs take precedence.</summary>
     public ulong Epoch { get; init; }
     /// <summary>Every node with a live record, this one included.</summary>
     public required ImmutableSortedDictionary<NodeId, NodeView> Nodes { get; init; }
-    /// <summary>Active entries, ordered by model id.</summary>
+    /// <summary>The models currently in the catalogue, ordered by model id.</summary>
     public required ImmutableArray<ModelView> Models { get; init; }
-    /// <summary>There are 2^BucketBits buckets.</summary>
+    /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
     public int BucketBits { get; init; } = Bucket.MaxBits;
     /// <summary>Whether this node tracks all models, as it does when the network is not sharded.</summary>
     public bool WatchesAll { get; init; } = true;
@@ -53,18 +55,18 @@ public sealed record SwarmView
     }
 }
 
-/// <summary>A node as seen by the viewing node.</summary>
+/// <summary>A snapshot of one network member, as known to the node that built the view.</summary>
 public sealed record NodeView
 {
     /// <summary>The node's id.</summary>
     public required NodeId Id { get; init; }
-    /// <summary>Total donation, bytes.</summary>
+    /// <summary>Total disk space that the node donates to the network, in bytes.</summary>
     public required long DonatedBytes { get; init; }
     /// <summary>Space available for more slices, in bytes.</summary>
     public required long FreeBytes { get; init; }
     /// <summary>The operator label from the node's record; empty for none.</summary>
     public string Operator { get; init; } = "";
-    /// <summary>Site label; empty for none.</summary>
+    /// <summary>The label of the node's physical site; empty for none.</summary>
     public string Site { get; init; } = "";
     /// <summary>The node's self-declared autonomous system number; 0 if unspecified.</summary>
     public uint Asn { get; init; }
@@ -76,22 +78,29 @@ public sealed record NodeView
     public bool Draining { get; init; }
     /// <summary>Whether the node takes no new slices.</summary>
     public bool AcceptsNothingNew { get; init; }
-    /// <summary>Rules for the models that the node declines.</summary>
+    /// <summary>The rules that select the models which the node refuses to store.</summary>
     public DeclineRuleSet Declines { get; init; } = DeclineRuleSet.None;
-    /// <summary>The subscribed buckets in ascending order; empty means all.</summary>
+    /// <summary>
+    /// The catalogue shards (buckets) that the node subscribes to, in ascending order; empty means all.
+    /// </summary>
     public ImmutableArray<int> Buckets { get; init; } = [];
     /// <summary>The daemon's start time in Unix milliseconds, by its own clock; 0 if unknown.</summary>
     public long StartedMs { get; init; }
     /// <summary>When the node went offline, on the viewer's monotonic clock; null while it is online.</summary>
     public long? AbsentSinceMs { get; init; }
 
-    /// <summary>End of the node's probation, on the viewer's monotonic clock; null if it has none.</summary>
+    /// <summary>
+    /// When the node stops being treated as an untrusted newcomer, on the viewing node's monotonic clock; null if it
+    /// has no probation.
+    /// </summary>
     public long? ProbationEndMs { get; init; }
 
     /// <summary>Whether the node's claims are ignored because it failed to fetch slices that it claimed.</summary>
     public bool BreaksClaims { get; init; }
 
-    /// <summary>Whether the viewer has not yet known the node long enough to rely on it.</summary>
+    /// <summary>
+    /// Whether the node is on probation, because the viewing node has not known it long enough to rely on it.
+    /// </summary>
     public bool IsOnProbation(Instant now) => ProbationEndMs > now.MonotonicMs;
 
     /// <summary>Returns how long the node has been offline; 0 while it is online.</summary>
@@ -99,31 +108,37 @@ public sealed record NodeView
         AbsentSinceMs is { } since ? Math.Max(1, now.MonotonicMs - since) : 0;
 }
 
-/// <summary>An active entry and the nodes that hold or are fetching its slices.</summary>
+/// <summary>A catalogued model and the nodes that hold or are fetching its slices.</summary>
 /// <param name="Entry">The entry.</param>
 /// <param name="Holders">Nodes with a live holding, including this one, ordered by node id.</param>
 /// <param name="Claims">Active claims, including this node's, ordered by slice and then node id.</param>
 public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, ImmutableArray<SliceClaim> Claims)
 {
-    /// <summary>Live release intents, including this node's, ordered by slice and then node id.</summary>
+    /// <summary>
+    /// Current announcements that a node, this one included, intends to delete a replica, ordered by slice and then
+    /// node id.
+    /// </summary>
     public ImmutableArray<SliceIntent> Intents { get; init; } = [];
-    /// <summary>When a curator last changed the entry, in Unix milliseconds; 0 if unknown.</summary>
+    /// <summary>When a curator last changed the model's catalogue entry, in Unix milliseconds; 0 if unknown.</summary>
     public long ChangedMs { get; init; }
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>
     public long AddedMs { get; init; }
-    /// <summary>Whether the entry is the founder's rather than a curator's.</summary>
+    /// <summary>Whether the catalogue entry was signed by the network's founder rather than by a curator.</summary>
     public bool IsFounderEntry { get; init; } = true;
-    /// <summary>Whether the viewer knows the model's holders. If not, other nodes track it.</summary>
+    /// <summary>Whether the viewing node tracks this model's holders. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
-    /// <summary>The state of the model's origin.</summary>
+    /// <summary>The holders' verdict on whether the model is still available at its download URL.</summary>
     public OriginView Origin { get; init; } = OriginView.Unwatched;
 
-    /// <summary>Returns the number of replicas per slice specified by the entry, or else by the charter.</summary>
+    /// <summary>
+    /// Returns the replica target per slice from the catalogue entry, or the network's default if it has none.
+    /// </summary>
     public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
 
     /// <summary>
-    /// Returns the target number of replicas per slice. If the origin has changed, the target rises by a third, but by
-    /// at most two: daemons without origin support would trim any more than that, releasing what others fetch.
+    /// Returns the target number of replicas per slice. If the model has changed at or gone from its download URL, the
+    /// target rises by a third, but by at most two: daemons that do not check download URLs would delete any more than
+    /// that as surplus while others fetch them.
     /// </summary>
     public int GetTarget(Policy policy)
     {
@@ -139,11 +154,15 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
 /// <param name="InPlace">Whether the data is the owner's own files, outside any donation.</param>
 public sealed record Holder(NodeId Node, SliceSet Verified, SliceSet Releasing, bool InPlace)
 {
-    /// <summary>Slices that are released but not yet deleted. They are not counted, but can still be fetched.</summary>
+    /// <summary>
+    /// Slices in the holder's trash, awaiting deletion. They do not count as replicas, but can still be fetched.
+    /// </summary>
     public SliceSet Trash { get; init; } = SliceSet.Empty;
     /// <summary>Verified slices on an unavailable volume. Each counts like a replica on an offline node.</summary>
     public SliceSet Away { get; init; } = SliceSet.Empty;
-    /// <summary>When the volume became unavailable, in Unix milliseconds by the holder's clock; 0 if none is.</summary>
+    /// <summary>
+    /// When the holder's storage volume became unavailable, in Unix milliseconds by its clock; 0 if it is available.
+    /// </summary>
     public long AwaySinceMs { get; init; }
 }
 
@@ -158,16 +177,19 @@ public sealed record Holder(NodeId Node, SliceSet Verified, SliceSet Releasing, 
 public sealed record SliceClaim(
     NodeId Node, int Slice, ulong Epoch, ulong Score, int ProgressPercent, long ProgressAtMs)
 {
-    /// <summary>When the attempt was first seen, on the viewer's monotonic clock.</summary>
+    /// <summary>When the viewing node first saw this attempt to fetch the slice, on its own monotonic clock.</summary>
     public long StartedMs { get; init; } = ProgressAtMs;
 
-    /// <summary>Whether the viewer accepts only proven progress for this claim.</summary>
+    /// <summary>Whether the claimant must prove its fetch progress before the viewing node accepts it.</summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>Whether the claimant failed to prove the progress that it reported.</summary>
     public bool IsDisproved { get; init; }
 
-    /// <summary>Compares claims by (epoch, score, node), a total order that is the same on every node.</summary>
+    /// <summary>
+    /// Whether this fetch claim takes precedence over another. The order, by (epoch, score, node), is total and the
+    /// same on every node.
+    /// </summary>
     public bool IsBetterThan(SliceClaim other) =>
         (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;
 }

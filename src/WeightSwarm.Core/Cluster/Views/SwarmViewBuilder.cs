@@ -30,14 +30,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 
     public Members Members { get; } = new(self, salt);
 
-    /// <summary>There are 2^BucketBits buckets.</summary>
+    /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
     internal int BucketBits { get; init; } = Bucket.MaxBits;
 
     private Timings Timings => _charter?.Policy.Timings ?? Timings.Real;
 
     /// <summary>
-    /// Applies a record that the set has accepted. An unchanged record leaves the view as it is, so lease renewals in
-    /// an idle network do not trigger replanning.
+    /// Applies a record that the record set has accepted. An unchanged record leaves the view as it is, so lease
+    /// renewals in an idle network do not trigger replanning.
     /// </summary>
     public void OnAccepted(Record record, Instant now)
     {
@@ -104,7 +104,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         }
     }
 
-    /// <summary>Returns the current view; null until the charter is known.</summary>
+    /// <summary>
+    /// Returns the current view of the network; null until the charter (the network rules) has been received.
+    /// </summary>
     /// <param name="absentSinceMs">Returns the monotonic time since which a node is offline, or null.</param>
     /// <param name="suspects">The nodes that may be offline. All others are online.</param>
     public SwarmView? Build(Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects)
@@ -132,25 +134,26 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         _version++;
     }
 
-    /// <summary>Restricts tracking to the models in these buckets; null means all models.</summary>
+    /// <summary>Restricts tracking to the models in these catalogue shards (buckets); null means all models.</summary>
     internal void SetWatchedBuckets(IReadOnlySet<int>? buckets)
     {
         _watched = buckets;
         _version++;
     }
 
-    /// <summary>Finds this node's history of a claim; null if there is none.</summary>
+    /// <summary>Finds the progress that this node has observed for a fetch claim; null if there is none.</summary>
     internal ClaimAttempt? FindAttempt(CopyKey claim) => FindModel(claim) is { } parts &&
         parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
-    /// <summary>Marks a claim as suspect, so that only proven progress counts.</summary>
+    /// <summary>Marks a fetch claim as suspect, so that only progress that the claimant proves counts.</summary>
     internal void RequireProof(CopyKey claim, long ttlMs, Instant now)
     {
         if (FindModel(claim) is { } parts && ClaimTracker.RequireProof(parts, claim, ttlMs, now)) Invalidate(parts);
     }
 
     /// <summary>
-    /// Records that a claimant proved a leaf of some parts, confirming the progress it had reported by that time.
+    /// Records a claimant's valid Merkle proof for one downloaded block, which confirms the fetch progress it had
+    /// reported by that time.
     /// </summary>
     internal void OnProven(CopyKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
@@ -160,21 +163,24 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// <summary>Records that a claimant gave no conclusive answer to a challenge.</summary>
     internal void OnUnproven(CopyKey claim) => _claims.OnUnproven(claim);
 
-    /// <summary>Records that a claim was disproved.</summary>
+    /// <summary>Records that a claimant failed to prove the fetch progress that it reported.</summary>
     internal void OnDisproved(CopyKey claim)
     {
         if (_claims.OnDisproved(FindModel(claim), claim)) Invalidate(FindModel(claim)!);
     }
 
-    /// <summary>Each curator's entries and remaining budget.</summary>
+    /// <summary>Each curator's catalogue entries and remaining storage budget.</summary>
     public Curation Curation => _curation ??=
         Curation.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
-    /// <summary>Every author's entry for a model, withdrawals included, ordered by author.</summary>
+    /// <summary>Returns every author's catalogue entry for a model, withdrawals included, ordered by author.</summary>
     internal IReadOnlyCollection<CuratedEntry> GetEntries(Hash256 model) =>
         _models.TryGetValue(model, out var parts) ? parts.Entries.Values : [];
 
-    /// <summary>The entry that catalogues a model, or else the one that withdraws it; null if neither exists.</summary>
+    /// <summary>
+    /// Finds the entry that adds a model to the catalogue, or failing that the one that withdraws it; null if neither
+    /// exists.
+    /// </summary>
     internal CuratedEntry? FindDecidingEntry(Hash256 model)
     {
         if (!_models.TryGetValue(model, out var parts)) return null;
@@ -183,14 +189,19 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return entries.GetValueOrDefault(_founder) ?? entries.Values.FirstOrDefault(e => !e.Entry.Active);
     }
 
-    /// <summary>Adding or removing an entry can change which other entries fit in its curator's budget.</summary>
+    /// <summary>
+    /// Invalidates the cached catalogue if any curator has a storage budget, since adding or removing one entry can
+    /// change which others fit.
+    /// </summary>
     private void InvalidateBudgets()
     {
         _curation = null;
         if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) InvalidateEntries();
     }
 
-    /// <summary>Invalidates every model's effective entry, after a change to the curators or their budgets.</summary>
+    /// <summary>
+    /// Invalidates every model's effective catalogue entry, after a change to the curators or their storage budgets.
+    /// </summary>
     private void InvalidateEntries()
     {
         _curation = null;

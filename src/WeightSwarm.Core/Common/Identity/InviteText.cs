@@ -13,7 +13,8 @@ internal static class InviteText
     private const int MaxBodyLength = 396, MaxTextLength = 10_000;
 
     /// <summary>
-    /// Yields the candidates after each prefix: one word, two words and so on, keeping only letters and digits.
+    /// Yields possible invites: the text after each "wsw1" prefix, extended one word at a time and reduced to letters
+    /// and digits.
     /// </summary>
     public static IEnumerable<string> EnumerateCandidates(string text)
     {

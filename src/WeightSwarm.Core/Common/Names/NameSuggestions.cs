@@ -35,7 +35,7 @@ public static class NameSuggestions
         return isPrefix ? 1 : EditDistance.Compute(typed, name);
     }
 
-    /// <summary>Returns "did you mean A, B? " to put before a remedy, or "" if there are no names.</summary>
+    /// <summary>Returns "did you mean A, B? " for use in an error message, or "" if there are no names.</summary>
     public static string FormatQuestion(IReadOnlyCollection<string> names) =>
         names.Count == 0 ? "" : $"did you mean {string.Join(", ", names)}? ";
 }

@@ -21,7 +21,7 @@ public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Poli
     public Curator? FindCurator(NodeId key) => Curators.FirstOrDefault(c => c.Key == key);
 }
 
-/// <summary>A key that may add catalogue entries.</summary>
+/// <summary>A key that the network's founder has authorised to add models to the catalogue.</summary>
 /// <param name="PublicKey">SubjectPublicKeyInfo (DER), 91 bytes.</param>
 /// <param name="ExpiresMs">Expiry time in Unix milliseconds; 0 for never.</param>
 /// <param name="Scope">Prefix of the model names it may add; empty for all.</param>
@@ -31,6 +31,6 @@ public sealed record Curator(ImmutableArray<byte> PublicKey, long ExpiresMs, str
     /// <summary>The key's id.</summary>
     public NodeId Key { get; } = NodeId.FromPublicKey(PublicKey.AsSpan());
 
-    /// <summary>Whether the term has expired at the given Unix time in milliseconds.</summary>
+    /// <summary>Whether the curator's authorisation has expired at the given Unix time in milliseconds.</summary>
     public bool IsExpiredAt(long unixMs) => ExpiresMs != 0 && ExpiresMs <= unixMs;
 }

@@ -3,9 +3,9 @@ namespace WeightSwarm.Core.Common.Policies;
 /// <summary>The rule that decides whether two copies are independent.</summary>
 public enum DomainRule
 {
-    /// <summary>One counted copy per operator, site and network (/24 or /48).</summary>
+    /// <summary>Counts at most one copy per operator, site and subnet (/24 or /48).</summary>
     Subnet = 0,
-    /// <summary>One counted copy per node: private networks and loopback.</summary>
+    /// <summary>Counts every node's copy as independent. Intended for LANs and loopback.</summary>
     Node = 1,
 }
 
@@ -19,6 +19,6 @@ public sealed record Policy(int Copies, Timings Timings, DomainRule Domains, lon
     /// <summary>Whether the network's torrents stay off the public DHT, peer exchange and local discovery.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>Five copies, the real timing profile, one copy per subnet and 1 GiB slices.</summary>
+    /// <summary>The default rules: five copies, production timings, one copy per subnet and 1 GiB slices.</summary>
     public static Policy Default { get; } = new(5, Timings.Real, DomainRule.Subnet, 1L << 30);
 }

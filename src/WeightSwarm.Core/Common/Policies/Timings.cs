@@ -3,25 +3,27 @@ namespace WeightSwarm.Core.Common.Policies;
 /// <summary>The urgency of a replica deficit. U0 is the most urgent: only the last copy is left.</summary>
 public enum Urgency
 {
-    /// <summary>At most one recent copy.</summary>
+    /// <summary>At most one copy is on a recently seen node.</summary>
     U0 = 0,
-    /// <summary>Two recent copies, or fewer than a third of the target.</summary>
+    /// <summary>Only two copies, or fewer than a third of the target, are on recently seen nodes.</summary>
     U1 = 1,
-    /// <summary>Below target.</summary>
+    /// <summary>There are fewer copies than the target.</summary>
     U2 = 2,
     /// <summary>Enough copies, but a failure-domain rule is broken.</summary>
     U3 = 3,
-    /// <summary>Nothing to do.</summary>
+    /// <summary>No repair is needed.</summary>
     None = 4,
 }
 
-/// <summary>The delays for taking on a replica at one urgency level, in milliseconds.</summary>
+/// <summary>The delays before a node starts fetching a missing replica at one urgency level, in milliseconds.</summary>
 /// <param name="ConfirmMs">How long a deficit must persist before a node acts.</param>
 /// <param name="StepMs">Additional delay per rank in the rendezvous order.</param>
 /// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
 public readonly record struct AcquireDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
 {
-    /// <summary>Maximum lifetime of a claim, so that false progress reports cannot block others forever.</summary>
+    /// <summary>
+    /// Maximum lifetime of a fetch claim, so that false progress reports cannot block other nodes forever.
+    /// </summary>
     public long MaxFetchMs => 12 * ClaimTtlMs;
 }
 
@@ -33,7 +35,7 @@ public sealed record Timings
 {
     private const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute, Day = 24 * Hour;
 
-    /// <summary>"real" or "drill".</summary>
+    /// <summary>The profile's name: "real" for production or "drill" for demos and tests.</summary>
     public required string Name { get; init; }
     /// <summary>Interval at which a node renews its records.</summary>
     public required long LeaseRenewMs { get; init; }
@@ -45,7 +47,7 @@ public sealed record Timings
     public required long RecentMs { get; init; }
     /// <summary>A copy counts as online when its holder was seen within this window.</summary>
     public required long OnlineMs { get; init; }
-    /// <summary>Interval between a monitor's probes.</summary>
+    /// <summary>Interval between liveness probes of a monitored node.</summary>
     public required long ProbeMs { get; init; }
     /// <summary>Number of consecutive failed probes before a monitor reports a node down.</summary>
     public required int ProbeMisses { get; init; }
@@ -53,21 +55,36 @@ public sealed record Timings
     public required long LagMs { get; init; }
     /// <summary>Interval between planner runs.</summary>
     public required long PlanMs { get; init; }
-    /// <summary>Delay between a release's intent and its proofs of possession (W in the trim theorem).</summary>
+    /// <summary>
+    /// Delay between announcing the intent to delete a replica and challenging the other holders to prove that they
+    /// have theirs (W in the trim theorem).
+    /// </summary>
     public required long ReleaseWaitMs { get; init; }
-    /// <summary>How long responses to a release's challenges stay valid (R in docs/internals/releases.md).</summary>
+    /// <summary>
+    /// How long other holders' proofs of possession stay valid for deleting a replica (R in
+    /// docs/internals/releases.md).
+    /// </summary>
     public required long ProofValidityMs { get; init; }
-    /// <summary>Lifetime of an intent. Exceeds the release wait, proof validity and clock skew combined.</summary>
+    /// <summary>
+    /// Lifetime of an announced intent to delete a replica. Exceeds the release wait, proof validity and clock skew
+    /// combined.
+    /// </summary>
     public required long IntentTtlMs { get; init; }
-    /// <summary>Backoff after a withdrawn release: the retry comes after one to two times this value.</summary>
+    /// <summary>
+    /// Backoff after an abandoned attempt to delete a replica: the retry comes after one to two times this value.
+    /// </summary>
     public required long ReleaseBackoffMs { get; init; }
-    /// <summary>Additional delay before an intent, per rank among the surplus holders.</summary>
+    /// <summary>
+    /// Additional delay before announcing the intent to delete a surplus replica, per rank among its holders.
+    /// </summary>
     public required long ReleaseStepMs { get; init; }
-    /// <summary>Maximum random delay added before an intent.</summary>
+    /// <summary>Maximum random delay before announcing the intent to delete a replica.</summary>
     public required long ReleaseJitterMs { get; init; }
-    /// <summary>How long a surplus must persist before a copy is trimmed.</summary>
+    /// <summary>How long a slice must have more copies than its target before one is deleted.</summary>
     public required long SurplusMs { get; init; }
-    /// <summary>How long after an entry changes its copies are protected from trimming.</summary>
+    /// <summary>
+    /// How long after a catalogue entry changes the model's copies are protected from deletion as surplus.
+    /// </summary>
     public required long EntrySettleMs { get; init; }
     /// <summary>
     /// Like <see cref="EntrySettleMs"/>, for changes by a curator: long enough for the founder to notice a stolen key.
@@ -83,9 +100,11 @@ public sealed record Timings
     /// time its retraction takes to arrive.
     /// </summary>
     public required long AuditConfirmMs { get; init; }
-    /// <summary>Interval between timed-hash challenges for a slice that both nodes hold.</summary>
+    /// <summary>
+    /// Interval between audits that ask a peer to hash, within a deadline, data from a slice that both nodes hold.
+    /// </summary>
     public required long TimedChallengeMs { get; init; }
-    /// <summary>How long released data stays in the trash.</summary>
+    /// <summary>How long a removed replica's data stays in the trash before it is deleted.</summary>
     public required long TrashMs { get; init; }
     /// <summary>Approximate period in which the scrub re-reads every byte.</summary>
     public required long ScrubMs { get; init; }
@@ -93,9 +112,11 @@ public sealed record Timings
     public required long StartupQuietMs { get; init; }
     /// <summary>Time offline after which a node's copies are dropped from every count.</summary>
     public required long LostMs { get; init; }
-    /// <summary>How long a newly seen node stays on probation in an open network.</summary>
+    /// <summary>How long a newly seen node stays on probation (is not relied on) in an open network.</summary>
     public required long ProbationMs { get; init; }
-    /// <summary>Period after joining during which the peers a node meets are exempt from probation.</summary>
+    /// <summary>
+    /// Period after a node joins during which it trusts the peers it meets without a probation period.
+    /// </summary>
     public required long SettleMs { get; init; }
     /// <summary>Maximum clock skew between two nodes before records are rejected.</summary>
     public required long ClockSkewMs { get; init; }
@@ -105,7 +126,7 @@ public sealed record Timings
     public required long ReconcileMs { get; init; }
     /// <summary>Interval between anti-entropy rounds with a uniformly random member.</summary>
     public required long ReconcileFarMs { get; init; }
-    /// <summary>Minimum interval between published holdings for one model.</summary>
+    /// <summary>Minimum interval between a node's announcements of which slices of a model it holds.</summary>
     public required long HoldingGapMs { get; init; }
     /// <summary>Initial backoff for a failing origin server; doubles with each failure.</summary>
     public required long OriginRetryMs { get; init; }
@@ -115,26 +136,30 @@ public sealed record Timings
     public required long OriginStallMs { get; init; }
     /// <summary>How long an origin is avoided after serving files that do not match the model.</summary>
     public required long OriginDistrustMs { get; init; }
-    /// <summary>Approximate interval between a watcher's checks that the origin still has a model.</summary>
+    /// <summary>
+    /// Approximate interval between a node's checks that a model is still available at its download URL.
+    /// </summary>
     public required long OriginCheckMs { get; init; }
     /// <summary>
-    /// Additional delay before a watcher's first check, per rank in the draw of watchers. Also the minimum interval
-    /// between a watcher's checks.
+    /// Staggers the checks of a model's download URL: the delay before the first check, per rank among the checking
+    /// nodes. Also the minimum interval between one node's checks.
     /// </summary>
     public required long OriginStepMs { get; init; }
-    /// <summary>Interval between core ticks.</summary>
+    /// <summary>Interval between periodic ticks of the node's state machine.</summary>
     public required long TickMs { get; init; }
     /// <summary>Initial backoff after a failed dial; doubles each time, up to 16 times this value.</summary>
     public required long DialRetryMs { get; init; }
-    /// <summary>Minimum interval between a node's announcements, which are batched in between.</summary>
+    /// <summary>
+    /// Minimum interval between a node's gossip announcements of new records, which are batched in between.
+    /// </summary>
     public required long AnnounceMs { get; init; }
     /// <summary>Delay before requesting a record that was announced but not received.</summary>
     public required long GraftMs { get; init; }
-    /// <summary>Delay before requesting the record from the next announcer.</summary>
+    /// <summary>Delay before requesting a missing record from the next peer that announced it.</summary>
     public required long GraftRetryMs { get; init; }
     /// <summary>Time without incoming data after which a restore fails.</summary>
     public required long RestoreTimeoutMs { get; init; }
-    /// <summary>The delays for taking on a replica at this urgency.</summary>
+    /// <summary>The delays before fetching a missing replica at this urgency level.</summary>
     public required AcquireDelays U0 { get; init; }
     /// <inheritdoc cref="U0"/>
     public required AcquireDelays U1 { get; init; }
@@ -143,7 +168,9 @@ public sealed record Timings
     /// <inheritdoc cref="U0"/>
     public required AcquireDelays U3 { get; init; }
 
-    /// <summary>Returns the delays for an urgency. <see cref="Urgency.None"/> uses those of U3.</summary>
+    /// <summary>
+    /// Returns the delays before fetching a missing replica. <see cref="Urgency.None"/> uses those of U3.
+    /// </summary>
     public AcquireDelays GetAcquireDelays(Urgency urgency) => urgency switch
     {
         Urgency.U0 => U0,

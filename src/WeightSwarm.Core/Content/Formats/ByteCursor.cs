@@ -34,7 +34,9 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> window, bool bigEndian)
         return true;
     }
 
-    /// <summary>Reads an 8-byte size, or the 4-byte size of a format's first version.</summary>
+    /// <summary>
+    /// Reads a size field: 8 bytes if <paramref name="wide"/>, otherwise the 4 bytes used by a format's first version.
+    /// </summary>
     public bool TryReadSize(bool wide, out ulong value)
     {
         if (wide) return TryReadUInt64(out value);

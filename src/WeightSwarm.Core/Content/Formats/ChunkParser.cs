@@ -55,7 +55,10 @@ public abstract class ChunkParser(string file, int maxItemBytes, long start = 0)
     /// <summary>Called if the file ends before <see cref="Complete"/>. Fails by default.</summary>
     protected virtual void OnEndOfFile() => Fail(Offset, "the file ends within its header");
 
-    /// <summary>Skips bytes after those the current <see cref="Consume"/> call consumes, fed yet or not.</summary>
+    /// <summary>
+    /// Skips the given number of bytes beyond those that the current <see cref="Consume"/> call consumes. They need not
+    /// have been fed yet.
+    /// </summary>
     protected void Skip(long bytes) => _skip = bytes;
 
     /// <summary>Marks parsing as complete.</summary>

@@ -14,8 +14,8 @@ public sealed class ConfigParser(string file) : JsonChunkParser(file)
     private enum Key { Other, Architectures, ModelType, ClassName, AutoMap }
 
     /// <summary>
-    /// The first "architectures" entry or "_class_name", otherwise "model_type", otherwise empty. See
-    /// <see cref="WeightFacts"/>.
+    /// The model's architecture: the first "architectures" entry or "_class_name", otherwise "model_type", otherwise
+    /// empty. See <see cref="WeightFacts"/>.
     /// </summary>
     public string Architecture => _architecture.Length > 0 ? _architecture : _modelType;
 

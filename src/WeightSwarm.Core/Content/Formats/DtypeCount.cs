@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>The amount of data stored in one dtype.</summary>
+/// <summary>The number of parameters and bytes stored in one tensor data type (dtype).</summary>
 /// <param name="Dtype">The format's own name, such as BF16, F8_E4M3 or Q4_K: 1 to 16 of A-Z, a-z, 0-9 and
 /// underscore.</param>
 /// <param name="Parameters">Number of elements.</param>

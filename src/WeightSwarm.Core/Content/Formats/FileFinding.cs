@@ -18,9 +18,9 @@ public sealed record FileFinding
     public required string Path { get; init; }
     /// <summary>The file's size.</summary>
     public long Bytes { get; init; }
-    /// <summary>The kind of file it was inspected as.</summary>
+    /// <summary>The file format that the file was parsed as.</summary>
     public ModelFileKind Kind { get; init; }
-    /// <summary>Tensor totals from a complete header; empty for kinds without one.</summary>
+    /// <summary>Tensor totals from the fully parsed header; empty for formats without a tensor header.</summary>
     public TensorTotals Tensors { get; init; } = TensorTotals.None;
     /// <summary>The architecture that the file declares, or empty.</summary>
     public string Architecture { get; init; } = "";
@@ -28,7 +28,7 @@ public sealed record FileFinding
     public int Splits { get; init; }
     /// <summary>Quantisation of the weights next to this file, or null if not specified.</summary>
     public Quantisation? Quantisation { get; init; }
-    /// <summary>The shards that an index lists, relative to the model root.</summary>
+    /// <summary>The weight shard files that this index file lists, relative to the model root.</summary>
     public ImmutableArray<IndexedShard> Shards { get; init; } = [];
     /// <summary>Other files that this file requires, relative to the model root.</summary>
     public ImmutableArray<RequiredFile> RequiredFiles { get; init; } = [];

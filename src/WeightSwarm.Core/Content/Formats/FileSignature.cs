@@ -37,7 +37,9 @@ public static class FileSignature
         return IsSafetensors(head) ? ModelFileKind.Safetensors : null;
     }
 
-    /// <summary>Whether the content is inert to loaders: text, media or a known numeric format.</summary>
+    /// <summary>
+    /// Whether the file contains nothing that a model loader would execute: text, media or a known numeric format.
+    /// </summary>
     /// <param name="path">Relative path.</param>
     /// <param name="head">The file's first <see cref="HeadBytes"/> bytes, or all if shorter.</param>
     public static bool IsHarmless(string path, ReadOnlySpan<byte> head)

@@ -16,11 +16,11 @@ internal sealed class GgufKeys(ulong count, bool isWide)
     private readonly List<string> _bases = [];
     private readonly Stack<(uint Type, ulong Left, int Depth)> _arrays = new();
 
-    /// <summary>Number of pairs not yet started.</summary>
+    /// <summary>Number of key-value pairs that the parser has not yet reached.</summary>
     public ulong Remaining { get; private set; } = count;
     /// <summary>Whether all pairs have been parsed.</summary>
     public bool IsDone => Remaining == 0 && _arrays.Count == 0;
-    /// <summary>The error found at the start of the last window, or null.</summary>
+    /// <summary>The parse error at the start of the most recent input buffer, or null.</summary>
     public string? Error { get; private set; }
     /// <summary>Number of bytes to skip after those that the last call consumed.</summary>
     public long BytesToSkip { get; private set; }

@@ -26,7 +26,7 @@ internal sealed class GgufTensors(ulong count, bool isWide, uint alignment, long
 
     /// <summary>Number of tensors not yet parsed.</summary>
     public ulong Remaining { get; private set; } = count;
-    /// <summary>The error found at the start of the last window, or null.</summary>
+    /// <summary>The parse error at the start of the most recent input buffer, or null.</summary>
     public string? Error { get; private set; }
     /// <summary>Whether the error is that the file ends too early.</summary>
     public bool IsTruncated { get; private set; }

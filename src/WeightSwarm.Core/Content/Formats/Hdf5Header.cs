@@ -10,7 +10,9 @@ public static class Hdf5Header
     /// <summary>Whether a file starts with the HDF5 signature.</summary>
     public static bool IsHdf5(ReadOnlySpan<byte> head) => head.StartsWith(Magic);
 
-    /// <summary>Returns the declared file size in bytes, or 0 unless it uses the customary 8-byte offsets.</summary>
+    /// <summary>
+    /// Returns the file size declared in the superblock, in bytes; 0 if the file does not use the usual 8-byte offsets.
+    /// </summary>
     public static long GetDeclaredSize(ReadOnlySpan<byte> head)
     {
         if (!IsHdf5(head) || head.Length < 48) return 0;

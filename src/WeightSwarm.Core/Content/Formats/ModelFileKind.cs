@@ -65,7 +65,7 @@ public static class ModelFileClassifier
     public static bool IsPickledName(string path) =>
         IsPickleExtension(GetExtension(path)) || GetExtension(path) == ".nemo";
 
-    /// <summary>Whether a zip archive's name shows that no weight loader wrote it.</summary>
+    /// <summary>Whether a zip archive's name shows that it was not written by a machine learning framework.</summary>
     public static bool IsForeignArchive(string path) => !IsPickledName(path) && GetExtension(path).Length > 0;
 
     /// <summary>Whether the name alone indicates weights or an archive.</summary>

@@ -56,12 +56,15 @@ public sealed record ModelInspection(
             facts, errors, [.. missing.Take(ShardSets.MaxNamed)], hazards, [.. CollectNotes(files, indexed, sets)]);
     }
 
-    /// <summary>Counts the missing shards of renamed sets, whose size is known only from their headers.</summary>
+    /// <summary>
+    /// Counts the missing shards of split models whose files were renamed, so that only their headers give the number
+    /// of shards.
+    /// </summary>
     private static int CountMissingSplits(IReadOnlyList<FileFinding> files) =>
         files.Where(f => f.Splits > 1 && ShardName.Parse(f.Path) is null).GroupBy(f => (f.Folder, f.Splits))
             .Sum(set => (set.Key.Splits - set.Count() % set.Key.Splits) % set.Key.Splits);
 
-    /// <summary>Finds files that are shorter than the file referring to them requires.</summary>
+    /// <summary>Finds external tensor files that are shorter than the model file that refers to them expects.</summary>
     private static IEnumerable<FormatError> FindTruncatedFiles(
         IReadOnlyList<FileFinding> files, List<RequiredFile> needed)
     {
@@ -74,7 +77,9 @@ public sealed record ModelInspection(
                     path, size, $"the file is truncated: it ends here, but its tensors extend to {bytes}");
     }
 
-    /// <summary>Collects hazards. A file that another declares as its tensor data is not reported as unknown.</summary>
+    /// <summary>
+    /// Collects the safety warnings. A file that another declares as its tensor data is not reported as unrecognised.
+    /// </summary>
     private static ImmutableArray<Hazard> CollectHazards(IReadOnlyList<FileFinding> files, List<RequiredFile> needed)
     {
         var tensorDataPaths = new SortedSet<string>(needed.Select(n => n.Path), StringComparer.Ordinal);
@@ -86,8 +91,8 @@ public sealed record ModelInspection(
     }
 
     /// <summary>
-    /// Returns the relevant indexes. An index with none of its shards present is ignored if its folder has the weights
-    /// in another format, because its shards were then omitted on purpose.
+    /// Returns the shard index files to validate. An index with none of its shards present is ignored if its folder has
+    /// the weights in another format, because its shards were then omitted on purpose.
     /// </summary>
     private static IEnumerable<FileFinding> GetRelevantIndexes(IReadOnlyList<FileFinding> files)
     {

@@ -51,7 +51,7 @@ internal sealed record PartialDownload(string Path, string? TargetPath)
             if (Parse(path, known.Contains) is not { } partial) continue;
             yield return partial.TargetPath is { } target && known.Contains(target)
                 ? FormatError.ForFile(target, $"'{path}' next to it shows that its download has not finished")
-                : FormatError.ForFile(path, "it was left by a download that has not finished");
+                : FormatError.ForFile(path, "it is left over from an unfinished download");
         }
     }
 

@@ -32,11 +32,13 @@ internal sealed class PickleMachine
     private bool _hasPut;
     private long _storedCharacters;
 
-    /// <summary>The first 64 imports that tensors do not need, such as "os.system".</summary>
+    /// <summary>The first 64 imports that are not on the allow-list for tensor pickles, such as "os.system".</summary>
     public ImmutableArray<string> SuspiciousImports => [.. _suspicious];
     /// <summary>The reason the pickle cannot be analysed, or null.</summary>
     public string? AnalysisFailure { get; private set; }
-    /// <summary>Whether the pickle has an import whose names are printable ASCII or were not stored.</summary>
+    /// <summary>
+    /// Whether the pickle has a plausible import: one whose names are printable ASCII or were not tracked.
+    /// </summary>
     public bool HasImport { get; private set; }
     /// <summary>Total bytes of the storages that follow the pickles in torch's legacy format; 0 if none.</summary>
     public long StorageBytes => _storages.Bytes;
@@ -74,14 +76,14 @@ internal sealed class PickleMachine
         PushGlobal(module, name);
     }
 
-    /// <summary>Handles all forms of PUT.</summary>
+    /// <summary>Handles the PUT opcodes, which store the top of the stack in the pickle's memo.</summary>
     public void Put(uint index)
     {
         _hasPut = true;
         StoreInMemo(index);
     }
 
-    /// <summary>Handles all forms of GET.</summary>
+    /// <summary>Handles the GET opcodes, which push a value from the pickle's memo.</summary>
     public void Get(uint index) =>
         Push(_memo.GetValueOrDefault(index) ?? (_memo.Count >= MaxMemo ? _unknownText : null));
 
@@ -175,7 +177,7 @@ internal sealed class PickleMachine
     // MEMOIZE uses the entry count as its index, and that count is not tracked once PUT may overwrite entries.
     private void Memoize()
     {
-        if (_hasPut) FailAnalysis("it mixes two ways of numbering its memo");
+        if (_hasPut) FailAnalysis("it mixes implicit and explicit memo indexes");
         StoreInMemo(_memoized++);
     }
 

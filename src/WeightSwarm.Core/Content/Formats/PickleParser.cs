@@ -35,7 +35,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     private static readonly BigInteger _torchMagic =
         BigInteger.Parse("1950a86a20f9469cfc6c", NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
-    /// <summary>The first 64 imports that tensors do not need, such as "os.system".</summary>
+    /// <summary>The first 64 imports that are not on the allow-list for tensor pickles, such as "os.system".</summary>
     public ImmutableArray<string> SuspiciousImports => _machine.SuspiciousImports;
 
     /// <summary>Whether the pickle imports anything.</summary>
@@ -77,7 +77,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     protected override void OnEndOfFile()
     {
         if (_betweenPickles && !_isTorch) Complete();
-        else Fail(Offset, "the pickle ends before its STOP");
+        else Fail(Offset, "the pickle ends before its STOP opcode");
     }
 
     /// <summary>Parses one opcode and returns its length, including the argument except for bytes to skip.</summary>

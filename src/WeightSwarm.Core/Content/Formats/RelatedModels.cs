@@ -14,7 +14,7 @@ public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
     /// <summary>Maximum number of components per model.</summary>
     public const int MaxParts = 8;
 
-    /// <summary>Whether the text is a valid component label.</summary>
+    /// <summary>Whether the text is a valid label for a component of a required model.</summary>
     internal static bool IsValidPart(string text) =>
         text.Length is > 0 and <= MaxPartLength && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
 }
@@ -32,7 +32,9 @@ public sealed record RelatedModels(ImmutableArray<RequiredModel> Needed, Immutab
     /// <summary>Maximum combined length of all names and labels, in characters.</summary>
     public const int MaxCharacters = 1024;
 
-    /// <summary>Creates an instance from as many items as fit, skipping invalid names and labels.</summary>
+    /// <summary>
+    /// Creates the list from as many models as fit within the size limits, skipping invalid names and labels.
+    /// </summary>
     public static RelatedModels Create(IEnumerable<RequiredModel> needed, IEnumerable<string> madeFrom)
     {
         var left = MaxCharacters;

@@ -17,7 +17,7 @@ internal struct SafetensorsEntry
     /// <summary>File offset of the name.</summary>
     public long NameOffset { get; init; }
     public string Dtype { get; set; } = "";
-    /// <summary>One bit per field seen.</summary>
+    /// <summary>Bit mask of the entry's JSON fields that have been parsed so far.</summary>
     public int SeenFields { get; set; }
     /// <summary>Product of the dimensions.</summary>
     public long Elements { get; private set; } = 1;
@@ -26,7 +26,9 @@ internal struct SafetensorsEntry
     /// <summary>Exclusive end offset in the data section.</summary>
     public long End { get; private set; }
 
-    /// <summary>Returns false if the element count would overflow 63 bits.</summary>
+    /// <summary>
+    /// Adds a dimension to the tensor's shape; returns false if the element count would overflow 63 bits.
+    /// </summary>
     public bool TryAddDimension(long length)
     {
         var product = (UInt128)(ulong)Elements * (ulong)length;
@@ -35,7 +37,7 @@ internal struct SafetensorsEntry
         return true;
     }
 
-    /// <summary>Returns false for a third offset.</summary>
+    /// <summary>Adds the tensor's start or end offset; returns false if both are already set.</summary>
     public bool TryAddOffset(long offset)
     {
         if (_offsets == 0) Start = offset;

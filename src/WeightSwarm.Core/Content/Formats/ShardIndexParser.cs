@@ -5,7 +5,7 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A shard listed in an index.</summary>
+/// <summary>A weight shard file listed in a model's index file, with its number of tensors.</summary>
 /// <param name="File">Path relative to the index's folder.</param>
 /// <param name="Tensors">Number of tensors that the index assigns to it.</param>
 public sealed record IndexedShard(string File, long Tensors);

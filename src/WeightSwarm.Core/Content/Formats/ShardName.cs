@@ -39,7 +39,9 @@ public sealed record ShardName(string Stem, int Number, int Total, string Extens
     /// <summary>A key shared by all shards of one set.</summary>
     public string SetKey => $"{Stem}*-of-{Total.ToString(CultureInfo.InvariantCulture)}{Extension}";
 
-    /// <summary>Whether numbering always starts at 0, regardless of which shards are present.</summary>
+    /// <summary>
+    /// Whether this naming scheme always numbers shards from 0, regardless of which shards are present.
+    /// </summary>
     public bool StartsWithZero => Stem.EndsWith(TensorFlowMarker, StringComparison.Ordinal);
 
     /// <summary>Returns the path of another shard in the same set.</summary>

@@ -41,7 +41,10 @@ internal sealed class TorchStorages
 
     private readonly SortedSet<string> _keys = new(StringComparer.Ordinal);
 
-    /// <summary>Total size after the legacy format's pickles: an element count and the data for each storage.</summary>
+    /// <summary>
+    /// Total size in bytes of the tensor data that follows the pickles in torch's legacy format: an element count and
+    /// the data for each storage.
+    /// </summary>
     public long Bytes { get; private set; }
 
     public void Add(TorchStorage storage)

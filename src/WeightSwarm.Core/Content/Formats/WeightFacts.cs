@@ -42,7 +42,9 @@ public sealed record WeightFacts
     /// <summary>Other models that this one requires or was derived from.</summary>
     public RelatedModels Related { get; init; } = RelatedModels.None;
 
-    /// <summary>Returns the leading paths that fit in <see cref="Missing"/>, skipping invalid ones.</summary>
+    /// <summary>
+    /// Returns as many of the paths as fit in <see cref="Missing"/>, in order, skipping invalid ones.
+    /// </summary>
     internal static ImmutableArray<string> LimitMissing(IEnumerable<string> paths)
     {
         var left = MaxMissingBytes;

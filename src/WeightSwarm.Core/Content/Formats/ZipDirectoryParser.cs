@@ -4,7 +4,7 @@ using System.Text;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>An archive member to inspect.</summary>
+/// <summary>A file inside a zip archive that needs to be inspected.</summary>
 /// <param name="Name">The name stored in the archive; for messages only.</param>
 /// <param name="Offset">File offset of its local header.</param>
 /// <param name="Bytes">Its stored size.</param>
@@ -27,7 +27,7 @@ public sealed class ZipDirectoryParser(string file, ZipEndRecord end) : ChunkPar
     private readonly List<ZipMember> _members = [];
     private long _seen;
 
-    /// <summary>Pickles (*.pkl), arrays (*.npy) and Keras' config.json.</summary>
+    /// <summary>The archive members to inspect: pickles (*.pkl), arrays (*.npy) and Keras' config.json.</summary>
     public ImmutableArray<ZipMember> Members => [.. _members];
     /// <summary>Whether there are more than <see cref="MaxMembers"/> members to inspect.</summary>
     public bool HasMore { get; private set; }
@@ -92,7 +92,9 @@ public sealed class ZipDirectoryParser(string file, ZipEndRecord end) : ChunkPar
             Encoding.UTF8.GetString(name), (long)offset + end.PrefixBytes, (long)stored, method, encrypted));
     }
 
-    /// <summary>The zip64 extra field holds, in this order, the values that are 0xFFFFFFFF in the header.</summary>
+    /// <summary>
+    /// Reads the zip64 extra field, which holds, in order, the values that are 0xFFFFFFFF in the header.
+    /// </summary>
     private static void ApplyZip64Field(
         ReadOnlySpan<byte> extra, ref ulong uncompressed, ref ulong stored, ref ulong offset)
     {

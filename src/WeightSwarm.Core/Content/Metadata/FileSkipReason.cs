@@ -5,8 +5,8 @@ public enum FileSkipReason
 {
     /// <summary>Junk created by an operating system, editor or downloader.</summary>
     Litter,
-    /// <summary>It looks like a key, a password or an access token.</summary>
+    /// <summary>The file looks like a key, a password or an access token.</summary>
     Secret,
-    /// <summary>The user excluded it.</summary>
+    /// <summary>The user excluded the file.</summary>
     Excluded,
 }

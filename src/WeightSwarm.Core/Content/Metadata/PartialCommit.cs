@@ -3,12 +3,14 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Metadata;
 
-/// <summary>Names a subset of a commit's files as a revision of its own.</summary>
+/// <summary>Creates the revision name for a model that contains only some of a Git commit's files.</summary>
 public static class PartialCommit
 {
     private const int TagLength = 8;
 
-    /// <summary>Returns the commit, '+' and a tag that depends only on the set of paths.</summary>
+    /// <summary>
+    /// Returns the revision name: the commit hash, '+' and a tag that depends only on the set of paths.
+    /// </summary>
     /// <param name="commit">40 hexadecimal digits.</param>
     /// <param name="paths">The files' paths, in any order.</param>
     public static string GetRevision(string commit, IEnumerable<string> paths)

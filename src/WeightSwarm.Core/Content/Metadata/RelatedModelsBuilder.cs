@@ -10,10 +10,10 @@ internal sealed class RelatedModelsBuilder(string self)
     private readonly List<(string Model, string Part)> _needed = [];
     private readonly List<string> _madeFrom = [];
 
-    /// <summary>Whether some required model supplies this component.</summary>
+    /// <summary>Whether a required model already supplies the named component of this model.</summary>
     public bool HasPart(string part) => _needed.Exists(item => item.Part == part);
 
-    /// <summary>Records a required component, if the text names a model.</summary>
+    /// <summary>Records that a component of this model comes from another model, if the text is a model name.</summary>
     public void AddRequired(string text, string part)
     {
         if (RepositoryName.Parse(text) is { } model) _needed.Add((model, part));

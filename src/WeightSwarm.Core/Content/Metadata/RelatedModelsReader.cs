@@ -155,7 +155,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
             _builder.AddRequired(GetString(verifier, "name_or_path"), "target-model");
     }
 
-    /// <summary>Each component is [library, class, {"repo": …}].</summary>
+    /// <summary>Reads a pipeline config's components, each of the form [library, class, {"repo": …}].</summary>
     private void ReadComponents(JsonElement root)
     {
         foreach (var component in root.EnumerateObject())

@@ -13,7 +13,9 @@ public static class SecretScanner
 
     private const int MinTokenLength = 30;
 
-    /// <summary>Returns a phrase to append to the file's name if a secret is found, otherwise null.</summary>
+    /// <summary>
+    /// Returns a phrase such as "contains a private key" if the content has a secret, otherwise null.
+    /// </summary>
     public static string? Find(ReadOnlySpan<byte> content)
     {
         if (content.Contains((byte)0)) content = RemoveZeros(content);

@@ -4,20 +4,20 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The way in which an entry matched a search.</summary>
+/// <summary>The way in which a catalogue entry matched a search.</summary>
 public enum FoundBy
 {
-    /// <summary>Its name or its info-hash.</summary>
+    /// <summary>Matched by model name or info-hash.</summary>
     Name,
-    /// <summary>Its commit or other revision name.</summary>
+    /// <summary>Matched by commit or other revision name.</summary>
     Revision,
-    /// <summary>Its name, although a different revision was requested.</summary>
+    /// <summary>Matched by model name, although a different revision was requested.</summary>
     OtherRevision,
-    /// <summary>Its source or origin address.</summary>
+    /// <summary>Matched by the model's source or download URL.</summary>
     Source,
-    /// <summary>Its name contains every word of the query.</summary>
+    /// <summary>The model name contains every word of the query.</summary>
     Words,
-    /// <summary>It is derived from the requested model, or requires it.</summary>
+    /// <summary>The model is derived from the requested model, or requires it.</summary>
     Relative,
 }
 
@@ -33,7 +33,7 @@ public static class CatalogueFinder
 
     private static readonly char[] _separators = ['/', '-', '_', '.', ' ', ':', '@'];
 
-    /// <summary>Returns the entries with the best kind of match, or none.</summary>
+    /// <summary>Returns the catalogue entries that match in the most specific way; empty if none match.</summary>
     /// <param name="text">A name, a commit, an info-hash, a magnet link or an address.</param>
     /// <param name="entries">The catalogue.</param>
     /// <param name="by">How they matched.</param>
@@ -78,7 +78,7 @@ public static class CatalogueFinder
     private static bool HasSource(Entry entry, string name) =>
         name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name));
 
-    /// <summary>Whether an address refers to exactly this model name, not just one that starts with it.</summary>
+    /// <summary>Whether a URL refers to exactly this model name, not just one that starts with it.</summary>
     private static bool RefersTo(string address, string name) =>
         ModelAddress.Parse(address).Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 

@@ -4,38 +4,43 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>A catalogue entry with its record's metadata.</summary>
+/// <summary>A catalogue entry together with its author and the dates on which it was added and changed.</summary>
 /// <param name="Author">The curator or the founder.</param>
 /// <param name="Entry">The entry.</param>
 /// <param name="Dates">When it was added and last changed, by the author's clock.</param>
 public sealed record CuratedEntry(NodeId Author, Entry Entry, EntryDates Dates)
 {
-    /// <summary>Whether this is a curator's withdrawal that the founder took over. It overrides nobody.</summary>
+    /// <summary>
+    /// Whether this is a removed curator's withdrawal of a model, re-signed by the founder. Unlike the founder's own
+    /// withdrawals, it does not override other curators' entries.
+    /// </summary>
     public bool IsInherited { get; init; }
 }
 
-/// <summary>A curator's usage of its budget.</summary>
+/// <summary>
+/// A curator's usage of its storage budget, the limit on the total size of the models that it may add.
+/// </summary>
 /// <param name="Entries">Active entries within the budget.</param>
 /// <param name="Bytes">Their total size.</param>
 /// <param name="OverBudget">Active entries over the budget, which are not replicated.</param>
 public sealed record CuratorAccount(int Entries, long Bytes, int OverBudget);
 
 /// <summary>
-/// Applies curators' budgets: entries count, in sequence order, as long as their total size fits. Nodes with the same
-/// records reach the same result, and a stolen key cannot demand more storage than its owner could.
+/// Determines which catalogue entries fit in their curator's storage budget, taking them in the order they were added.
+/// Nodes with the same records reach the same result, and a stolen key cannot demand more storage than its owner could.
 /// </summary>
 public sealed class Curation
 {
     private readonly SortedSet<(NodeId Author, Hash256 Model)> _overBudget = [];
     private readonly SortedDictionary<NodeId, CuratorAccount> _accounts = [];
 
-    /// <summary>The account of each author with an active entry.</summary>
+    /// <summary>The storage budget usage of each curator that has an active catalogue entry.</summary>
     public IReadOnlyDictionary<NodeId, CuratorAccount> Accounts => _accounts;
 
-    /// <summary>Whether an author's active entry is within its budget.</summary>
+    /// <summary>Whether an active catalogue entry fits in its author's storage budget.</summary>
     public bool IsWithinBudget(CuratedEntry entry) => !_overBudget.Contains((entry.Author, entry.Entry.ModelId));
 
-    /// <summary>Applies a charter's budgets to all entries.</summary>
+    /// <summary>Checks all catalogue entries against the curators' storage budgets in the charter.</summary>
     public static Curation Compute(Charter? charter, IEnumerable<CuratedEntry> entries)
     {
         var curation = new Curation();

@@ -1,9 +1,11 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>Decides what the founder signs in place of a removed curator's entries.</summary>
+/// <summary>Decides which of a removed curator's catalogue entries the network's founder re-signs as its own.</summary>
 public static class CuratorHandover
 {
-    /// <summary>Returns the entry or withdrawal to take over, or null if the curator's entry is dropped.</summary>
+    /// <summary>
+    /// Returns the catalogue entry or withdrawal for the founder to re-sign, or null if the curator's entry is dropped.
+    /// </summary>
     /// <param name="entry">The curator's entry.</param>
     /// <param name="isWithinBudget">False if the entry never counted; taking it over would bypass the budget.</param>
     /// <param name="sinceMs">When the key was stolen, Unix milliseconds; 0 if it was not.</param>

@@ -28,7 +28,7 @@ public sealed record DeclineRule
     public long LargerThan { get; init; }
     /// <summary>A <see cref="FileGlob"/> pattern over ORG/MODEL; empty if unset.</summary>
     public string Name { get; init; } = "";
-    /// <summary>One of <see cref="Formats.HazardLabels"/>; empty if unset.</summary>
+    /// <summary>The safety label to match, one of <see cref="Formats.HazardLabels"/>; empty if unset.</summary>
     public string Hazard { get; init; } = "";
     /// <summary>The owner's explanation, for display; may be empty.</summary>
     public string Reason { get; init; } = "";

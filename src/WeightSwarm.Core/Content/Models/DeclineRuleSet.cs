@@ -3,7 +3,9 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>A node's decline rules, precompiled for matching many models. Immutable.</summary>
+/// <summary>
+/// The rules for which models a node refuses to store, precompiled for matching many models. Immutable.
+/// </summary>
 public sealed class DeclineRuleSet
 {
     private readonly FileGlob?[] _names;

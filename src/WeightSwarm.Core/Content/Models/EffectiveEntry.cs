@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The effective entry for a model that several curators may have catalogued.</summary>
+/// <summary>The catalogue entry that applies to a model for which several curators may have published one.</summary>
 /// <param name="Entry">The founder's entry, or else that of the smallest key with the highest requested copy
 /// count.</param>
 /// <param name="Author">The author of that entry.</param>
@@ -12,8 +12,8 @@ namespace WeightSwarm.Core.Content.Models;
 internal sealed record EffectiveEntry(Entry Entry, NodeId Author, long ChangedMs, long AddedMs)
 {
     /// <summary>
-    /// Selects the effective entry, or returns null if no active entry counts. The founder's entry or withdrawal
-    /// overrides all others; a curator can withdraw only its own entry.
+    /// Selects the catalogue entry that applies to a model, or returns null if none is active and within budget. The
+    /// founder's entry or withdrawal overrides all others; a curator can withdraw only its own entry.
     /// </summary>
     public static EffectiveEntry? Select(IReadOnlyCollection<CuratedEntry> entries, NodeId founder, Curation curation)
     {

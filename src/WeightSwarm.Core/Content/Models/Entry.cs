@@ -49,11 +49,11 @@ public sealed record Entry
     /// <see cref="Provenance.CommitProof"/>.
     /// </summary>
     public Hash256? ProofHash { get; init; }
-    /// <summary>Target number of copies; 0 uses the policy's.</summary>
+    /// <summary>Target number of copies; 0 means the network's default.</summary>
     public int Copies { get; init; }
     /// <summary>False once withdrawn by a curator.</summary>
     public bool Active { get; init; } = true;
-    /// <summary>File bytes of each slice, rounded up to 16 KiB leaves. Has one element per slice.</summary>
+    /// <summary>The size of each slice's file data, as a number of 16 KiB Merkle leaves, rounded up.</summary>
     public required ImmutableArray<int> SliceLeaves { get; init; }
     /// <summary>Metadata from the weight files' headers; null if they were not inspected.</summary>
     public WeightFacts? Facts { get; init; }
@@ -61,7 +61,7 @@ public sealed record Entry
     /// <summary>Number of slices.</summary>
     public int Slices => SliceLeaves.Length;
 
-    /// <summary>Returns a slice's size on disk in bytes, rounded up to whole leaves.</summary>
+    /// <summary>Returns a slice's size on disk in bytes, rounded up to a multiple of 16 KiB.</summary>
     public long GetSliceBytes(int slice) => (long)SliceLeaves[slice] << 14;
 
     /// <summary>Returns a slice's first piece and piece count.</summary>

@@ -2,10 +2,14 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>Validates a fetched .torrent and manifest against their entry. Neither is used until it passes.</summary>
+/// <summary>
+/// Validates a fetched .torrent and manifest against their catalogue entry. Neither is used until it passes.
+/// </summary>
 public static class EntryValidator
 {
-    /// <summary>Returns null if the .torrent matches the entry, otherwise the difference.</summary>
+    /// <summary>
+    /// Returns null if the .torrent matches the catalogue entry, otherwise a description of the mismatch.
+    /// </summary>
     public static string? Validate(Entry entry, Metainfo metainfo)
     {
         if (metainfo.InfoHashV2 != entry.ModelId)
@@ -24,7 +28,10 @@ public static class EntryValidator
             : $"the entry's slices of {entry.PiecesPerSlice} pieces do not fit the files of the .torrent";
     }
 
-    /// <summary>Returns null if the manifest matches the entry and the .torrent, otherwise the difference.</summary>
+    /// <summary>
+    /// Returns null if the manifest matches the catalogue entry and the .torrent, otherwise a description of the
+    /// mismatch.
+    /// </summary>
     public static string? Validate(Entry entry, Metainfo metainfo, Manifest manifest) =>
         manifest.Hash == entry.ManifestHash
             ? Validate(entry, metainfo) ?? manifest.FindMismatch(metainfo)

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>How much of a commit an entry covers.</summary>
+/// <summary>Whether a catalogue entry covers all of a Git commit's files or only some.</summary>
 public enum Extent
 {
     /// <summary>Nothing was recorded: the revision is not a commit, or version 0.1 wrote the entry.</summary>
@@ -9,6 +9,8 @@ public enum Extent
     Commit,
     /// <summary>Some of the commit's files.</summary>
     Selection,
-    /// <summary>Files of the commit from a cache or download that did not have the commit's file list.</summary>
+    /// <summary>
+    /// Possibly incomplete: the files came from a cache or download that lacked the commit's file list.
+    /// </summary>
     Unconfirmed,
 }

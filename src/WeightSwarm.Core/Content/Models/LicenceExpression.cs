@@ -47,7 +47,8 @@ internal sealed class LicenceExpression
     private static bool IsOperator(string term) => term is And or Or;
 
     /// <summary>
-    /// A pattern without an exception matches the licence with any exception; otherwise only with that one.
+    /// Whether a licence term matches a pattern. A pattern with no SPDX exception (WITH …) matches the licence with any
+    /// exception; a pattern with one matches only that exception.
     /// </summary>
     private static bool Matches(string pattern, string term)
     {

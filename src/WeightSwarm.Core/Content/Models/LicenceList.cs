@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// </summary>
 internal static class LicenceList
 {
-    /// <summary>Short identifiers, deprecated ones included.</summary>
+    /// <summary>The SPDX short licence identifiers, deprecated ones included.</summary>
     public const string Identifiers =
         """
         0BSD 3D-Slicer-1.0 AAL Abstyles AdaCore-doc Adobe-2006 Adobe-Display-PostScript Adobe-Glyph Adobe-Utopia

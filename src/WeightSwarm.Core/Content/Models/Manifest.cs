@@ -41,7 +41,9 @@ public sealed class Manifest
     /// <summary>The files in torrent order.</summary>
     public ImmutableArray<ManifestFile> Files { get; }
 
-    /// <summary>SHA-256 of <see cref="ToBytes"/>: the entry's manifest hash.</summary>
+    /// <summary>
+    /// SHA-256 of the serialised manifest (<see cref="ToBytes"/>), as recorded in the catalogue entry.
+    /// </summary>
     public Hash256 Hash { get; }
 
     /// <summary>Total size of all files.</summary>
@@ -141,7 +143,7 @@ public sealed class Manifest
         if (!Hash256.TryRead(file.Sha256.Span, out var sha256)) return $"the SHA-256 of '{file.Path}' is not 32 bytes";
         var root = default(Hash256);
         if (file.Bytes == 0 ? file.PiecesRoot.Length > 0 : !Hash256.TryRead(file.PiecesRoot.Span, out root))
-            return $"the pieces root of '{file.Path}' does not fit its {file.Bytes} bytes";
+            return $"the pieces root of '{file.Path}' is invalid for a file of {file.Bytes} bytes";
         files.Add(new ManifestFile(file.Path, (long)file.Bytes, sha256, root));
         return null;
     }

@@ -27,7 +27,9 @@ public static class ModelSearch
         return FilterByRevision(named, address.Revision);
     }
 
-    /// <summary>Removes selections of a commit if the complete commit is also among the entries.</summary>
+    /// <summary>
+    /// Removes catalogue entries that have only some of a commit's files if another entry has all of them.
+    /// </summary>
     public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
         entry.Extent != Extent.Commit
         && found.Any(complete => complete.Extent == Extent.Commit && complete.Model == entry.Model
@@ -50,14 +52,14 @@ public static class ModelSearch
     }
 
     /// <summary>
-    /// Formats an entry as NAME@REVISION with an abbreviated commit. The result is a valid search text.
+    /// Formats a catalogue entry as NAME@REVISION with an abbreviated commit. The result is a valid search text.
     /// </summary>
     public static string FormatShortName(Entry entry) =>
         $"{entry.Model}@{(ModelName.IsCommit(entry.Revision) ? entry.Revision[..12] : entry.Revision)}";
 
     /// <summary>
-    /// Labels entries so they can be told apart: by NAME@REVISION, or by info-hash prefix where that is shared, as it
-    /// is for parts of one repository.
+    /// Labels catalogue entries so they can be told apart: by NAME@REVISION, or by info-hash prefix where several share
+    /// it, as different file selections from one repository do.
     /// </summary>
     public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<Entry> entries) => entries.Select(entry =>
         entries.Count(other => FormatShortName(other) == FormatShortName(entry)) == 1 ? FormatShortName(entry)

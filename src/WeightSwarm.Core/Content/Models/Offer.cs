@@ -1,6 +1,9 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>A local model that the owner wants in the catalogue. It outlives the proposals that announce it.</summary>
+/// <summary>
+/// A local model that this node's owner wants added to the catalogue. It is kept after the proposals that announce it
+/// to the network expire.
+/// </summary>
 /// <param name="Entry">The entry to propose or to catalogue.</param>
 /// <param name="OfferedMs">When the owner offered it, Unix milliseconds.</param>
 /// <param name="OverridesMs">Rejections and withdrawals up to this time (Unix milliseconds) were known to the owner and

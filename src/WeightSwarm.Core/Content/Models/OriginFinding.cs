@@ -1,6 +1,8 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>One node's immutable observation of a model's origin.</summary>
+/// <summary>
+/// The immutable result of one node's check of whether a model is still available at its download URL.
+/// </summary>
 /// <param name="State">The model's state at the origin.</param>
 /// <param name="Detail">The new name, the new licence, or a file that was replaced; may be empty.</param>
 /// <param name="SinceMs">When this state was first observed, in Unix milliseconds.</param>
@@ -10,7 +12,9 @@ public sealed record OriginFinding(OriginState State, string Detail, long SinceM
     /// <summary>Maximum length of the detail, in characters.</summary>
     public const int MaxDetailLength = 256;
 
-    /// <summary>Untrusted text shown to owners. Empty unless it is a single word of safe characters.</summary>
+    /// <summary>
+    /// Untrusted detail about the result, shown to node owners. Empty unless it is a single word of safe characters.
+    /// </summary>
     public string Detail { get; } = Detail.Length <= MaxDetailLength
         && Detail.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '+' or '/') ? Detail : "";
 }

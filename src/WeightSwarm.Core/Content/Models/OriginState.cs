@@ -1,6 +1,8 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>A model's state at its origin. The values are sent on the wire; higher is more severe.</summary>
+/// <summary>
+/// Whether a model is still available at its download URL. The values are sent on the wire; higher is more severe.
+/// </summary>
 public enum OriginState
 {
     /// <summary>Not checked yet.</summary>

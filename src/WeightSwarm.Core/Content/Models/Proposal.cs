@@ -2,7 +2,9 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>A request to catalogue a model, from a node without a curator key.</summary>
+/// <summary>
+/// A request to add a model to the catalogue, from a node that has no curator key to add it directly.
+/// </summary>
 /// <param name="Proposer">The node that holds and proposes the model.</param>
 /// <param name="Entry">The entry as a curator would catalogue it.</param>
 /// <param name="Note">The proposer's note; may be empty.</param>

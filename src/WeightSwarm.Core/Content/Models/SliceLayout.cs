@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The grouping of a model's pieces into slices, as recorded in its entry.</summary>
+/// <summary>The grouping of a model's torrent pieces into slices, as recorded in its catalogue entry.</summary>
 /// <param name="PiecesPerSlice">Number of pieces per slice, at least 1. The last slice may have fewer.</param>
 /// <param name="SliceLeaves">File bytes of each slice, rounded up to 16 KiB leaves. Has one element per slice.</param>
 public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLeaves)
@@ -21,7 +21,9 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
         return new SliceLayout(perSlice, ComputeSliceLeaves(metainfo, perSlice));
     }
 
-    /// <summary>Whether an entry's slice sizes match the metainfo, given its pieces per slice.</summary>
+    /// <summary>
+    /// Whether a catalogue entry's slice sizes match the torrent's files, given its pieces per slice.
+    /// </summary>
     public static bool Fits(Metainfo metainfo, int piecesPerSlice, ImmutableArray<int> sliceLeaves) =>
         piecesPerSlice >= 1 && (metainfo.Pieces - 1L) / piecesPerSlice + 1 == sliceLeaves.Length
         && ComputeSliceLeaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);

@@ -4,21 +4,22 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// The portion of a file within a slice. Always whole leaves, since slices and files start on piece boundaries.
+/// The range of one file's 16 KiB Merkle leaves that lies within a slice. Leaves are never split, since slices and
+/// files start on piece boundaries.
 /// </summary>
 /// <param name="File">Index of the file in torrent order.</param>
 /// <param name="FirstLeaf">Index within the file of its first leaf in the slice.</param>
 /// <param name="Leaves">Number of the file's leaves in the slice.</param>
 public readonly record struct LeafRun(int File, long FirstLeaf, long Leaves);
 
-/// <summary>One leaf of a slice.</summary>
+/// <summary>Identifies a 16 KiB Merkle leaf by its file and its index within that file.</summary>
 /// <param name="File">Index of the file in torrent order.</param>
 /// <param name="Leaf">Index of the leaf within the file.</param>
 public readonly record struct LeafPosition(int File, long Leaf);
 
 /// <summary>
-/// An immutable map from a model's slices to their leaves, on which challenger and prover must agree. Built from the
-/// manifest or .torrent and the entry's piece length and pieces per slice.
+/// An immutable map from a model's slices to their 16 KiB Merkle leaves, on which both sides of an audit must agree.
+/// Built from the manifest or .torrent and the catalogue entry's piece length and pieces per slice.
 /// </summary>
 public sealed class SliceLeafMap
 {
@@ -56,7 +57,7 @@ public sealed class SliceLeafMap
     /// <summary>Returns a file by its index.</summary>
     public MetainfoFile GetFile(int index) => _files[index];
 
-    /// <summary>Returns a slice's leaves, one run per file. Empty if the slice does not exist.</summary>
+    /// <summary>Returns a slice's Merkle leaves, one range per file. Empty if the slice does not exist.</summary>
     public ImmutableArray<LeafRun> GetRuns(int slice)
     {
         if (slice < 0 || slice >= Slices) return [];
@@ -72,7 +73,10 @@ public sealed class SliceLeafMap
         return runs.DrainToImmutable();
     }
 
-    /// <summary>Returns the leaves of some parts of a slice, one run per piece. Ignores nonexistent parts.</summary>
+    /// <summary>
+    /// Returns the Merkle leaves in the given portions of a slice, one range per piece. Ignores portions that do not
+    /// exist.
+    /// </summary>
     public ImmutableArray<LeafRun> GetRuns(int slice, SliceProgressMap parts)
     {
         if (slice < 0 || slice >= Slices) return [];
@@ -82,10 +86,10 @@ public sealed class SliceLeafMap
             .Where(piece => parts.Contains((piece - first) / perPart)).Select(GetPieceRun)];
     }
 
-    /// <summary>Returns the number of leaves in a slice.</summary>
+    /// <summary>Returns the number of 16 KiB Merkle leaves in a slice.</summary>
     public long CountLeaves(int slice) => GetRuns(slice).Sum(run => run.Leaves);
 
-    /// <summary>Returns the piece that contains a leaf.</summary>
+    /// <summary>Returns the index of the torrent piece that contains a Merkle leaf.</summary>
     public int GetPieceIndex(LeafPosition position) =>
         _files[position.File].FirstPiece + (int)(position.Leaf / LeavesPerPiece);
 
@@ -94,7 +98,7 @@ public sealed class SliceLeafMap
         (int)Math.Min(Torrents.PieceLength.LeafBytes,
             _files[position.File].Bytes - position.Leaf * Torrents.PieceLength.LeafBytes);
 
-    /// <summary>Returns the number of hashes between a leaf and its file's pieces root.</summary>
+    /// <summary>Returns the height of a file's Merkle tree: the number of hashes between a leaf and the root.</summary>
     public int GetTreeHeight(int file) => _files[file].Pieces > 1
         ? MerkleTree.GetPieceHeight(PieceLength) + MerkleTree.GetHeight(_files[file].Pieces)
         : MerkleTree.GetHeight(MerkleTree.CountLeaves(_files[file].Bytes));

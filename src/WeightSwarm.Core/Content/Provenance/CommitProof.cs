@@ -17,7 +17,7 @@ public sealed record CommitProof(
     /// <summary>Maximum size of a serialised proof, in bytes.</summary>
     public const int MaxBytes = 16 << 20;
 
-    /// <summary>Collects only the objects needed for the given files.</summary>
+    /// <summary>Builds a proof from only the git objects needed to reach the given files.</summary>
     /// <param name="commit">The commit object's bytes.</param>
     /// <param name="paths">The model's files.</param>
     /// <param name="getTree">Returns a tree's bytes by id, or null if unavailable.</param>

@@ -11,7 +11,9 @@ namespace WeightSwarm.Core.Content.Provenance;
 /// id is a hash of the content, and can be checked only where the content is available.</param>
 public sealed record BoundFile(ManifestFile File, string Id, bool IsPointer);
 
-/// <summary>A commit that a model's files are bound to. Every hash in the chain has been recomputed.</summary>
+/// <summary>
+/// A git commit that is proven to contain a model's files: every hash from the commit to the files was recomputed.
+/// </summary>
 /// <param name="Id">The commit's id, 40 hexadecimal digits.</param>
 /// <param name="Commit">The parsed commit.</param>
 /// <param name="Files">All files of the model, in the manifest's order.</param>
@@ -20,14 +22,18 @@ public sealed record CommitChain(string Id, GitCommit Commit, ImmutableArray<Bou
 /// <summary>Verifies a commit proof, from the commit down to each file of a model.</summary>
 public static class CommitProofVerifier
 {
-    /// <summary>Returns the commit that a revision names, without any '+' selection tag, or null.</summary>
+    /// <summary>
+    /// Returns the commit hash in a revision name, without any '+' suffix for a file subset; null if there is none.
+    /// </summary>
     public static string? GetCommitId(string revision)
     {
         var commit = revision.Split('+')[0];
         return ModelName.IsCommit(commit) ? commit : null;
     }
 
-    /// <summary>Verifies a proof. Returns the chain, or null and an error message.</summary>
+    /// <summary>
+    /// Verifies that a model's files belong to a git commit. Returns the verified commit, or null and an error message.
+    /// </summary>
     /// <param name="proof">The untrusted proof.</param>
     /// <param name="revision">The model's revision, which must name the commit.</param>
     /// <param name="manifest">The model's manifest.</param>

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Content.Provenance;
 public static class GitObject
 {
     /// <summary>
-    /// Maximum size of a file stored directly in git. Hubs require larger files to be stored outside it.
+    /// Maximum size of a file stored directly in git. Model hosts require larger files to be stored outside it.
     /// </summary>
     public const long MaxBlobBytes = 100 << 20;
 

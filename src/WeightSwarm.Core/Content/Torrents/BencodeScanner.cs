@@ -79,7 +79,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
         var negative = _position < _bytes.Length && _bytes[_position] == '-';
         if (negative) _position++;
         if (!TryReadDigits((byte)'e', negative ? 1UL << 63 : long.MaxValue, out var size)) return;
-        if (negative && size == 0) { Fail("an integer is spelled -0"); return; }
+        if (negative && size == 0) { Fail("an integer is written as -0"); return; }
         Add(new BencodeToken(start, _position, tokens.Count + 1, BencodeKind.Number));
     }
 
