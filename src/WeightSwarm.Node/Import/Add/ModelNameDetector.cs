@@ -40,7 +40,7 @@ internal static partial class ModelNameDetector
         return url is null ? null : ValidateName(ModelAddress.Parse(url[4..]).Name);
     }
 
-    /// <summary>Returns the ORG/MODEL in the card whose last segment is the folder's name, if it is unique.</summary>
+    /// <summary>Returns the one ORG/MODEL name in the model card whose MODEL is the folder's name, or null.</summary>
     private static string? FromCard(string folder, string folderName)
     {
         var card = CardFile.Find(folder);

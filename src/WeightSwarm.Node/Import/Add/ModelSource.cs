@@ -10,7 +10,9 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Commit">The commit that the files come from; empty if unknown.</param>
 internal sealed record ModelSource(string Path, string Name, string Commit)
 {
-    /// <summary>Whether the commit was selected by the requested revision.</summary>
+    /// <summary>
+    /// Whether the commit was picked from a Hugging Face cache by the revision that the user requested.
+    /// </summary>
     public bool IsChosen { get; init; }
 
     /// <summary>Finds the model at a path, or every model if the path is a Hugging Face cache.</summary>

@@ -5,10 +5,12 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>Finds the other models named in a folder's card and configuration.</summary>
+/// <summary>Finds the related models, such as a base model, named in a folder's model card and configuration.</summary>
 internal static class RelatedFiles
 {
-    /// <summary>Reads the small files of a complete scan of the model ORG/MODEL, ignoring unreadable ones.</summary>
+    /// <summary>
+    /// Reads related models from the card and configuration files of a scanned model, skipping unreadable files.
+    /// </summary>
     public static RelatedModels Read(FolderScanResult scan, string name)
     {
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
@@ -34,7 +36,7 @@ internal static class RelatedFiles
         }
     }
 
-    /// <summary>Returns the facts with the related models added.</summary>
+    /// <summary>Returns the inspection result with the related models found in the scanned folder added.</summary>
     public static ModelInspection AddTo(ModelInspection facts, FolderScanResult scan, string name) =>
         facts with { Facts = facts.Facts with { Related = Read(scan, name) } };
 }

@@ -3,7 +3,9 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>Reports requested settings that were not applied because the entry is already catalogued.</summary>
+/// <summary>
+/// Reports the options of <c>add</c> that had no effect because the model is already in the catalogue.
+/// </summary>
 internal static class UnchangedNotes
 {
     /// <summary>Returns a note for each requested setting that differs from the existing entry.</summary>
@@ -28,7 +30,7 @@ internal static class UnchangedNotes
                 $"the origin {origin} was not recorded: the model is already catalogued " +
                 (existing.Origin.Length > 0 ? $"with the origin {existing.Origin}" : "without an origin"));
         if (licence.Length > 0 && !AddPlan.IsSameLicence(licence, existing.Licence))
-            notes.Add($"warning: it is catalogued with the licence {existing.Licence}, not {licence}");
+            notes.Add($"warning: the model is catalogued with the licence {existing.Licence}, not {licence}");
         return notes;
     }
 }

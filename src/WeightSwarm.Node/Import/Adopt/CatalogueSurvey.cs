@@ -28,7 +28,9 @@ internal sealed class CatalogueSurvey(
     /// <param name="Partial">The local coverage, if it is only partial.</param>
     private sealed record Match(Entry? Entry, Coverage? Partial = null);
 
-    /// <summary>Returns the status of each model in the network.</summary>
+    /// <summary>
+    /// Returns the sharing status of each model found on this machine, such as shared or missing from the network.
+    /// </summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     public async Task<ImmutableArray<FoundModelStatus>> RunAsync(
         IReadOnlyCollection<FoundModel> models, CancellationToken cancellation)
@@ -50,7 +52,9 @@ internal sealed class CatalogueSurvey(
     public Task<bool> IsHeldAsync(Entry entry, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => CountHeldSlices(core, entry.ModelId) == entry.Slices, cancellation);
 
-    /// <summary>Whether the model's name and revision are catalogued with files that are known to differ.</summary>
+    /// <summary>
+    /// Whether the catalogue has a model of the same name and revision whose files are known to differ.
+    /// </summary>
     public async Task<bool> HasDifferentFilesAsync(FoundModel model, CancellationToken cancellation)
     {
         foreach (var listed in await ListAsync(cancellation))
@@ -60,7 +64,9 @@ internal sealed class CatalogueSurvey(
         return false;
     }
 
-    /// <summary>Finds the catalogued model that the local files cover best, or null.</summary>
+    /// <summary>
+    /// Finds the catalogued model of which the most is present in the local files, or null if none matches.
+    /// </summary>
     public async Task<Coverage?> FindBestCoverageAsync(FoundModel model, CancellationToken cancellation)
     {
         var catalogue = await ListAsync(cancellation);
@@ -118,7 +124,9 @@ internal sealed class CatalogueSurvey(
         return best;
     }
 
-    /// <summary>Null if the entry's manifest cannot be fetched.</summary>
+    /// <summary>
+    /// Compares the local files with a catalogue entry; returns null if its manifest cannot be fetched.
+    /// </summary>
     private async Task<Coverage?> CompareAsync(Entry entry, FoundModel model, CancellationToken cancellation)
     {
         var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
@@ -126,7 +134,9 @@ internal sealed class CatalogueSurvey(
         return content is null ? null : Coverage.Compute(content, model);
     }
 
-    /// <summary>Finds the entries that contain the largest file of one of the models, keyed by its SHA-256.</summary>
+    /// <summary>
+    /// Finds the catalogue entries that contain the largest file of any given model, keyed by that file's SHA-256.
+    /// </summary>
     private async Task<ILookup<string, Entry>> IndexByHashAsync(
         IEnumerable<FoundModel> models, List<CatalogueItem> catalogue, CancellationToken cancellation)
     {

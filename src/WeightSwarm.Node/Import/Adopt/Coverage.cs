@@ -20,7 +20,9 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
     /// <summary>Whether the entire model is present.</summary>
     public bool IsComplete => Bytes == Entry.Bytes;
 
-    /// <summary>Whether the catalogued model has every file that was found, so that sharing it loses nothing.</summary>
+    /// <summary>
+    /// Whether the catalogued model includes every file of the local model, so that sharing it omits nothing.
+    /// </summary>
     public bool Covers(FoundModel model)
     {
         var (commit, entryCommit) =

@@ -12,27 +12,29 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// <param name="Sha256">Hexadecimal, as recorded by the program that stores the file; empty if unknown.</param>
 public sealed record FoundFile(string Path, string FullPath, long Bytes, string Sha256);
 
-/// <summary>A folder in which a program stores models.</summary>
+/// <summary>A folder in which another program, such as Ollama or LM Studio, stores models.</summary>
 /// <param name="Tool">The program's display name, or "folder" for a folder given by the user.</param>
 /// <param name="Path">Absolute path.</param>
 public sealed record ModelStore(string Tool, string Path);
 
-/// <summary>A model that a program stores on this machine. Only the headers of its weights have been read.</summary>
+/// <summary>
+/// A model that another program stores on this machine. Only the headers of its weight files have been read.
+/// </summary>
 public sealed record FoundModel
 {
-    /// <summary>The store that contains the model.</summary>
+    /// <summary>The program's model folder in which this model was found.</summary>
     public required ModelStore Store { get; init; }
 
-    /// <summary>ORG/MODEL; empty if unknown.</summary>
+    /// <summary>The model's name as ORG/MODEL; empty if unknown.</summary>
     public required string Name { get; init; }
 
     /// <summary>The revision to catalogue; empty to derive it from the content.</summary>
     public string Revision { get; init; } = "";
 
-    /// <summary>SPDX identifier; empty if unknown.</summary>
+    /// <summary>The licence as an SPDX identifier; empty if unknown.</summary>
     public string Licence { get; init; } = "";
 
-    /// <summary>Description of where the model came from; empty means a hub, under this name.</summary>
+    /// <summary>Description of where the model came from; empty if it came from Hugging Face under this name.</summary>
     public string Source { get; init; } = "";
 
     /// <summary>Location on disk: a folder, a single file, or a manifest that lists the files.</summary>
@@ -56,10 +58,12 @@ public sealed record FoundModel
     /// <summary>Whether there are weights, not just configuration or a tokenizer.</summary>
     public bool HasWeights { get; init; }
 
-    /// <summary>Whether the files are known to be all those of the commit in <see cref="Revision"/>.</summary>
+    /// <summary>Whether the model is known to have every file of the commit named by <see cref="Revision"/>.</summary>
     public bool IsCompleteCommit { get; init; }
 
-    /// <summary>Why the model may be private work, as a phrase to follow its name; otherwise empty.</summary>
+    /// <summary>
+    /// Why the model may be the user's private work, worded to follow its name; empty if nothing suggests so.
+    /// </summary>
     public string PrivateReason { get; init; } = "";
 
     /// <summary>Total size of the files.</summary>

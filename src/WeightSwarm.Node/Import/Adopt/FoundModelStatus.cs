@@ -19,7 +19,7 @@ internal enum SharingStatus
     Unknown,
 }
 
-/// <summary>The network's status for one model found on this machine.</summary>
+/// <summary>The replication status in the network of one model found on this machine.</summary>
 /// <param name="Sharing">The overall status.</param>
 /// <param name="Entry">The catalogued model that it matches in full or in part; null if there is none.</param>
 /// <param name="Copies">Counted replicas of the least replicated slice.</param>

@@ -5,14 +5,14 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// <summary>The per-user and system-wide locations in which programs store models.</summary>
 public static class KnownStores
 {
-    /// <summary>Display names of the programs.</summary>
+    /// <summary>Display names of the programs whose model folders are searched.</summary>
     public const string HuggingFace = "Hugging Face", Ollama = "Ollama", LmStudio = "LM Studio";
 
     private const string LlamaCpp = "llama.cpp";
 
     /// <summary>
-    /// Lists the locations set by environment variables and also the default ones, because moving a cache often leaves
-    /// models behind. Does not check that they exist.
+    /// Lists the programs' model folders, both those set by environment variables and the defaults, because moving a
+    /// cache often leaves models behind. Does not check that they exist.
     /// </summary>
     /// <param name="environment">Reads an environment variable.</param>
     /// <param name="home">Absolute path of the user's home folder; may be empty.</param>
@@ -23,8 +23,8 @@ public static class KnownStores
     ];
 
     /// <summary>
-    /// Returns the location a program currently uses: the one set by an environment variable, else the first default
-    /// that exists, else the default it would create.
+    /// Returns the model folder that a program currently uses: the one set by an environment variable, else the first
+    /// default that exists, else the default it would create.
     /// </summary>
     /// <param name="tool">A program with a known store location.</param>
     /// <param name="environment">Reads an environment variable.</param>

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>A store that was searched.</summary>
+/// <summary>A program's model folder that was searched for models, and any problem that occurred.</summary>
 /// <param name="Store">The store.</param>
 /// <param name="Problem">Why it could not be read; empty if it was read or does not exist.</param>
 public sealed record SearchedStore(ModelStore Store, string Problem);
@@ -20,7 +20,9 @@ public sealed record SearchResult(ImmutableArray<FoundModel> Models, ImmutableAr
 /// </summary>
 public static class MachineSearch
 {
-    /// <summary>Searches every store, visiting each real folder once.</summary>
+    /// <summary>
+    /// Searches the given model folders. A folder that is reachable by several paths is searched once.
+    /// </summary>
     /// <exception cref="OperationCanceledException">The search was cancelled.</exception>
     public static SearchResult Run(IEnumerable<ModelStore> stores, CancellationToken cancellation = default)
     {

@@ -11,13 +11,15 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Shares a model from another program's store, as the matching catalogued model or as a new one. The files are read
-/// once and never written, moved or copied.
+/// Starts sharing a model from another program's model folder, under the matching catalogue entry or a new one. The
+/// files are read once and never written, moved or copied.
 /// </summary>
 internal sealed class ModelAdopter(
     ModelAdder adder, CatalogueSurvey survey, PartialModelAdopter parts, NodeStore store, StateFolder state)
 {
-    /// <summary>Adopts a model. The result is durable on return.</summary>
+    /// <summary>
+    /// Starts sharing a model that another program stores. The result is on disk when the call returns.
+    /// </summary>
     /// <param name="model">The model to share.</param>
     /// <param name="licence">Overrides the model's own licence; may be empty.</param>
     /// <param name="caller">The requesting user, who must be able to read the files.</param>
@@ -79,7 +81,7 @@ internal sealed class ModelAdopter(
             file => file.Path, file => coverage.Files.GetValueOrDefault(file.Path)?.FullPath ?? "",
             StringComparer.Ordinal);
 
-    /// <summary>Adds a folder of links that gives the files their names in the model.</summary>
+    /// <summary>Adds the model through a folder of links, which gives each file the path it has in the model.</summary>
     private async Task<AddOutcome> AddViaLinksAsync(
         ImmutableSortedDictionary<string, string> files, AddModelRequest request, IProgress<WeightProgress> progress,
         Action<string> phase, CancellationToken cancellation)

@@ -91,7 +91,9 @@ internal static class OllamaStore
         };
     }
 
-    /// <summary>Builds ORG/MODEL. Models exclusive to Ollama get an organisation name that no hub uses.</summary>
+    /// <summary>
+    /// Builds ORG/MODEL from an Ollama name. Ollama-only models get an ORG that cannot clash with Hugging Face.
+    /// </summary>
     private static string FormatName(string host, string space, string model)
     {
         var organisation = host != DefaultRegistry ? space : space == "library" ? "ollama" : $"ollama.{space}";
@@ -143,7 +145,9 @@ internal static class OllamaStore
         _ => $"layer-{layer.Sha256[..12]}",
     };
 
-    /// <summary>Follows the usual naming of quantisations: Tiny-1B-GGUF contains Tiny-1B-Q4_K_M.gguf.</summary>
+    /// <summary>
+    /// Guesses the Hugging Face file name for an Ollama tag by convention: Tiny-1B-GGUF has Tiny-1B-Q4_K_M.gguf.
+    /// </summary>
     private static string GuessHubFileName(string model, string tag) =>
         tag == DefaultTag ? $"{GetStem(model)}.gguf" : $"{GetStem(model)}-{tag}.gguf";
 
@@ -170,7 +174,9 @@ internal static class OllamaStore
         return !File.Exists(path) && File.Exists(older) ? older : path;
     }
 
-    /// <summary>Combines all bundled licence texts; if there are none, uses the licence in the GGUF header.</summary>
+    /// <summary>
+    /// Detects the licence from the model's licence layers or, if there are none, from the GGUF header.
+    /// </summary>
     private static string DetectLicence(List<FoundFile> files, string weights)
     {
         var licences = files.Where(file => file.Path == "LICENSE")

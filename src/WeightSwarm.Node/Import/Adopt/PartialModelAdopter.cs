@@ -20,8 +20,8 @@ internal sealed class PartialModelAdopter(FetchQueue replica, NodeStore store, S
     private const int MaxListed = 3;
 
     /// <summary>
-    /// Hashes the files found at <paramref name="path"/> and shares the slices. The result is durable on return; if
-    /// cancelled, nothing is shared.
+    /// Hashes the local files at <paramref name="path"/> and shares the slices they contain. The result is on disk when
+    /// the call returns; if cancelled, nothing is shared.
     /// </summary>
     /// <exception cref="ControlException">There is no complete slice, or a file does not match the
     /// manifest.</exception>

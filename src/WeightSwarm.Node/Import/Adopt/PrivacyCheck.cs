@@ -6,7 +6,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>Finds the models that are known to be private: in an earlier network, or on Hugging Face.</summary>
+/// <summary>
+/// Finds the models known to be private: those from a private network that this node used to belong to, and private
+/// Hugging Face repositories.
+/// </summary>
 internal sealed class PrivacyCheck(
     NodeStore store, DaemonOptions options, OriginTracker origins, LocalWebPort web, Clock clock)
 {

@@ -4,8 +4,8 @@ using WeightSwarm.Node.Import.Add;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Finds the models below a folder. A store's format is detected from its content, not its location, because programs
-/// reuse each other's stores and users move them.
+/// Finds the models below a folder. The layout (Ollama, Hugging Face cache and so on) is detected from the content, not
+/// the location, because programs reuse each other's folders and users move them.
 /// </summary>
 internal static class StoreSearch
 {

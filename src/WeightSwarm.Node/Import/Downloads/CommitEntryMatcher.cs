@@ -11,13 +11,16 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Compares the catalogue's entries for a commit with the hub's file list. The revision alone proves nothing, because a
-/// cache with a single file of a commit is also catalogued under that commit.
+/// Compares the catalogue entries for a git commit with the commit's file list on Hugging Face. A matching revision
+/// does not prove that an entry is complete: a cache with a single file of a commit is also catalogued under that
+/// commit.
 /// </summary>
 internal sealed class CommitEntryMatcher(
     SwarmInbox inbox, ModelContentProvider contents, CatalogueKeys keys, CatalogueService catalogue)
 {
-    /// <summary>Adds to a plan the entry that has all its files, if any, and the entries that lack some.</summary>
+    /// <summary>
+    /// Adds to the download plan the catalogue entry that has all of its files, if any, and those that lack some.
+    /// </summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     internal async Task<HubPlan> CompareAsync(HubPlan plan, CancellationToken cancellation)
     {
@@ -49,7 +52,10 @@ internal sealed class CommitEntryMatcher(
         };
     }
 
-    /// <summary>Records the comparison's result in the entries that this node wrote.</summary>
+    /// <summary>
+    /// Records in the matching catalogue entries that this node authored whether each covers the entire commit or only
+    /// some of its files.
+    /// </summary>
     /// <returns>The plan with its known entry updated.</returns>
     internal async Task<HubPlan> RecordAsync(HubPlan plan, CancellationToken cancellation)
     {

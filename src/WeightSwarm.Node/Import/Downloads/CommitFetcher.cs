@@ -9,8 +9,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Fetches a model's commit from the hub that served its files, under the same rules: the same addresses are allowed,
-/// and the token is sent to no one else.
+/// Fetches a model's git commit from the server that served its files, under the download's restrictions: the same
+/// addresses are allowed, and the access token is sent to no other server.
 /// </summary>
 internal sealed class CommitFetcher(DaemonOptions options, OriginTracker origins, Clock clock)
 {

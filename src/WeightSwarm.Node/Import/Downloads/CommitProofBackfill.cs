@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Adds a commit proof to a model that was catalogued without one, by an older version or while its commit was
-/// unavailable. Only the entry's author can do this.
+/// Adds a commit proof (evidence that the files belong to a git commit) to a catalogue entry created without one, by an
+/// older version or while the commit was unavailable. Only the entry's author can do this.
 /// </summary>
 internal sealed class CommitProofBackfill(
     DaemonOptions options, OriginTracker origins, CatalogueKeys keys, CatalogueService catalogue,
@@ -21,8 +21,8 @@ internal sealed class CommitProofBackfill(
     private readonly CommitFetcher _commits = new(options, origins, clock);
 
     /// <summary>
-    /// Builds the proof for the plan's known entry from the plan's hub. The token may be empty. Returns a note for the
-    /// owner, or an empty string.
+    /// Builds the commit proof for the plan's existing catalogue entry, fetching from the plan's server. The access
+    /// token may be empty. Returns a note for the user, or an empty string.
     /// </summary>
     public async Task<string> AddAsync(HubPlan plan, string token, CancellationToken cancellation)
     {

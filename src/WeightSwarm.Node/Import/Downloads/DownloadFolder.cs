@@ -8,8 +8,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// The folder in a donation that holds a model during its download: the files, the expected file list and the ranges
-/// received. It is named after the model, so any later download of that model resumes it.
+/// The folder in donated storage that holds a model during its download: the files, the expected file list and the byte
+/// ranges received. It is named after the model, so any later download of that model resumes it.
 /// </summary>
 /// <param name="Path">Absolute path.</param>
 internal sealed record DownloadFolder(string Path)
@@ -49,7 +49,8 @@ internal sealed record DownloadFolder(string Path)
     }
 
     /// <summary>
-    /// Creates or reuses the folder for a torrent. The name identifies the files, so existing data is kept.
+    /// Creates or reuses the folder for a torrent download. Existing data is kept, because the folder's name identifies
+    /// the files.
     /// </summary>
     /// <exception cref="IOException">A disk error occurred.</exception>
     public void PrepareTorrent(TorrentList torrent)
@@ -59,7 +60,7 @@ internal sealed record DownloadFolder(string Path)
         AtomicFile.Write(ListPath, list, Mode0640, replace: true);
     }
 
-    /// <summary>Reads the file list of a hub download; null if it is missing or unreadable.</summary>
+    /// <summary>Reads the file list of a Hugging Face download; null if it is missing or unreadable.</summary>
     public HubModel? ReadModel() => Read(JobJson.Default.HubModel);
 
     /// <summary>Reads the file list of a torrent download; null if it is missing or unreadable.</summary>

@@ -19,8 +19,8 @@ using WeightSwarm.Node.Storage.Replicas.Dedup;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Runs the jobs that download models from hubs or by BitTorrent and add them. A job belongs to the daemon: it outlives
-/// the command that started it and resumes after a restart.
+/// Runs the jobs that download models from Hugging Face or by BitTorrent and add them to the network. A job belongs to
+/// the daemon: it outlives the command that started it and resumes after a restart.
 /// </summary>
 internal sealed partial class DownloadJobs : BackgroundLoop
 {
@@ -69,10 +69,12 @@ internal sealed partial class DownloadJobs : BackgroundLoop
     /// <summary>Lists all jobs, oldest first.</summary>
     internal IReadOnlyCollection<Job> List() => [.. _jobs.Values];
 
-    /// <summary>Warnings about jobs that failed or are waiting for a token.</summary>
+    /// <summary>Warnings about download jobs that failed or are waiting for a Hugging Face access token.</summary>
     public IEnumerable<JobWarning> Warnings => _jobs.Values.Select(GetWarning).OfType<JobWarning>();
 
-    /// <summary>Queries the hub and plans the add, without downloading anything or starting a job.</summary>
+    /// <summary>
+    /// Queries Hugging Face and plans which files to add, without downloading anything or starting a job.
+    /// </summary>
     /// <param name="request">The model to add.</param>
     /// <param name="ownPort">Port of this daemon's local HTTP server.</param>
     /// <param name="cancellation">Cancels the queries.</param>
@@ -91,7 +93,7 @@ internal sealed partial class DownloadJobs : BackgroundLoop
         return plan;
     }
 
-    /// <summary>Queries the hub for the other models that this one needs.</summary>
+    /// <summary>Queries Hugging Face for the other models that the planned model depends on.</summary>
     internal async Task<RelatedModels> GetRelatedAsync(HubPlan plan, string token, CancellationToken cancellation)
     {
         using var client = new HubClient(
@@ -152,7 +154,8 @@ internal sealed partial class DownloadJobs : BackgroundLoop
     }
 
     /// <summary>
-    /// Fails every running job and keeps its download: the owner agreed to publish it in the current network only.
+    /// Fails every running job when the node changes networks, because the owner agreed to publish the model in the
+    /// current network only. Keeps the downloaded files.
     /// </summary>
     internal async Task StopForNetworkChangeAsync()
     {
@@ -273,7 +276,9 @@ internal sealed partial class DownloadJobs : BackgroundLoop
                 + (wanted.IsTorrent ? "" : ", or download only some files with --files"));
     }
 
-    /// <summary>Returns the total size of those files that a donation already holds for other models.</summary>
+    /// <summary>
+    /// Returns the total size of the given files that a donated folder already stores for other models.
+    /// </summary>
     private long CountHeldBytes(IReadOnlyList<HubFile> files, Donation donation)
     {
         var held = _identical.GetHeldFiles(donation.Id);

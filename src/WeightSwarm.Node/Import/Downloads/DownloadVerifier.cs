@@ -9,8 +9,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Verifies a downloaded file against its hub's hashes. Also hashes it for the torrent, while it is still in the page
-/// cache.
+/// Verifies a downloaded file against the hashes listed by Hugging Face. Also computes its torrent hashes while it is
+/// still in the page cache.
 /// </summary>
 internal sealed class DownloadVerifier(IngestStore ingest, IngestKey key) : IDisposable
 {
@@ -20,7 +20,9 @@ internal sealed class DownloadVerifier(IngestStore ingest, IngestKey key) : IDis
     private readonly ModelHasher _hasher = new();
     private readonly IngestJournal _journal = new(ingest, key);
 
-    /// <summary>Returns null if the file matches the hub's hash, otherwise a description of the mismatch.</summary>
+    /// <summary>
+    /// Returns null if the file matches the hash listed by Hugging Face, otherwise a description of the mismatch.
+    /// </summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public async Task<string?> VerifyAsync(HubFile file, string path, CancellationToken cancellation)
     {

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A request to add a model from a hub.</summary>
+/// <summary>A request to download a model from Hugging Face or a compatible server and add it to the network.</summary>
 /// <param name="Model">ORG/MODEL[@REVISION], or the URL of the model's page.</param>
 /// <param name="Revision">A branch, tag or commit, if the model argument has none; may be empty.</param>
 /// <param name="Hub">The hub's URL; if empty, see <paramref name="Endpoint"/>.</param>
@@ -14,6 +14,8 @@ internal sealed record HubAddRequest(
     string Model, string Revision, string Hub, string Endpoint, IReadOnlyCollection<string> Files, string Licence,
     int Copies, bool Force, string Token)
 {
-    /// <summary>Returns only the model, because the generated method would print the token.</summary>
+    /// <summary>
+    /// Returns only the model name, because the compiler-generated method would print the access token.
+    /// </summary>
     public override string ToString() => Model;
 }

@@ -9,7 +9,7 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// The plan for adding a model from a hub: the files to download and the name to catalogue them under.
+/// The plan for adding a model from Hugging Face: the files to download and the name to catalogue them under.
 /// </summary>
 /// <param name="Choice">The hub and the requested model.</param>
 /// <param name="Model">The commit, with only the wanted files.</param>
@@ -23,19 +23,21 @@ internal sealed record HubPlan(
 
     public ModelName Name { get; } = ModelName.Parse(Model.Name, out _)!;
 
-    /// <summary>Why the hub's licence was not used; empty if it was used or there is none.</summary>
+    /// <summary>Why the licence listed on Hugging Face was not used; empty if it was used or none is listed.</summary>
     public string LicenceProblem { get; init; } = "";
 
     /// <summary>The matching catalogue entry; null if the model is new.</summary>
     public Entry? Known { get; init; }
 
-    /// <summary>Whether the network has all of the known entry, so that nothing needs to be downloaded.</summary>
+    /// <summary>
+    /// Whether the network already holds all data of the matching catalogue entry, so no download is needed.
+    /// </summary>
     public bool IsPreserved { get; init; }
 
-    /// <summary>Entries that have the commit as their revision, but not all of its files.</summary>
+    /// <summary>Catalogue entries that have this commit as their revision but lack some of its files.</summary>
     public ImmutableArray<Entry> Partial { get; init; } = [];
 
-    /// <summary>Whether every file of the commit is wanted.</summary>
+    /// <summary>Whether the plan downloads every file of the commit.</summary>
     public bool IsCompleteCommit => Revision == Model.Commit;
 
     /// <summary>Selects the files and determines the name and licence.</summary>

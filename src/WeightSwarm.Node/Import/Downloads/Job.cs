@@ -27,10 +27,12 @@ internal sealed class Job(StoredJob stored) : IDisposable
     /// <summary>Signalled when the job is cancelled.</summary>
     public CancellationToken Cancelled => _cancelled.Token;
 
-    /// <summary>The hub's access token. If there is none yet, a later <c>add</c> can supply it.</summary>
+    /// <summary>
+    /// The Hugging Face access token. If there is none yet, a later <c>add</c> command can supply it.
+    /// </summary>
     public Task<string> Token => _token.Task;
 
-    /// <summary>Whether the job is waiting for a token.</summary>
+    /// <summary>Whether the job is waiting for a Hugging Face access token.</summary>
     public bool NeedsToken { get; set; }
 
     public bool HasToken => _token.Task.IsCompleted;

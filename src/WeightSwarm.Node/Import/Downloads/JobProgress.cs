@@ -20,7 +20,7 @@ internal sealed class JobProgress
         lock (_lock) _current = new JobState(phase, "", 0, totalBytes);
     }
 
-    /// <summary>Adds to the bytes done; negative if work has to be repeated.</summary>
+    /// <summary>Adds to the count of completed bytes. The amount is negative if work has to be repeated.</summary>
     /// <param name="bytes">The change in bytes done.</param>
     /// <param name="isFetched">Whether the bytes were just received, which clears the wait reason.</param>
     public void Add(long bytes, bool isFetched)

@@ -24,7 +24,10 @@ internal sealed class JobRunner(
 
     private readonly CommitFetcher _commits = new(options, origins, clock);
 
-    /// <summary>Waits for the preconditions that can take days: the donation's disk and the access token.</summary>
+    /// <summary>
+    /// Waits until the donated disk is online and any required Hugging Face access token is supplied. This can take
+    /// days.
+    /// </summary>
     /// <exception cref="ControlException">The job's donation no longer exists.</exception>
     public async Task WaitUntilReadyAsync(Job job, CancellationToken cancellation)
     {
@@ -88,7 +91,7 @@ internal sealed class JobRunner(
         return outcome;
     }
 
-    /// <summary>Deletes a job's download, if it was not added.</summary>
+    /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
     /// <exception cref="IOException">A disk error occurred.</exception>
     public async Task DiscardAsync(StoredJob stored)
     {
@@ -98,7 +101,7 @@ internal sealed class JobRunner(
         await ledger.RecountAsync(stored.Donation, CancellationToken.None);
     }
 
-    /// <summary>Stops the job if its donation is being returned, because that folder is being emptied.</summary>
+    /// <summary>Stops the job if the owner is taking back the donated folder that it downloads to.</summary>
     /// <exception cref="ControlException">The donation is being returned.</exception>
     private void CheckDonation(Job job)
     {
@@ -148,7 +151,9 @@ internal sealed class JobRunner(
         return outcome;
     }
 
-    /// <summary>Finds the files if an earlier run moved them and then stopped during the add.</summary>
+    /// <summary>
+    /// Finds the downloaded files if an earlier run moved them but stopped before it finished adding the model.
+    /// </summary>
     private string? FindMovedFolder(Donation donation, string torrent) =>
         ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation.Id)
             ? store.Models.List().Where(local => local.Donation == donation.Id)
@@ -206,8 +211,8 @@ internal sealed class JobRunner(
     }
 
     /// <summary>
-    /// Gets the token, waiting for it if the model is gated. Tokens are never stored, so the owner must supply it again
-    /// after a restart.
+    /// Gets the Hugging Face access token, waiting for it if the model is gated. Tokens are never stored, so the owner
+    /// must supply it again after a restart.
     /// </summary>
     private static async Task<string> GetTokenAsync(Job job, bool isGated, CancellationToken cancellation)
     {

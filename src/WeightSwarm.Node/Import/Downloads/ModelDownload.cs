@@ -12,8 +12,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Downloads the files of a commit, several ranges in parallel, retrying on hub failures. Verifies each file as soon as
-/// it is complete, and resumes from an earlier run.
+/// Downloads the files of a model's commit from Hugging Face, several byte ranges in parallel, retrying on server
+/// errors. Verifies each file as soon as it is complete, and resumes an interrupted download.
 /// </summary>
 internal sealed class ModelDownload(
     HubModel model, DownloadFolder folder, OriginFiles files, OriginServer server, RangeSource source, RangeLog log,
@@ -145,7 +145,7 @@ internal sealed class ModelDownload(
         }
     }
 
-    /// <summary>Waits until the backoff for a busy or failing hub has elapsed.</summary>
+    /// <summary>Waits out the backoff that follows a busy or failed response from Hugging Face.</summary>
     private async Task WaitForBackoffAsync(CancellationToken cancellation)
     {
         while (server.Health.GetRemainingBackoffMs(clock.Now.MonotonicMs) is var wait and > 0)

@@ -45,7 +45,7 @@ internal sealed class RangeLog : IDisposable
                 Write(string.Create(CultureInfo.InvariantCulture, $"{file} {range}\n"));
     }
 
-    /// <summary>Discards all ranges of a file.</summary>
+    /// <summary>Marks all downloaded byte ranges of a file as discarded.</summary>
     public void Forget(int file)
     {
         lock (_lock)

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>The persisted state of a job. Never includes the token.</summary>
+/// <summary>The persisted state of a download job. Never includes the Hugging Face access token.</summary>
 /// <param name="Number">The number that users refer to it by, starting at 1.</param>
 /// <param name="Model">ORG/MODEL.</param>
 /// <param name="Revision">The revision to catalogue; for a torrent, may be empty to derive it from the content.</param>
@@ -32,7 +32,7 @@ internal sealed record StoredJob(
     /// <summary>The exit code; 0 unless the job failed.</summary>
     public int Exit { get; init; }
 
-    /// <summary>Whether the download uses BitTorrent rather than a hub.</summary>
+    /// <summary>Whether the download uses BitTorrent rather than Hugging Face.</summary>
     [JsonIgnore]
     public bool IsTorrent => MagnetLink.IsMagnetLink(Hub);
 

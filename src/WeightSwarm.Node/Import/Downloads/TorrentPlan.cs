@@ -9,7 +9,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A torrent and its sources, persisted for the download.</summary>
+/// <summary>A torrent's metainfo, trackers and peers, saved so that its download can resume.</summary>
 /// <param name="Metainfo">The .torrent.</param>
 /// <param name="Trackers">Tracker URLs.</param>
 /// <param name="Peers">Known peers as ADDRESS:PORT; trackers and the DHT supply more.</param>
@@ -28,7 +28,8 @@ internal sealed record TorrentPlan(
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>
-    /// The entry it was added as earlier, if the network still has all of it; null if it must be downloaded.
+    /// The catalogue entry under which this torrent was added earlier, if the network still holds all of its data; null
+    /// if it must be downloaded.
     /// </summary>
     public Entry? Preserved { get; init; }
 

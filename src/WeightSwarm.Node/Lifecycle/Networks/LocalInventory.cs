@@ -8,14 +8,16 @@ using OfferSelection = WeightSwarm.V1.OfferSelection;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
-/// <summary>A model with files on this node.</summary>
+/// <summary>A model with files on this node, which the owner may offer to a network.</summary>
 /// <param name="Entry">The stored entry.</param>
 /// <param name="Slices">The number of verified slices here.</param>
 /// <param name="Restriction">The reason why "all models" does not include it.</param>
 /// <param name="IsUnshared">Whether the owner has unshared it.</param>
 internal sealed record OfferCandidate(Entry Entry, int Slices, OfferRestriction Restriction, bool IsUnshared);
 
-/// <summary>Lists the local models and resolves the owner's selection of models to offer.</summary>
+/// <summary>
+/// Lists the models stored on this node and resolves which of them the owner chose to offer to a network.
+/// </summary>
 internal static class LocalInventory
 {
     /// <summary>Lists all local models, ordered by name.</summary>
@@ -28,7 +30,10 @@ internal static class LocalInventory
                 restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
     }
 
-    /// <summary>Returns the models with the restrictions that apply once the node has left a core's network.</summary>
+    /// <summary>
+    /// Returns the models with the sharing restrictions (private or withdrawn) that will apply once the node has left
+    /// its current network.
+    /// </summary>
     public static IReadOnlyList<OfferCandidate> ApplyDeparture(IReadOnlyList<OfferCandidate> models, SwarmCore? core)
     {
         if (core?.View is not { } view) return models;
@@ -41,12 +46,17 @@ internal static class LocalInventory
         })];
     }
 
-    /// <summary>Returns the entries that a selection names. Naming a model overrides its restriction.</summary>
+    /// <summary>
+    /// Returns the catalogue entries of the models that the owner named. Naming a model allows it to be offered even if
+    /// it is private or withdrawn.
+    /// </summary>
     /// <exception cref="ControlException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
     public static IReadOnlyList<Entry> SelectNamed(IReadOnlyList<OfferCandidate> models, OfferSelection selection) =>
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
 
-    /// <summary>Returns the entries that a selection includes without naming them.</summary>
+    /// <summary>
+    /// Returns the catalogue entries of the models that are selected by choosing "all" rather than by name.
+    /// </summary>
     public static IEnumerable<Entry> SelectAll(IReadOnlyList<OfferCandidate> models, OfferSelection selection) => models
         .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
             && (model.Restriction == OfferRestriction.None

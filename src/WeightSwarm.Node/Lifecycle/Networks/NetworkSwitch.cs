@@ -47,7 +47,9 @@ internal sealed class NetworkSwitch(
         await SwitchAsync(new MembershipChange(id) { Records = records }, offer: null, cancellation);
     }
 
-    /// <summary>Joins the network of an invite. An invite to the current network only adds its addresses.</summary>
+    /// <summary>
+    /// Joins the network named in an invite. An invite to the current network only adds its peer addresses.
+    /// </summary>
     /// <returns>Whether the node changed its network; if not, <paramref name="offer"/> was not applied.</returns>
     public async Task<bool> JoinAsync(
         string text, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)

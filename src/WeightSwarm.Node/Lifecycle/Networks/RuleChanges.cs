@@ -13,7 +13,9 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 internal sealed class RuleChanges(
     NetworkService network, CatalogueKeys keys, CatalogueService catalogue, SwarmInbox inbox)
 {
-    /// <summary>Signs a charter with a changed policy, and returns the previous policy.</summary>
+    /// <summary>
+    /// Signs a new charter (the network's rules) with the changed policy, and returns the previous policy.
+    /// </summary>
     /// <exception cref="ControlException">This node does not have the founder's key.</exception>
     public async Task<Policy> SetPolicyAsync(Func<Policy, Policy> change, CancellationToken cancellation)
     {
@@ -27,7 +29,9 @@ internal sealed class RuleChanges(
         return before;
     }
 
-    /// <summary>Signs a model's entry with a new replica target, and returns the model's previous state.</summary>
+    /// <summary>
+    /// Signs a model's catalogue entry with a new replica target, and returns the model's previous state.
+    /// </summary>
     /// <param name="find">Finds the model, on the core's thread.</param>
     /// <param name="copies">1 to 64, or 0 for the network's default.</param>
     /// <param name="cancellation">Cancels the wait.</param>

@@ -12,7 +12,9 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 public sealed record DiskListing(
     string Id, EntrySummary? Entry, IReadOnlyList<string> Folders, IReadOnlyList<MissingRange>? Missing, string Problem)
 {
-    /// <summary>The bytes that are not missing; null if the metadata is unusable.</summary>
+    /// <summary>
+    /// Number of the model's bytes that are present on the disks; null if its recovery metadata is unusable.
+    /// </summary>
     public long? PresentBytes => Entry?.Bytes - Missing?.Sum(range => range.Bytes);
 
     /// <summary>Lists the models on disks, ordered by name.</summary>

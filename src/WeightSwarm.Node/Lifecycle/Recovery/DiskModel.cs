@@ -11,17 +11,22 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// One model's folders on any number of disks. Their metadata is untrusted: reads are bounded, and each file is taken
-/// from the first disk on which it matches the entry's hash. Signatures are not checked.
+/// One model's folders on any number of donated disks. Their recovery metadata is untrusted: reads are bounded, and
+/// each metadata file is taken from the first disk on which it matches the hash in the catalogue entry. Signatures are
+/// not checked.
 /// </summary>
 /// <param name="Id">The info-hash.</param>
 /// <param name="Folders">The absolute paths of its save folders.</param>
 internal sealed record DiskModel(Hash256 Id, IReadOnlyList<string> Folders)
 {
-    /// <summary>Every readable entry for this model; empty for disks that have no metadata.</summary>
+    /// <summary>
+    /// Every readable catalogue entry stored on the disks for this model; empty if they have no recovery metadata.
+    /// </summary>
     public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
 
-    /// <summary>Reads a folder's plain entry, and its signed one in case the first is damaged.</summary>
+    /// <summary>
+    /// Reads a folder's unsigned catalogue entry, and also the signed one in case the former is damaged.
+    /// </summary>
     public static IEnumerable<Entry> ReadEntries(string folder) =>
         Read(folder, MetadataFiles.Entry, EnvelopeCodec.MaxBytes).Select(bytes => RecordBodies.ParseEntry(bytes))
             .Concat(Read(folder, MetadataFiles.Envelope, EnvelopeCodec.MaxBytes).Select(ParseEnvelope))
@@ -44,7 +49,9 @@ internal sealed record DiskModel(Hash256 Id, IReadOnlyList<string> Folders)
         return (null, problem);
     }
 
-    /// <summary>Whether a folder has a signed entry but not the id of its network.</summary>
+    /// <summary>
+    /// Whether the model came from a private network: a folder has a signed catalogue entry but no network id.
+    /// </summary>
     public bool IsFromPrivateNetwork() => Folders.Any(folder =>
         Read(folder, MetadataFiles.Envelope, EnvelopeCodec.MaxBytes).Any()
         && !Read(folder, MetadataFiles.Network, EnvelopeCodec.MaxBytes).Any());

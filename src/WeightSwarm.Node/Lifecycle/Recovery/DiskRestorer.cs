@@ -36,7 +36,9 @@ internal sealed class DiskRestorer(
             "this model to --from, or use `weightswarm donate --take-over` on a node of its network");
     }
 
-    /// <summary>Publishes all selected files, or none of them if any range is missing.</summary>
+    /// <summary>
+    /// Restores all selected files to the target folder, or none of them if any byte range is missing.
+    /// </summary>
     /// <exception cref="ControlException">A file is in the way, space is short, or verification fails.</exception>
     /// <exception cref="IOException">The target's disk fails.</exception>
     public async Task<(RestoreOutcome? Outcome, IReadOnlyList<MissingRange> Missing)> RestoreAsync(
@@ -127,7 +129,9 @@ internal sealed class DiskRestorer(
                 "restore onto another volume, or choose fewer files with --files");
     }
 
-    /// <summary>Copies every piece that is not staged yet; returns the pieces that no disk has.</summary>
+    /// <summary>
+    /// Copies every needed piece that is not yet in the staging folder; returns the pieces that no disk has.
+    /// </summary>
     private List<int> Assemble(RestoreSelection needed, RestoreStaging staging, CancellationToken cancellation)
     {
         var (metainfo, done, total) = (content.Metainfo, 0L, needed.Bytes);

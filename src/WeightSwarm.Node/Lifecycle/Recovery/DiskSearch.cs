@@ -6,7 +6,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Finds model folders, starting from a donation, a folder above one, or a folder inside one. Read-only.
+/// Finds model folders, starting from a donated folder, a folder above one, or a folder inside one. Read-only.
 /// </summary>
 internal sealed class DiskSearch
 {

@@ -6,11 +6,13 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Adopts the donation of a node that is gone. Deletes nothing.</summary>
+/// <summary>Takes over a donated folder, with its models, from a node that no longer exists. Deletes nothing.</summary>
 internal sealed class DiskTakeOver(
     DonationLedger ledger, MetadataImporter importer, SessionTable sessions, ReplicaTable table, Clock clock)
 {
-    /// <summary>Takes over a folder. If it is already a working donation of this node, only sets the quota.</summary>
+    /// <summary>
+    /// Takes over a donated folder. If this node already uses it as a working donation, only sets the quota.
+    /// </summary>
     /// <param name="quotaBytes">More than 0.</param>
     /// <param name="path">Absolute; empty for the default folder.</param>
     /// <param name="warnings">Receives the models that cannot be adopted now.</param>

@@ -7,8 +7,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Imports the metadata of each donation when it appears: at startup, when it is donated, and when its disk returns.
-/// Its regular check of the donations also responds to a <see cref="UsageProbe"/> while the replica layer is busy.
+/// Imports the recovery metadata of each donated folder when it appears: at startup, when it is donated, and when its
+/// disk returns. Polling the folders also answers a <see cref="UsageProbe"/> (a check whether a daemon is using the
+/// folder) while the replica storage layer is busy.
 /// </summary>
 internal sealed partial class ImportLoop(
     MetadataImporter importer, MetadataWriter writer, DonationLedger ledger, ReplicaTable table, Clock clock,

@@ -10,7 +10,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>A model's signed entry, and the network that it was signed for.</summary>
+/// <summary>A model's signed catalogue entry, and the network that it was signed for.</summary>
 internal sealed record SignedEntry(Record Record, NetworkId Network, bool IsPrivate);
 
 /// <summary>The names and contents of the files in a model's metadata folder; see docs/guides/recovery.md.</summary>
@@ -21,8 +21,8 @@ internal static class MetadataFiles
         Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
 
     /// <summary>
-    /// Renders the files, most important first. Empty content means that the file must not exist. Files whose input is
-    /// null are omitted, so that an earlier version stays on the disk.
+    /// Renders the recovery metadata files, most important first. Empty content means that the file must not exist.
+    /// Files whose input is null are omitted, so that an earlier version stays on the disk.
     /// </summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Render(
         ModelContent content, DiskFiles files, byte[]? torrent, byte[]? proof, SignedEntry? signed)

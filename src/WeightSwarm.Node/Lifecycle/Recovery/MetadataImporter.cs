@@ -7,12 +7,12 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Copies the recovery metadata of a donation into the node's store, so that the replica layer can verify and adopt the
-/// files without any peer. Nothing is added to a catalogue.
+/// Copies the recovery metadata of a donated folder into the node's database, so that the node can verify and serve the
+/// model files without any peer. Nothing is added to a catalogue.
 /// </summary>
 internal sealed class MetadataImporter(NodeStore store)
 {
-    /// <summary>Imports whatever the store lacks. Idempotent.</summary>
+    /// <summary>Imports the recovery metadata that the node's database does not have yet. Idempotent.</summary>
     /// <returns>The models for which neither the store nor the disk has usable metadata.</returns>
     /// <exception cref="IOException">The donation or the state folder fails.</exception>
     public IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)

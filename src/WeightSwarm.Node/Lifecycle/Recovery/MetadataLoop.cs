@@ -14,8 +14,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Keeps the recovery metadata of every donated model current. A disk is touched when a model is opened, when its
-/// inputs change, and once a day to find damage; all other passes compare values in memory.
+/// Keeps the recovery metadata of every model on a donated disk up to date. The disk is accessed only when a model is
+/// opened, when the data behind its metadata changes, and once a day to detect damage.
 /// </summary>
 internal sealed class MetadataLoop(
     MetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmInbox inbox, Clock clock,

@@ -6,13 +6,17 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Brings one model's metadata folder up to date, within the quota and reserve of its donation.</summary>
+/// <summary>
+/// Updates one model's recovery metadata folder, respecting the donation's quota and free-space reserve.
+/// </summary>
 internal sealed class MetadataWriter(NodeStore store, DonationLedger ledger)
 {
     private const long MinBlockBytes = 4096;
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
-    /// <summary>Writes the files that differ, each atomically. Does nothing if the model's folder is gone.</summary>
+    /// <summary>
+    /// Atomically rewrites each metadata file that is out of date. Does nothing if the model's folder is gone.
+    /// </summary>
     /// <returns>The bytes needed by the files that did not fit; 0 if all were written.</returns>
     /// <exception cref="IOException">The donation is unavailable, or its disk fails.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>

@@ -2,7 +2,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>A range of one file that no disk has.</summary>
+/// <summary>A byte range of a model file that none of the disks being restored from contains.</summary>
 /// <param name="Path">The file, as in the manifest.</param>
 /// <param name="Offset">The zero-based offset of the first missing byte.</param>
 /// <param name="Bytes">The length; at least 1.</param>
@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <param name="LastSlice">The slice of the last byte.</param>
 public sealed record MissingRange(string Path, long Offset, long Bytes, int FirstSlice, int LastSlice)
 {
-    /// <summary>Merges ascending pieces into ranges.</summary>
+    /// <summary>Merges missing torrent pieces, given in ascending order, into byte ranges of files.</summary>
     internal static List<MissingRange> FromPieces(ModelContent content, IEnumerable<int> pieces)
     {
         var metainfo = content.Metainfo;

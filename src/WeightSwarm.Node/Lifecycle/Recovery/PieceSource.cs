@@ -5,7 +5,9 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Reads unverified pieces from one save folder, whether its files are sparse or split into slices.</summary>
+/// <summary>
+/// Reads unverified torrent pieces from one model folder, whether its files are sparse or split into slices.
+/// </summary>
 /// <param name="metainfo">The model.</param>
 /// <param name="folder">The save folder.</param>
 /// <param name="slicePieces">Pieces per slice in split files; at least 1.</param>

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>The instructions that are stored on a donated disk for whoever finds it.</summary>
 internal static class RecoveryText
 {
-    /// <summary>The text in the donation folder.</summary>
+    /// <summary>The recovery instructions that are written to the top of a donated folder.</summary>
     public const string Donation = """
         This folder holds machine-learning models, preserved by WeightSwarm.
         It may hold the last copy of some of them. Please keep it.

@@ -5,8 +5,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Infers the slice size of a folder from the names and lengths of its slice files. Entries are not reliable for this:
-/// the folder may have none, and files keep their layout when a later network slices the model differently.
+/// Infers the slice size of a folder from the names and lengths of its slice files. Catalogue entries are not reliable
+/// for this: the folder may have none, and files keep their layout when a later network slices the model differently.
 /// </summary>
 internal static class SliceSizeDetector
 {
@@ -15,7 +15,8 @@ internal static class SliceSizeDetector
     private sealed record Sample(MetainfoFile File, long Slice, long Pieces);
 
     /// <summary>
-    /// Returns the pieces per slice that fit the most files, preferring an entry's value; null if no file is sliced.
+    /// Returns the number of pieces per slice that fits the most files, preferring a catalogue entry's value; null if
+    /// no file is split into slices.
     /// </summary>
     public static int? Detect(Metainfo metainfo, string folder, DiskModel model)
     {

@@ -13,9 +13,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Lifecycle.Upgrades;
 
 /// <summary>
-/// At startup, rebuilds the entry of each local model whose record version 0.1 deleted beyond recovery, from its stored
-/// .torrent and manifest. The entry stays local until the owner offers the model: the lost record may have been a
-/// withdrawal.
+/// At startup, rebuilds the catalogue entries of local models that version 0.1 deleted irrecoverably, from each model's
+/// stored .torrent and manifest. A rebuilt entry is not published until the owner offers the model, because the lost
+/// record may have withdrawn the model from the network.
 /// </summary>
 internal sealed partial class EntryRebuilder(
     NodeStore store, StateFolder state, SwarmInbox inbox, FetchQueue replica, ILoggerFactory logs,

@@ -7,8 +7,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Lifecycle.Upgrades;
 
 /// <summary>
-/// Recovers the charters and entries that version 0.1 deleted when their lease ended. SQLite leaves deleted rows in
-/// the file until it reuses the space, and a record's signature proves that it is intact.
+/// Recovers the charters (network rules) and catalogue entries that version 0.1 deleted when their lease expired.
+/// SQLite leaves deleted rows in the file until it reuses the space, and a record's signature proves that it is intact.
 /// </summary>
 internal static class RecordSalvage
 {
@@ -20,7 +20,9 @@ internal static class RecordSalvage
     // An envelope starts with its author: the field's tag and length, then the DER header of a P-256 key.
     private static ReadOnlySpan<byte> EnvelopeStart => [0x0A, 0x5B, 0x30, 0x59, 0x30, 0x13];
 
-    /// <summary>Opens the store and, if version 0.1 wrote it, restores the records that can be recovered.</summary>
+    /// <summary>
+    /// Opens the node's database and, if version 0.1 wrote it, restores the deleted records that can be recovered.
+    /// </summary>
     /// <exception cref="StoreException">The store cannot be opened or written.</exception>
     public static NodeStore OpenStore(string stateFolder, TimeProvider time)
     {
@@ -87,7 +89,9 @@ internal static class RecordSalvage
             }
     }
 
-    /// <summary>Returns the length in bytes up to the end of the signature; null if the fields are damaged.</summary>
+    /// <summary>
+    /// Returns the length in bytes of a serialised record, including its signature; null if its fields are damaged.
+    /// </summary>
     private static int? MeasureEnvelope(byte[] buffer, int start, int maxLength)
     {
         using var input = new CodedInputStream(buffer, start, maxLength);

@@ -12,13 +12,15 @@ public sealed partial record Diagnostic(DiagnosticKind Kind, string About, strin
     /// <summary>When the problem was first seen, in Unix milliseconds; 0 for just now.</summary>
     public long SinceMs { get; init; }
 
-    /// <summary>The affected items, such as models, if there are several. A new item triggers a notification.</summary>
+    /// <summary>
+    /// The affected items, such as models, if there are several. A newly affected item triggers a notification.
+    /// </summary>
     public IReadOnlyList<string> Items { get; init; } = [];
 
     /// <summary>The first command in the remedy, ready to paste into a shell; empty if there is none.</summary>
     public string Command => CommandRegex().Match(Remedy).Groups[1].Value;
 
-    /// <summary>Returns the text and the remedy on one line.</summary>
+    /// <summary>Returns the problem description and its remedy on one line.</summary>
     public override string ToString() => $"{Text}. {Remedy}";
 
     [GeneratedRegex("`([^`]+)`")]

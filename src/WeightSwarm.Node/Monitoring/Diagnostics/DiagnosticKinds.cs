@@ -2,7 +2,7 @@ using static WeightSwarm.Node.Monitoring.Diagnostics.Severity;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>All kinds of problem. The manual has a row for each.</summary>
+/// <summary>Defines every kind of problem that a node can report. The manual has a table row for each.</summary>
 public static class DiagnosticKinds
 {
     private const string CheckDiskHealth = "check the disk's health with `sudo smartctl -a DEVICE`";
@@ -24,7 +24,7 @@ public static class DiagnosticKinds
         DiskReadOnly = new("disk-read-only", Attention,
             "a disk is read-only",
             "a disk is read-only, which often happens after disk errors",
-            "`sudo mount -o remount,rw PLACE`; if that fails, `sudo dmesg` shows why"),
+            "`sudo mount -o remount,rw MOUNTPOINT`; if that fails, `sudo dmesg` shows why"),
         DiskFull = new("disk-full", Attention,
             "a disk is full",
             "a disk has no free space beyond the amount reserved for you",
@@ -54,7 +54,7 @@ public static class DiagnosticKinds
         CopyDamaged = new("copy-damaged", Attention,
             "a copy on this disk is damaged",
             "data on this disk is corrupt and cannot be repaired here",
-            "if they are your own files, replace them with `weightswarm restore`")
+            "if the damaged files are your own, replace them with `weightswarm restore`")
         { IsWarning = true },
         NotChecked = new("not-checked", Attention,
             "copies are overdue for verification",
@@ -68,7 +68,7 @@ public static class DiagnosticKinds
         FilesLeftBehind = new("files-left-behind", Note,
             "a withdrawn donation still has files",
             "a donation was taken back, but contains files that no other node has proved it holds",
-            "they may be the last copy: `weightswarm ls --from PATH` lists them")
+            "those files may be the last copy: `weightswarm ls --from PATH` lists them")
         { IsWarning = true };
 
     /// <summary>Problems with this node's role in the network.</summary>
@@ -98,14 +98,16 @@ public static class DiagnosticKinds
             "check this machine's connection, or ask for a new invite with current addresses"),
         NoSpareNode = new("no-spare-node", Attention,
             "there is no spare node",
-            "there are no more nodes than required copies, so none can take over; one home counts as one node",
+            "the network has no more nodes than required copies, so none can replace a failed one; nodes in one home " +
+            "count as one",
             "`weightswarm invite`"),
         OldVersion = new("old-version", Attention,
             "a newer version is available",
             "other nodes run a newer version", "upgrade the same way you installed; the node keeps its data"),
         PrivateLeaks = new("private-leaks", Attention,
             "old nodes make private models public",
-            "some nodes in a private network are too old to keep its models private", "ask their owners to upgrade")
+            "some nodes in a private network run a version that is too old to keep its models private",
+            "ask their owners to upgrade")
         { IsWarning = true },
         ModelNotAdded = new("model-not-added", Attention,
             "a model could not be fetched",
@@ -138,7 +140,7 @@ public static class DiagnosticKinds
         ModelIncomplete = new("model-incomplete", Attention,
             "one of your models is missing files",
             "a model that you added from a folder is missing files, so its copies are unusable",
-            "put them in the model's folder and run `weightswarm add PATH` again"),
+            "put the missing files in the model's folder and run `weightswarm add PATH` again"),
         Paused = new("paused", Note,
             "copying is paused",
             "nothing is uploaded, downloaded or verified, at your request or because of the machine's state",

@@ -43,7 +43,7 @@ internal sealed partial class DiagnosticMonitor(
     }
 
     /// <summary>
-    /// Waits a minute, or a second in a demonstration network, even one that is joined during the wait.
+    /// Waits a minute, or only a second in a demo network (with fast timings), even one joined during the wait.
     /// </summary>
     private async Task WaitForNextCheckAsync(CancellationToken stopping)
     {

@@ -5,7 +5,10 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports donated folders that cannot be used normally, and a drain in progress.</summary>
+/// <summary>
+/// Reports donated folders that cannot be used normally, and whether the node is draining (handing over all its
+/// replicas).
+/// </summary>
 internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store) : IDiagnosticSource
 {
     /// <inheritdoc/>
@@ -64,7 +67,9 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
             };
     }
 
-    /// <summary>Reports a donation that is below its quota but whose volume is down to the owner's reserve.</summary>
+    /// <summary>
+    /// Reports a donated folder that is below its quota but whose volume has only the owner's reserved space left.
+    /// </summary>
     private static Diagnostic? CheckFreeSpace(DonationStatus status)
     {
         var (path, reserve) = (status.Donation.Path, status.Donation.ReserveBytes);

@@ -22,7 +22,7 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
         return view is null ? [] : CheckModels(OwnDonation.ApplyTo(view, ledger), clock.Now);
     }
 
-    /// <summary>Returns the diagnostics for a view.</summary>
+    /// <summary>Returns the problems with models in the given view of the network.</summary>
     internal static IEnumerable<Diagnostic> CheckModels(SwarmView view, Instant now)
     {
         if (CheckAtRisk(view, now) is { } risk) yield return risk;
@@ -57,8 +57,8 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
     }
 
     /// <summary>
-    /// Reports models served in place that lack files, which only the folder's owner can fix. A complete model with the
-    /// same name clears the problem.
+    /// Reports models served from the owner's own folders that are missing files, which only the owner can fix. A
+    /// complete model with the same name clears the problem.
     /// </summary>
     private static Diagnostic? CheckIncomplete(SwarmView view)
     {
@@ -69,9 +69,8 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
             DiagnosticKinds.ModelIncomplete, "",
             $"{Sentence.JoinFirst(incompleteModels)} {(incompleteModels.Count == 1 ? "is" : "are")} missing files " +
             "and cannot run without them",
-            $"`weightswarm show {ShellText.Quote(incompleteModels[0])}` lists them: put them in the model's folder " +
-            "and " +
-            "`weightswarm add` it again");
+            $"`weightswarm show {ShellText.Quote(incompleteModels[0])}` lists the missing files: put them in the " +
+            $"model's folder and `weightswarm add` it again");
     }
 
     private static bool LacksFiles(Entry entry) =>

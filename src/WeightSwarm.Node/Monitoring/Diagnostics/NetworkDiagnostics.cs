@@ -8,7 +8,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports whether there are other nodes, and enough of them.</summary>
+/// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
 internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger, Clock clock) : IDiagnosticSource
 {
     /// <summary>The remedy for a network with too few nodes.</summary>
@@ -35,7 +35,9 @@ internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger
         "Join one with a member's invite, `weightswarm network join INVITE`, or create one with `weightswarm network " +
         "create NAME`");
 
-    /// <summary>Returns a member's most important network problem; null if there is none.</summary>
+    /// <summary>
+    /// Returns the most important network problem of a node that has joined a network; null if there is none.
+    /// </summary>
     /// <param name="view">Null if the node has joined but has not received the charter yet.</param>
     /// <param name="now">The time of the view.</param>
     /// <param name="silentMs">How long the node has had no connection to any peer. An isolated node marks no peer as
@@ -70,11 +72,13 @@ internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger
         return independentNodes > wanted ? null : new Diagnostic(
             DiagnosticKinds.NoSpareNode, "",
             $"Each model should have {wanted} {(wanted == 1 ? "copy" : "copies")}, and there are enough nodes for " +
-            $"{independentNodes}: if one leaves, no other can take over" +
+            $"{independentNodes}: if one node leaves, no other can take over" +
             (view.Policy.Domains == DomainRule.Subnet ? ". Nodes in one home count as one" : ""), InviteRemedy);
     }
 
-    /// <summary>Whether there is a spare node that could take over from another.</summary>
+    /// <summary>
+    /// Whether there are more independent nodes than required replicas, so that one could replace another.
+    /// </summary>
     public static bool HasSpareNode(SwarmView view, Instant now) =>
         CountIndependentNodes(view, now) > view.Policy.Copies;
 

@@ -3,11 +3,12 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Applies this node's current donation to a view.</summary>
+/// <summary>Updates a view of the network with the space that this node currently donates.</summary>
 internal static class OwnDonation
 {
     /// <summary>
-    /// Returns the view with the current donation. The node record on which views are based lags by minutes.
+    /// Returns the network view with this node's current donated space. Views are built from the node's published
+    /// record, which lags by minutes.
     /// </summary>
     public static SwarmView ApplyTo(SwarmView view, DonationLedger ledger)
     {

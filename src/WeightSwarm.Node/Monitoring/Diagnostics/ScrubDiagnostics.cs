@@ -24,7 +24,9 @@ internal sealed class ScrubDiagnostics(IHeldModels held, ScrubProgress scrub, Sw
             key => models[key].Content.Entry.Model, timings.ScrubMs, clock.Now.UnixMs);
     }
 
-    /// <summary>Reports slices that are overdue by a thirtieth of the scrub period (one day in thirty).</summary>
+    /// <summary>
+    /// Reports slices whose scrub is overdue by at least 1/30 of the scrub period (a day, for a 30-day period).
+    /// </summary>
     /// <param name="reads">The read times of each held slice.</param>
     /// <param name="getName">Returns a model's display name.</param>
     /// <param name="periodMs">The approximate time within which every byte is re-read.</param>

@@ -4,14 +4,17 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports conditions that make this node distrust its own observations.</summary>
+/// <summary>
+/// Reports conditions that make this node's view of the network unreliable: a wrong clock, a duplicated key, overload
+/// or a mass outage.
+/// </summary>
 internal sealed class SelfDiagnostics(SwarmInbox inbox) : IDiagnosticSource
 {
     /// <inheritdoc/>
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckCore(core)], cancellation);
 
-    /// <summary>Returns the diagnostics for the core's current state.</summary>
+    /// <summary>Returns the problems evident from the current state of the swarm core.</summary>
     internal static IEnumerable<Diagnostic> CheckCore(SwarmCore core)
     {
         if (core.PeersAheadMs is not 0 and var ahead)

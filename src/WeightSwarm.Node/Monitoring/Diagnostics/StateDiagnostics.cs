@@ -14,9 +14,10 @@ internal sealed class StateDiagnostics(StateFolder state, NodeStore store) : IDi
     {
         var from = rescue.CopyMs is { } copy
             ? $"its backup of {FormatTime(copy)}"
-            : "its readable remains and the contents of the node's folders";
+            : "the data that could still be read from it and from the node's folders";
         var suspect = store.Scrubs.CountSuspect();
-        var progress = suspect == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" ({suspect} parts to go)");
+        var progress = suspect == 0 ? ""
+            : string.Create(CultureInfo.InvariantCulture, $" ({suspect} {(suspect == 1 ? "part" : "parts")} to go)");
         return new Diagnostic(
             DiagnosticKinds.DatabaseRescued, "",
             $"The database was damaged, and was recovered at {FormatTime(rescue.AtMs)} from {from}; the node " +

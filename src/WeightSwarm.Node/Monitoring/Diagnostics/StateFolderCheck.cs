@@ -49,7 +49,7 @@ public static class StateFolderCheck
     }
 
     /// <summary>
-    /// Whether another user owns a path. Ignores the default donation, which may be a separate volume.
+    /// Whether another user owns a path. Ignores the default donated folder, which may be a separate volume.
     /// </summary>
     private static bool IsOwnedByOtherUser(string path, uint owner)
     {

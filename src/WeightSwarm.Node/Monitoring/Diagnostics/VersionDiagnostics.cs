@@ -22,7 +22,8 @@ internal sealed class VersionDiagnostics(SwarmInbox inbox) : IDiagnosticSource
     }
 
     /// <summary>
-    /// Reports that over a quarter of the peers run a newer version. A single peer could claim any version.
+    /// Reports an outdated version if over a quarter of the peers run a newer one. One peer is not enough, because it
+    /// could claim any version.
     /// </summary>
     internal static Diagnostic? CheckOldVersion(string own, IReadOnlyCollection<string> others)
     {
@@ -37,7 +38,9 @@ internal sealed class VersionDiagnostics(SwarmInbox inbox) : IDiagnosticSource
             "node keeps its data");
     }
 
-    /// <summary>Reports nodes whose daemons predate private networks; null if there are none.</summary>
+    /// <summary>
+    /// Reports nodes too old to support private networks, which would announce private models; null if none.
+    /// </summary>
     /// <param name="others">The other nodes' records, by node id.</param>
     internal static Diagnostic? CheckPrivateLeaks(IEnumerable<KeyValuePair<NodeId, V1.Node>> others)
     {

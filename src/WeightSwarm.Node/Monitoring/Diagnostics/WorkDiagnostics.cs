@@ -3,7 +3,9 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports requested models that could not be added, and origins that serve wrong data.</summary>
+/// <summary>
+/// Reports requested models that could not be added, and download origins (URLs) that serve wrong data.
+/// </summary>
 internal sealed class WorkDiagnostics(DownloadJobs jobs, OriginTracker origins) : IDiagnosticSource
 {
     /// <inheritdoc/>
@@ -13,7 +15,7 @@ internal sealed class WorkDiagnostics(DownloadJobs jobs, OriginTracker origins) 
             .. jobs.Warnings.Select(warning => new Diagnostic(
                 DiagnosticKinds.ModelNotAdded, warning.Model, warning.Text,
                 FormattableString.Invariant(
-                    $"`weightswarm jobs` lists it; to remove it: `weightswarm jobs cancel {warning.Number}`"))),
+                    $"`weightswarm jobs` lists the job; to remove it: `weightswarm jobs cancel {warning.Number}`"))),
             .. origins.Warnings.Select(warning => new Diagnostic(
                 DiagnosticKinds.OriginUnusable, warning.Origin, warning.Text,
                 "Other sources are used in the meantime")),

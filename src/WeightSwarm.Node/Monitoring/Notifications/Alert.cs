@@ -2,7 +2,7 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>The unit of notification, reported once: a problem, or one of the items it affects.</summary>
+/// <summary>A problem, or one item affected by it, about which the owner is notified once.</summary>
 /// <param name="Diagnostic">The problem in its current state.</param>
 /// <param name="About">The affected folder, model or node; empty for this node.</param>
 internal sealed record Alert(Diagnostic Diagnostic, string About)
@@ -10,11 +10,12 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
     /// <summary>The identity of the alert across checks.</summary>
     public (string Name, string About) Key => (Diagnostic.Kind.Name, About);
 
-    /// <summary>A description that stays accurate when the problem affects other items too.</summary>
+    /// <summary>The alert's description, worded to stay accurate when the problem also affects other items.</summary>
     public string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text : $"{About}: {Diagnostic.Kind.Meaning}";
 
     /// <summary>
-    /// Returns the distinct alerts that need the owner's attention, most severe first. Notes are omitted.
+    /// Returns the distinct alerts that need the owner's attention, most severe first. Informational diagnostics are
+    /// omitted.
     /// </summary>
     public static IReadOnlyList<Alert> FromDiagnostics(IEnumerable<Diagnostic> diagnostics) =>
     [

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>The state of a receiver whose deliveries are failing.</summary>
+/// <summary>The state of a notification receiver to which deliveries are failing.</summary>
 /// <param name="Name">The receiver's display name.</param>
 /// <param name="SinceMs">Time of the first failed attempt, in Unix milliseconds.</param>
 /// <param name="Tries">Number of consecutive failed attempts.</param>
@@ -16,8 +16,8 @@ internal sealed record DeliveryFailure(
     string Name, long SinceMs, int Tries, long NextMs, string Problem, bool IsDiagnostic);
 
 /// <summary>
-/// Tracks failing receivers in memory. A lasting failure becomes a problem itself, which is sent to the other
-/// receivers. Thread-safe.
+/// Tracks, in memory, the notification receivers that cannot be reached. A lasting failure is itself reported as a
+/// problem to the other receivers. Thread-safe.
 /// </summary>
 internal sealed class DeliveryTracker : IDiagnosticSource
 {
@@ -26,7 +26,10 @@ internal sealed class DeliveryTracker : IDiagnosticSource
     /// <summary>Returns a receiver's failure state; null if the last attempt succeeded or there was none.</summary>
     public DeliveryFailure? FindFailure(string address) => _failing.GetValueOrDefault(address);
 
-    /// <summary>Whether a retry must wait. A wait above the maximum means that the clock was set back.</summary>
+    /// <summary>
+    /// Whether the next delivery to a receiver must still wait. A remaining wait longer than the maximum backoff is
+    /// ignored, because it means that the clock was set back.
+    /// </summary>
     public bool IsBackingOff(string address, NoticeTimes times, long nowMs) =>
         FindFailure(address) is { } failing && nowMs < failing.NextMs && failing.NextMs - nowMs <= times.TimeoutMs;
 

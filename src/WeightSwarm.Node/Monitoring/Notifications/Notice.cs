@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>A notification. Immutable.</summary>
+/// <summary>A message to the node's owner about new and resolved problems. Immutable.</summary>
 /// <param name="Title">A one-line summary, short enough for a phone's lock screen.</param>
 /// <param name="Body">Each alert with its remedy.</param>
 /// <param name="Changes">The changes being reported; empty for a test or a heartbeat.</param>
@@ -14,7 +14,7 @@ internal sealed record Notice(string Title, string Body, AlertChanges Changes)
 {
     private const int MaxNamed = 3, MaxItems = 10, MaxItemLength = 1000;
 
-    /// <summary>Title and body.</summary>
+    /// <summary>The notification's title and body as one text.</summary>
     public string Text => $"{Title}\n\n{Body}";
 
     /// <summary>The highest severity among the new alerts, "danger" or "attention"; empty if there are none.</summary>

@@ -8,7 +8,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>Notifies each receiver of changes after every diagnostic check.</summary>
+/// <summary>Notifies each receiver of new and resolved problems after every diagnostic check.</summary>
 internal sealed partial class NoticeLoop : BackgroundLoop
 {
     private readonly Channel<IReadOnlyList<Diagnostic>> _results = Channel.CreateBounded<IReadOnlyList<Diagnostic>>(

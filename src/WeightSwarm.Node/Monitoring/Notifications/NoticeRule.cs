@@ -5,13 +5,13 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>
-/// Decides what to send to a receiver, and when. There is no queue: each message is the difference between what was
-/// last sent and the current state. A burst therefore becomes one message, a restart repeats nothing, and an
-/// undelivered alert is included in the next attempt unless it has been resolved. Pure.
+/// Decides which alerts to send to a notification receiver, and when; has no side effects. There is no queue: each
+/// message is the difference between what was last sent and the current state. A burst therefore becomes one message, a
+/// restart repeats nothing, and an undelivered alert is included in the next attempt unless it has been resolved.
 /// </summary>
 internal static class NoticeRule
 {
-    /// <summary>Returns the changes to send now; null if there are none.</summary>
+    /// <summary>Returns the alert changes that are due to be sent to a receiver now; null if there are none.</summary>
     /// <param name="history">What has already been sent to the receiver.</param>
     /// <param name="present">All current alerts.</param>
     /// <param name="seen">When each alert was first and last seen.</param>

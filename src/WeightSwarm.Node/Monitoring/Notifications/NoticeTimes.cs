@@ -13,8 +13,8 @@ internal sealed record NoticeTimes(long SettleMs, long GapMs, long DayMs)
     public long MaxGapMs => 16 * GapMs;
 
     /// <summary>
-    /// Maximum delay for an alert that puts copies in danger. Also how long deliveries must fail before the receiver is
-    /// reported as unreachable.
+    /// Maximum delay before notifying of an alert that puts replicas at risk. Also how long deliveries must fail before
+    /// the receiver is reported as unreachable.
     /// </summary>
     public long TimeoutMs => 4 * GapMs;
 
@@ -23,7 +23,10 @@ internal sealed record NoticeTimes(long SettleMs, long GapMs, long DayMs)
     /// </summary>
     public long WeekMs => 7 * DayMs;
 
-    /// <summary>Derives the timings from a timing profile: 5 minutes, 15 minutes and a day in a real network.</summary>
+    /// <summary>
+    /// Derives the notification timings from a timing profile. In production, problems must last 5 minutes, messages
+    /// are 15 minutes apart, and a recurring problem counts as resolved after a day at most.
+    /// </summary>
     public static NoticeTimes FromTimings(Timings timings) =>
         new(timings.StartupQuietMs, timings.OnlineMs, timings.LeaseRenewMs);
 }

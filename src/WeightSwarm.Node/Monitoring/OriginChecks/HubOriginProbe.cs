@@ -8,10 +8,12 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
-/// <summary>Checks anonymously, without a token, what a hub currently serves under a model's name.</summary>
+/// <summary>
+/// Checks anonymously, without an access token, what Hugging Face currently serves under a model's name.
+/// </summary>
 internal sealed class HubOriginProbe(OriginTracker origins, Clock clock)
 {
-    /// <summary>Returns the most severe change to the model.</summary>
+    /// <summary>Probes the model on Hugging Face and returns the most severe change since it was catalogued.</summary>
     public async Task<OriginProbeResult> ProbeAsync(
         HubLocation place, ModelContent content, CancellationToken cancellation)
     {
@@ -35,7 +37,7 @@ internal sealed class HubOriginProbe(OriginTracker origins, Clock clock)
         }
     }
 
-    /// <summary>Compares the preserved model with the hub's main branch.</summary>
+    /// <summary>Compares the catalogued model with the main branch of its Hugging Face repository.</summary>
     /// <param name="name">The model's original name on the hub.</param>
     /// <param name="licence">The licence in the catalogue.</param>
     /// <param name="files">The preserved files.</param>

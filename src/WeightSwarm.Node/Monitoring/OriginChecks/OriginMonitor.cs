@@ -14,8 +14,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
 /// <summary>
-/// Checks whether this node's models are still available at their origins, and reports to the network. Sends one report
-/// per planning period, the rate at which every daemon version relays them.
+/// Checks whether this node's models are still available at their origins (the URLs they came from), and reports the
+/// results to the network. Sends one report per planning period, the rate at which every daemon version relays them.
 /// </summary>
 internal sealed partial class OriginMonitor(
     SwarmInbox inbox, ReplicaTable held, HubOriginProbe hubs, WebOriginProbe web, LiveSettings settings, WorkGate gate,

@@ -10,7 +10,9 @@ internal sealed class WebOriginProbe(OriginTracker origins, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
-    /// <summary>Returns the origin's state, as far as one piece can show it.</summary>
+    /// <summary>
+    /// Returns the state of a model's download origin (URL), judged by fetching a single torrent piece.
+    /// </summary>
     public async Task<OriginProbeResult> ProbeAsync(Origin origin, Metainfo metainfo, CancellationToken cancellation)
     {
         var file = metainfo.Files.MaxBy(file => file.Bytes)!;

@@ -11,8 +11,8 @@ using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves content that the current
-/// network refers to, and passes incoming chunks to their waiters.
+/// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves those that the current
+/// network refers to, and passes incoming chunks to the tasks waiting for them.
 /// </summary>
 internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
 {
@@ -26,7 +26,9 @@ internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
     private readonly Lock _lock = new();
     private readonly List<(Hash256 Hash, byte[] Bytes)> _recent = [];
 
-    /// <summary>Responds to a request. Reads the store on a pool thread, because reads are hashed.</summary>
+    /// <summary>
+    /// Responds to a peer's request for a chunk. Reads on a pool thread, because each database read is hash-checked.
+    /// </summary>
     public void Serve(ContentGet get, Action<Frame> send)
     {
         if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
@@ -39,7 +41,9 @@ internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
         });
     }
 
-    /// <summary>Passes a received chunk to its waiter. Returns false, dropping the chunk, if there is none.</summary>
+    /// <summary>
+    /// Passes a received chunk to the task waiting for it. Returns false, dropping the chunk, if there is none.
+    /// </summary>
     public bool TryDeliver(ContentPart part) =>
         Hash256.TryRead(part.Hash.Span, out var hash) &&
         _waiting.TryRemove((hash, (long)part.Offset), out var waiter) && waiter.TrySetResult(part);
@@ -60,7 +64,10 @@ internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
         }
     }
 
-    /// <summary>The store also has the metadata of models from earlier networks, which may have been private.</summary>
+    /// <summary>
+    /// Whether the file with this hash may be served to peers. The database also has the metadata of models from
+    /// earlier networks, which may have been private.
+    /// </summary>
     private static bool IsOffered(SwarmCore? core, IEnumerable<Core.Content.Models.Entry> local, Hash256 hash)
     {
         if (core?.View is not { } view) return false;

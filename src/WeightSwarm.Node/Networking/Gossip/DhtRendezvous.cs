@@ -113,8 +113,8 @@ internal sealed partial class DhtRendezvous(
     private bool IsUsable(IPEndPoint address) => address.Port > 0 && _rule.Allows(address.Address);
 
     /// <summary>
-    /// Strangers must not be able to make this node dial addresses on its owner's LAN. A DHT configured by the owner is
-    /// trusted.
+    /// Creates the filter for addresses found in the DHT. It stops strangers from making this node dial its owner's
+    /// LAN, unless the owner configured the DHT, which is then trusted.
     /// </summary>
     private static AddressRule CreateAddressRule(DaemonOptions options) =>
         new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);

@@ -3,26 +3,26 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Schedules DHT rounds: immediately and then with backoff while they find nothing, every half hour when connected
-/// (about the BEP 5 announce interval), and immediately when the last neighbour is lost. The half-hourly round
-/// reconnects a partitioned network.
+/// Schedules DHT lookups for other nodes: immediately and then with backoff while they find nothing, every half hour
+/// when connected (about the BEP 5 announce interval), and immediately when the last connected peer is lost. The
+/// half-hourly lookup reconnects a partitioned network.
 /// </summary>
 internal sealed class DhtSchedule
 {
-    /// <summary>Delay between the first two rounds.</summary>
+    /// <summary>Delay between the first two DHT lookups.</summary>
     public const long FirstWaitMs = 2_000;
 
-    /// <summary>Maximum delay between rounds for a node without neighbours.</summary>
+    /// <summary>Maximum delay between DHT lookups while the node has no connected peers.</summary>
     public const long MaxWaitMs = 15 * 60_000;
 
-    /// <summary>Delay between rounds for a node with neighbours.</summary>
+    /// <summary>Delay between DHT lookups while the node has connected peers.</summary>
     public const long ConnectedWaitMs = 30 * 60_000;
 
     private long _waitMs = FirstWaitMs, _dueMs = long.MinValue;
     private bool _wasAlone = true;
     private int _port;
 
-    /// <summary>Whether a round is due.</summary>
+    /// <summary>Whether a DHT lookup is due.</summary>
     /// <param name="nowMs">Monotonic time.</param>
     /// <param name="alone">Whether the node has no neighbours.</param>
     /// <param name="port">The port to announce; a change is announced immediately.</param>
@@ -33,7 +33,7 @@ internal sealed class DhtSchedule
         return nowMs >= _dueMs;
     }
 
-    /// <summary>Records a completed round.</summary>
+    /// <summary>Records a completed DHT lookup.</summary>
     /// <param name="nowMs">Monotonic time at which the round ended.</param>
     /// <param name="nodes">Number of known DHT nodes; 0 means that the announcement reached nobody.</param>
     public void OnRoundCompleted(long nowMs, long nodes)

@@ -3,12 +3,14 @@ using Microsoft.AspNetCore.Connections;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// The connection that carries an inbound stream. Queues for a handshake slot, and is closed if the peer is banned, so
-/// that the peer cannot keep sending on it.
+/// The connection that carries an inbound gossip stream. Waits for one of the limited TLS handshake slots, and is
+/// closed if the peer is banned, so that the peer cannot keep sending on it.
 /// </summary>
 internal sealed class GossipConnection : IDisposable
 {
-    /// <summary>A handshake that takes longer is waiting for the peer, not for the CPU.</summary>
+    /// <summary>
+    /// Maximum time to hold a handshake slot: a slower handshake is waiting for the peer, not the CPU.
+    /// </summary>
     private static readonly TimeSpan _maxSlotTime = TimeSpan.FromMilliseconds(100),
         _closeDelay = TimeSpan.FromSeconds(1);
 

@@ -10,11 +10,13 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>An outbound stream whose peer has proved its key.</summary>
+/// <summary>An outbound gossip stream whose peer has been authenticated by its key.</summary>
 internal sealed class DialledCall(
     NodeId peer, GrpcChannel channel, AsyncDuplexStreamingCall<Frame, Frame> call) : IAsyncDisposable
 {
-    /// <summary>The response header by which a listener declares that it accepts a membership proof.</summary>
+    /// <summary>
+    /// Name of the response header by which a listening node declares that it accepts proof of network membership.
+    /// </summary>
     public const string ProofHeader = "weightswarm-membership";
 
     public required bool AcceptsProof { get; init; }

@@ -39,7 +39,9 @@ internal sealed class GossipServer(
         });
     }
 
-    /// <summary>A peer needs only one stream, and the flow-control window fits one frame.</summary>
+    /// <summary>
+    /// Configures Kestrel to suit gossip: a peer needs only one stream, and the flow-control window fits one frame.
+    /// </summary>
     private static void ConfigureLimits(KestrelServerLimits limits)
     {
         limits.KeepAliveTimeout = TimeSpan.FromSeconds(20);

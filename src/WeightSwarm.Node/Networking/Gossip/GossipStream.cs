@@ -7,14 +7,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>Callbacks for events on a stream.</summary>
+/// <summary>Callbacks for the frames and protocol violations received on a gossip stream.</summary>
 /// <param name="Frame">Called for each received frame. Invoke the action once the frame has been handled.</param>
 /// <param name="Violation">Called when the peer violates the transport protocol.</param>
 internal sealed record StreamSink(Action<Frame, Action> Frame, Action<Violation, string> Violation);
 
 /// <summary>
-/// An open stream with a bounded send queue, a bounded receive window and a pump in each direction. A peer that stops
-/// reading is dropped; it catches up by reconciliation when it reconnects.
+/// An open gossip stream with a bounded send queue, a bounded receive window, and a send and a receive loop. A peer
+/// that stops reading is dropped; it synchronises the records it missed when it reconnects.
 /// </summary>
 internal sealed class GossipStream(
     SessionId id, NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader,
@@ -40,7 +40,9 @@ internal sealed class GossipStream(
     public NodeId Peer => peer;
     public IPEndPoint Remote => remote;
 
-    /// <summary>Whether both sides have sent their hello. Until then the peer may be a stranger.</summary>
+    /// <summary>
+    /// Whether both sides have sent their hello frame. Until then the peer may not be a member of the network.
+    /// </summary>
     public bool IsEstablished => _helloSent && _helloReceived && !_closing;
 
     /// <summary>
@@ -69,7 +71,7 @@ internal sealed class GossipStream(
         End(TimeSpan.FromSeconds(1));
     }
 
-    /// <summary>Runs both pumps until either ends, for whatever reason.</summary>
+    /// <summary>Runs the send and receive loops until either ends, for whatever reason.</summary>
     public async Task RunAsync(StreamSink sink, CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token, stopping);

@@ -13,8 +13,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Manages this node's network membership; the node has none until it creates or joins a network. Gives the loop its
-/// core at that point and at each daemon start. Starts after the servers, once the ports are known.
+/// Manages this node's network membership; the node has none until it creates or joins a network. Creates the swarm
+/// core (the protocol state machine) for the event loop at that point and at each daemon start. Starts after the
+/// servers, once the ports are known.
 /// </summary>
 internal sealed class NetworkService(
     DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmInbox inbox,
@@ -52,8 +53,9 @@ internal sealed class NetworkService(
     }
 
     /// <summary>
-    /// Announces this node's departure, stores the change and starts the next core. If the change cannot be stored, or
-    /// the daemon is killed before it is, the node resumes its old network. The caller holds <see cref="LockAsync"/>.
+    /// Switches networks: announces this node's departure, stores the change and starts a swarm core for the new
+    /// network. If the change cannot be stored, or the daemon is killed before it is, the node resumes its old network.
+    /// The caller holds <see cref="LockAsync"/>.
     /// </summary>
     internal async Task ReplaceAsync(MembershipChange change)
     {
@@ -74,7 +76,8 @@ internal sealed class NetworkService(
     }
 
     /// <summary>
-    /// Starts a drain, or cancels it if null. Stores the change durably and announces it immediately.
+    /// Starts draining (handing this node's replicas over to other nodes), or cancels that if the request is null.
+    /// Stores the change durably and announces it immediately.
     /// </summary>
     public void SetDrain(NodeDrainRequest? order)
     {
@@ -105,7 +108,9 @@ internal sealed class NetworkService(
         return new Invite(network, [.. addresses.Distinct().Take(4)]);
     }
 
-    /// <summary>The error for a command that needs the rules before they have arrived.</summary>
+    /// <summary>
+    /// Creates the error for a command that needs the network rules before this node has received them.
+    /// </summary>
     public static ControlException NoCharter() => new(
         ControlExit.Refused, "no-charter",
         "this node has not received the network rules yet: see `weightswarm peers`, and try again once it has " +

@@ -7,7 +7,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <param name="ExternalTorrentPort">The router's port that is forwarded to BitTorrent; null if none.</param>
 internal sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
 {
-    /// <summary>Number of torrents announced in the DHT, two for most models; 0 before the first round.</summary>
+    /// <summary>
+    /// Number of torrents announced in the DHT (most models have two); 0 before the first announcement.
+    /// </summary>
     public int Announced { get; init; }
 
     /// <summary>Interval between announcements of a torrent, in milliseconds.</summary>
@@ -28,7 +30,7 @@ internal sealed class ReachabilityTracker
         }
     }
 
-    /// <summary>Records the result of a DHT round.</summary>
+    /// <summary>Records the result of a DHT lookup for other nodes.</summary>
     internal void SetDht(long nodes, int found)
     {
         lock (_lock) _state = _state with { DhtNodes = nodes, Found = found };

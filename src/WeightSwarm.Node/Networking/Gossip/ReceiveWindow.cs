@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Limits how many bytes from one peer may be queued for the core. Above the limit the stream is not read and TCP
-/// applies backpressure, so a flood fills the sender's memory, not this node's. Supports one entering and one leaving
-/// thread.
+/// Limits how many bytes from one peer may be queued for processing. Above the limit the stream is not read and TCP
+/// applies backpressure, so a flood fills the sender's memory, not this node's. Safe for one thread that adds frames
+/// and one that removes them.
 /// </summary>
 internal sealed class ReceiveWindow(int bytes) : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class ReceiveWindow(int bytes) : IDisposable
         Interlocked.Add(ref _waiting, frameBytes);
     }
 
-    /// <summary>Removes a handled frame.</summary>
+    /// <summary>Frees the window space of a frame that has been processed.</summary>
     public void Leave(int frameBytes)
     {
         Interlocked.Add(ref _waiting, -frameBytes);

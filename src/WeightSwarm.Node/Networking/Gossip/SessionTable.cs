@@ -11,7 +11,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Tracks all open streams: assigns session ids, notifies the core when they open and close, and routes frames.
+/// Tracks all open gossip streams: assigns session ids, notifies the swarm core when they open and close, and routes
+/// frames.
 /// </summary>
 internal sealed partial class SessionTable(
     SwarmInbox inbox, GossipDialer dialer, ILogger<SessionTable> log) : IHostedService, IDisposable
@@ -83,7 +84,8 @@ internal sealed partial class SessionTable(
     public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
 
     /// <summary>
-    /// Dials a peer back in the background without sending frames, and reports the result to the core.
+    /// Tests in the background whether a peer accepts connections, without sending frames, and reports the result to
+    /// the swarm core.
     /// </summary>
     public void DialBack(CoreOutput.DialBack dialBack) => _ = DialBackAsync(dialBack);
 
@@ -94,10 +96,14 @@ internal sealed partial class SessionTable(
     internal void ReportViolation(GossipStream stream, Violation violation, string detail) =>
         inbox.Post(new CoreInput.ViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
 
-    /// <summary>Sends a frame to a peer after the handshake; returns 1, or 0 if there is no such stream.</summary>
+    /// <summary>
+    /// Sends a frame to a peer; returns 1 if sent, or 0 if the peer has no stream with a completed handshake.
+    /// </summary>
     public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
 
-    /// <summary>Sends a frame built from the peer's address; returns 1, or 0 if there is no such stream.</summary>
+    /// <summary>
+    /// Sends a peer a frame built from its address; returns 1 if sent, or 0 if the peer has no established stream.
+    /// </summary>
     public int SendTo(NodeId peer, Func<IPEndPoint, Frame> frame)
     {
         var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();

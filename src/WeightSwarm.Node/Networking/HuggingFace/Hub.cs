@@ -1,16 +1,20 @@
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>A model server that implements the huggingface.co API. Immutable.</summary>
+/// <summary>
+/// A model server that implements the Hugging Face API: huggingface.co or a compatible mirror. Immutable.
+/// </summary>
 /// <param name="Root">An http or https URL whose path ends with a slash.</param>
 internal sealed record Hub(Uri Root)
 {
-    /// <summary>Hugging Face, the default hub.</summary>
+    /// <summary>The default server, huggingface.co.</summary>
     public static readonly Hub Public = new(new Uri("https://huggingface.co/"));
 
-    /// <summary>Scheme, host and port.</summary>
+    /// <summary>The server's scheme, host and port.</summary>
     public string Server => Root.GetLeftPart(UriPartial.Authority);
 
-    /// <summary>Returns the URL of a model's metadata at a branch, tag or commit; empty for the main branch.</summary>
+    /// <summary>
+    /// Returns the URL of a model's metadata at a branch, tag or commit. An empty revision means the main branch.
+    /// </summary>
     public Uri GetInfoUrl(string model, string revision) => Combine(
         $"api/models/{model}" + (revision.Length == 0 ? "" : $"/revision/{Uri.EscapeDataString(revision)}"));
 

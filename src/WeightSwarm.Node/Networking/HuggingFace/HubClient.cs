@@ -9,9 +9,9 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
 /// <summary>
-/// HTTP client for one hub's model API. Retries when the hub is busy or failing, honouring Retry-After, and throws with
-/// the reason when it rejects a request. The token is sent only to the hub itself, never to a redirect target on
-/// another server.
+/// HTTP client for the model API of Hugging Face or a compatible server. Retries when the server is busy or failing,
+/// honouring Retry-After, and throws with the reason when it rejects a request. The access token is sent only to that
+/// server, never to a redirect target on another one.
 /// </summary>
 internal sealed class HubClient : IDisposable
 {
@@ -35,17 +35,18 @@ internal sealed class HubClient : IDisposable
     }
 
     /// <summary>
-    /// Creates a client for a hub that the owner did not choose, restricted to addresses the rule allows.
+    /// Creates a client for a server that the node's owner did not choose, restricted to the IP addresses that
+    /// <paramref name="rule"/> allows.
     /// </summary>
     public HubClient(HubModelReference target, string token, AddressRule rule, Func<Timings> timings, Clock clock) =>
         (_target, _token, _timings, _clock, _http) = (target, token, timings, clock, new OriginClient(() => rule));
 
-    /// <summary>Number of attempts before the hub is considered unreachable.</summary>
+    /// <summary>Number of attempts before the server is considered unreachable.</summary>
     public int MaxAttempts { get; init; } = 5;
 
     /// <summary>
-    /// Creates the HTTP client for a hub and its redirect targets. A hub chosen by the owner may be at any address the
-    /// daemon can use; Hugging Face is restricted to public addresses.
+    /// Creates the HTTP client for a model server and its redirect targets. A server chosen by the node's owner may be
+    /// at any address the daemon can use; Hugging Face is restricted to public addresses.
     /// </summary>
     public static OriginClient CreateHttpClient(Hub hub, DaemonOptions options)
     {
@@ -53,7 +54,9 @@ internal sealed class HubClient : IDisposable
         return new OriginClient(() => rule);
     }
 
-    /// <summary>Resolves a hub's allowed addresses, for callers that connect without this client.</summary>
+    /// <summary>
+    /// Resolves a model server's host name to its allowed IP addresses, for callers that connect on their own.
+    /// </summary>
     /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
     /// <exception cref="SocketException">The host name does not resolve.</exception>
     public static Task<IPAddress[]> ResolveAddressesAsync(

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>Finds the other models that a model on a hub depends on, before its weights are downloaded.</summary>
+/// <summary>Finds the other models that a Hugging Face model depends on, before its weights are downloaded.</summary>
 internal sealed class HubDependencyReader(HubClient client, Hub hub, Clock clock)
 {
     // A user is waiting, and this information is optional.

@@ -4,10 +4,12 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>Maps a hub's error responses to user-facing errors, based on the status and error headers.</summary>
+/// <summary>Maps Hugging Face error responses to user-facing errors, based on the status and error headers.</summary>
 internal static class HubErrors
 {
-    /// <summary>Returns the error, with a remedy; null if the response is not a rejection.</summary>
+    /// <summary>
+    /// Converts a response that rejects a request to a user-facing error with a remedy; null for other responses.
+    /// </summary>
     public static ControlException? FromResponse(HttpResponseMessage response, HubModelReference target, bool hasToken)
     {
         var (code, message) = (GetHeader(response, "X-Error-Code"), GetHeader(response, "X-Error-Message"));
@@ -44,7 +46,7 @@ internal static class HubErrors
                     $"{ShellText.Quote(target.Hub.ToString())}")
             + ", and add it again");
 
-    /// <summary>The error for a model that the hub has taken down.</summary>
+    /// <summary>Creates the error for a model that Hugging Face has taken down.</summary>
     public static ControlException Disabled(HubModelReference target) => new(
         ControlExit.Refused, "disabled", $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded");
 

@@ -6,13 +6,13 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>Parses the JSON replies of a hub, which are untrusted input.</summary>
+/// <summary>Parses the JSON responses of Hugging Face or a compatible server, which are untrusted input.</summary>
 internal static class HubJson
 {
     // 16 TiB. Even the maximum number of files of this size adds up to less than 2^63.
     private const long MaxFileBytes = 1L << 44;
 
-    /// <summary>Parses a reply in which every string can be read.</summary>
+    /// <summary>Parses a JSON response, and rejects it if any of its strings is not valid text.</summary>
     /// <exception cref="JsonException">The reply is not JSON, or has invalid UTF-8 or an unpaired
     /// surrogate.</exception>
     public static JsonDocument Parse(ReadOnlyMemory<byte> body)
@@ -31,7 +31,9 @@ internal static class HubJson
         return JsonDocument.Parse(body);
     }
 
-    /// <summary>Reads the description of a model; the result has no files yet.</summary>
+    /// <summary>
+    /// Reads a model's description from the API response. The file list is left empty and is read separately.
+    /// </summary>
     /// <exception cref="ControlException">The description is malformed, or the model is private, disabled or
     /// gated.</exception>
     public static HubModel ReadModel(JsonElement root, HubModelReference target, bool hasToken)

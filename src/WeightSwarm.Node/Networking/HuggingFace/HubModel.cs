@@ -4,7 +4,7 @@ using WeightSwarm.Core.Content.Metadata;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>A file in a commit.</summary>
+/// <summary>A file in a commit of a Hugging Face repository.</summary>
 /// <param name="Path">Relative path with '/' as the separator.</param>
 /// <param name="Bytes">File size.</param>
 /// <param name="Sha256">Hex SHA-256 of a Git LFS file; empty for a file stored directly in the repository.</param>
@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// content.</param>
 internal sealed record HubFile(string Path, long Bytes, string Sha256, string GitId);
 
-/// <summary>One commit of a model, as its hub describes it.</summary>
+/// <summary>One commit of a model, as described by Hugging Face or a compatible server.</summary>
 /// <param name="Name">The hub's current spelling of ORG/MODEL, which may differ from the requested name.</param>
 /// <param name="Commit">40 hexadecimal digits.</param>
 /// <param name="Licences">The card's "license"; may be empty.</param>

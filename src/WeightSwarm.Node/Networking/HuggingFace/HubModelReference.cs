@@ -4,7 +4,9 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>The model that the user asked for and the hub to get it from, resolved without any request.</summary>
+/// <summary>
+/// The model that the user asked for and the server to get it from, determined without any network request.
+/// </summary>
 /// <param name="Hub">The hub to contact.</param>
 /// <param name="Model">ORG/MODEL, or just MODEL for old repositories, as the user wrote it.</param>
 /// <param name="Revision">A branch, tag or commit; empty for the main branch.</param>
@@ -13,16 +15,16 @@ internal sealed record HubModelReference(Hub Hub, string Model, string Revision)
     private static readonly string[] _publicHosts = ["huggingface.co", "www.huggingface.co", "hf.co"];
     private static readonly string[] _otherKinds = ["datasets", "spaces", "kernels", "buckets"];
 
-    /// <summary>The file or folder that the model's URL points at; empty: the whole repository.</summary>
+    /// <summary>The file or folder that the model's URL points at; empty for the whole repository.</summary>
     public string Path { get; init; } = "";
 
     /// <summary>
-    /// Whether the user's token is meant for this hub: it is Hugging Face, HF_ENDPOINT or the value of --hub. The host
-    /// of a pasted URL is none of these.
+    /// Whether the user's access token may be sent to this server: true for Hugging Face, HF_ENDPOINT and the value of
+    /// --hub, but not for any other host in a pasted URL.
     /// </summary>
     public bool IsTrusted { get; init; } = true;
 
-    /// <summary>Parses a model reference and selects the hub.</summary>
+    /// <summary>Parses a model name or URL and selects the server to download it from.</summary>
     /// <param name="model">ORG/MODEL[@REVISION], with or without "hf:", or the URL of the model's page.</param>
     /// <param name="hubOption">The value of --hub; may be empty.</param>
     /// <param name="endpoint">The value of HF_ENDPOINT; may be empty.</param>
@@ -36,7 +38,8 @@ internal sealed record HubModelReference(Hub Hub, string Model, string Revision)
         var parts = address.Name.Split('/');
         if (_otherKinds.Contains(parts[0]))
             throw ControlException.Usage(
-                "no-model", $"'{model}' is in the {parts[0]} section; only models can be added");
+                "no-model",
+                $"'{model}' is listed under '{parts[0]}' on Hugging Face and is not a model; only models can be added");
         if (parts.Length > 2 || parts.Any(part => !IsValidSegment(part)))
             throw ControlException.Usage("bad-name", $"'{model}' is not a valid model name; use the form ORG/MODEL");
         var hub = hubOption.Length > 0 ? ParseHub(hubOption, "--hub")
@@ -65,11 +68,13 @@ internal sealed record HubModelReference(Hub Hub, string Model, string Revision)
         : throw ControlException.Usage(
             "two-revisions", $"{Model}@{Revision} conflicts with --revision {revision}: specify only one revision");
 
-    /// <summary>Returns the token if this hub is trusted, and reached over https or loopback; else empty.</summary>
+    /// <summary>
+    /// Returns the access token if this server is trusted and is reached over HTTPS or loopback; otherwise empty.
+    /// </summary>
     public string FilterToken(string token) =>
         IsTrusted && (Hub.Root.Scheme == Uri.UriSchemeHttps || IsLoopback(Hub)) ? token : "";
 
-    /// <summary>Whether a hub is on this machine, judging by its URL alone, without a DNS lookup.</summary>
+    /// <summary>Whether a model server is on this machine, judging by its URL alone, without a DNS lookup.</summary>
     public static bool IsLoopback(Hub hub) => hub.Root.DnsSafeHost is var host
         && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
             || IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
@@ -80,7 +85,7 @@ internal sealed record HubModelReference(Hub Hub, string Model, string Revision)
     private static Hub? FromEndpoint(string endpoint, int ownPort) =>
         endpoint.Length > 0 && ParseHub(endpoint, "HF_ENDPOINT") is var hub && !IsOwn(hub, ownPort) ? hub : null;
 
-    /// <summary>Returns the hub that hosts a page URL; null if the text is not a URL.</summary>
+    /// <summary>Returns the server that hosts a model's web page URL; null if the text is not a URL.</summary>
     private static Hub? FromPageUrl(string model) =>
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
             ? _publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>Reads a model's current commit, licence and file list from a hub.</summary>
+/// <summary>Reads a model's current commit, licence and file list from Hugging Face or a compatible server.</summary>
 internal sealed class HubReader(HubClient client, HubModelReference target, bool hasToken)
 {
     private const int MaxFiles = 200_000, MaxPages = 4_000;

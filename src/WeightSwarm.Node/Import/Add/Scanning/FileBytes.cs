@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Import.Add.Scanning;
 
 /// <summary>
 /// A read-only view of a file, a range of a file, or the concatenated parts of a split file. The view that opened the
-/// files closes them; a slice owns no handles.
+/// files closes them; a sub-range view owns no handles.
 /// </summary>
 internal sealed class FileBytes : IDisposable
 {

@@ -127,7 +127,7 @@ internal sealed class FolderScan
         path == folder || path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
     /// <summary>
-    /// Like <see cref="VisitEntry"/>, for an entry that is left out or inside a left-out folder. Ignores errors.
+    /// Like <see cref="VisitEntry"/>, but ignores errors; for a file or folder that is excluded from the model.
     /// </summary>
     private PendingFolder? VisitLeftOut(string full, string path)
     {

@@ -18,7 +18,7 @@ internal sealed record ScannedFile(string Path, string FullPath, FileStamp Stamp
 
     public long Bytes => Stamp.Bytes;
 
-    /// <summary>The record stored for the file when it is seeded in place.</summary>
+    /// <summary>The database record for this file when it is seeded from its original location.</summary>
     internal FileInPlace InPlace => FileInPlace.FromStamp(Path, Stamp);
 }
 
@@ -31,7 +31,7 @@ internal sealed record LeftOut(string Path, FileSkipReason Kind, string Content 
 
 internal enum ScanOutcome
 {
-    /// <summary>Every file is listed.</summary>
+    /// <summary>The scan succeeded and listed every file.</summary>
     Complete,
     /// <summary>The path does not exist.</summary>
     Missing,
@@ -56,12 +56,14 @@ internal sealed record FolderScanResult(
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>
-    /// Readable files that were left out, in torrent order. Used to recognise a model that was catalogued with some of
-    /// them.
+    /// Readable files that the scan excluded from the model, in torrent order. Used to recognise a catalogued model
+    /// that includes some of them.
     /// </summary>
     public ImmutableArray<ScannedFile> Spare { get; init; } = [];
 
-    /// <summary>Whether the model has all of the given files, ignoring junk and secrets.</summary>
+    /// <summary>
+    /// Whether the scan found all of the given files, not counting those skipped by default or as secrets.
+    /// </summary>
     internal bool HasAll(IEnumerable<string> paths)
     {
         var present = Files.Select(file => file.Path)
@@ -69,7 +71,9 @@ internal sealed record FolderScanResult(
         return paths.All(path => present.Contains(path) || ModelFileFilter.IsSkippedByDefault(path));
     }
 
-    /// <summary>Returns the same scan with those of the given paths that exist as the model's files.</summary>
+    /// <summary>
+    /// Returns a copy of the scan in which the model consists of the given paths, as far as they exist.
+    /// </summary>
     internal FolderScanResult WithFiles(IReadOnlySet<string> paths)
     {
         var all = Files.Concat(Spare).OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare))
