@@ -130,8 +130,8 @@ public interface ITorrentEngine : IAsyncDisposable
     Task MapPortAsync(int localPort, CancellationToken cancellation);
 
     /// <summary>
-    /// Returns the external TCP port that the router last reported for the engine's port or that of
-    /// <see cref="MapPortAsync"/>; null if there is none.
+    /// Returns the external TCP port that the router forwards to a local port (the engine's own, or the one given to
+    /// <see cref="MapPortAsync"/>); null if there is none.
     /// </summary>
     int? GetExternalPort(int localPort);
 }
@@ -165,7 +165,7 @@ public sealed record TorrentEngineOptions
     public string Version { get; init; } = typeof(TorrentEngineOptions).Assembly.GetName().Version!.ToString(3);
     /// <summary>Number of disk I/O threads; 0 means four per processor.</summary>
     public int DiskThreads { get; init; }
-    /// <summary>Overrides of the engine's native settings, such as "aio_threads=4". For measurements.</summary>
+    /// <summary>Overrides of libtorrent's settings, such as "aio_threads=4". Used for benchmarks.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
     /// <summary>
     /// DHT state from an earlier run's <see cref="ITorrentEngine.SaveStateAsync"/>. Unreadable state is ignored.
@@ -181,11 +181,14 @@ public sealed record TorrentSpec
     /// <summary>The absolute path of the folder that contains, or will contain, the torrent's own folder.</summary>
     public required string SaveFolder { get; init; }
     /// <summary>
-    /// If not 0, a file that crosses a multiple of this many pieces is stored as a folder of the same name, with one
-    /// file per slice: PATH/slice-00012. For volumes without sparse files.
+    /// The number of pieces per slice, for volumes without sparse files; otherwise 0. If set, a file that spans several
+    /// slices is stored as a folder of the same name with one file per slice: PATH/slice-00012.
     /// </summary>
     public int SlicePieces { get; init; }
-    /// <summary>One byte per piece, as in SetPiecePrioritiesAsync. If empty, all pieces have normal priority.</summary>
+    /// <summary>
+    /// The initial priority of each piece, one byte per piece: 0 (not wanted) to 7. If empty, all pieces have normal
+    /// priority.
+    /// </summary>
     public ReadOnlyMemory<byte> PiecePriorities { get; init; }
     /// <summary>Data from <see cref="ITorrentEngine.SaveResumeDataAsync"/>; empty if there is none.</summary>
     public ReadOnlyMemory<byte> ResumeData { get; init; }
@@ -236,9 +239,9 @@ public enum TorrentState
     Checking,
     /// <summary>Some wanted pieces are missing.</summary>
     Downloading,
-    /// <summary>Has every wanted piece.</summary>
+    /// <summary>The torrent has every wanted piece.</summary>
     Finished,
-    /// <summary>Has every piece.</summary>
+    /// <summary>The torrent has every piece.</summary>
     Seeding,
     /// <summary>Stopped by a file error; see the status.</summary>
     Error,
@@ -281,7 +284,9 @@ public sealed record TorrentFileError(string Key, string File, string Message, b
     public bool IsDiskError { get; init; }
 }
 
-/// <summary>The engine rejected a call. The message names the thing, the value and the remedy.</summary>
+/// <summary>
+/// Thrown when the BitTorrent engine rejects a call. The message says what was wrong and how to fix it.
+/// </summary>
 public sealed class TorrentEngineException : Exception
 {
     /// <summary>Creates the exception with the engine's message.</summary>

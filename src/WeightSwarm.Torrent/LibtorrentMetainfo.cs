@@ -4,14 +4,14 @@ using static WeightSwarm.Torrent.Interop.NativeResult;
 
 namespace WeightSwarm.Torrent;
 
-/// <summary>A summary of a metainfo as the engine parses it.</summary>
+/// <summary>A summary of a .torrent file as libtorrent parses it.</summary>
 /// <param name="Key">The key that <see cref="ITorrentEngine.AddAsync"/> returns.</param>
 /// <param name="Pieces">Number of pieces.</param>
 /// <param name="PieceLength">Bytes per piece, except for the last piece of a file.</param>
 /// <param name="TotalBytes">Total size of all files, including pad files.</param>
 public sealed record MetainfoSummary(string Key, int Pieces, long PieceLength, long TotalBytes);
 
-/// <summary>One file of a new metainfo, with its hashes.</summary>
+/// <summary>One file of a .torrent that is being created, with its piece hashes.</summary>
 /// <param name="Path">The path within the torrent's folder, with '/' as the separator.</param>
 /// <param name="Length">Size in bytes.</param>
 /// <param name="PieceHashes">The BEP 52 piece layer, 32 bytes per piece. For a file of at most one piece, its pieces
@@ -19,12 +19,12 @@ public sealed record MetainfoSummary(string Key, int Pieces, long PieceLength, l
 public sealed record NewMetainfoFile(string Path, long Length, ReadOnlyMemory<byte> PieceHashes);
 
 /// <summary>
-/// Parses and builds metainfo with libtorrent. The product has its own builder and validator, which the tests compare
-/// with this one.
+/// Parses and builds .torrent files with libtorrent. WeightSwarm has its own builder and validator, which the tests
+/// compare with this one.
 /// </summary>
 public static unsafe class LibtorrentMetainfo
 {
-    /// <summary>Parses a metainfo as <see cref="ITorrentEngine.AddAsync"/> would.</summary>
+    /// <summary>Parses a .torrent file as <see cref="ITorrentEngine.AddAsync"/> would.</summary>
     /// <exception cref="TorrentEngineException">The engine would reject the metainfo.</exception>
     public static MetainfoSummary Describe(ReadOnlySpan<byte> metainfo)
     {
@@ -39,7 +39,7 @@ public static unsafe class LibtorrentMetainfo
         }
     }
 
-    /// <summary>Builds a hybrid metainfo (BEP 52) from hashes that the caller computed.</summary>
+    /// <summary>Builds a hybrid v1/v2 .torrent file (BEP 52) from hashes that the caller computed.</summary>
     /// <param name="name">The name of the torrent's folder.</param>
     /// <param name="pieceLength">A power of two, 16 KiB or more.</param>
     /// <param name="files">The files, in any order.</param>

@@ -47,7 +47,9 @@ internal sealed class EngineTorrent
     /// <summary>Marks the torrent as being removed.</summary>
     public void MarkRemoving() => _removing = true;
 
-    /// <summary>Starts a full recheck, after which all pieces are announced again.</summary>
+    /// <summary>
+    /// Starts a full recheck of the torrent's files, after which every verified piece is reported to callers again.
+    /// </summary>
     public void StartCheck()
     {
         lock (_lock)
@@ -59,7 +61,10 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>Ends a check. Returns the pieces to announce and whether a finished event was deferred.</summary>
+    /// <summary>
+    /// Ends a check of the torrent's files. Returns the verified pieces to report to callers, and whether a
+    /// torrent-finished event was deferred.
+    /// </summary>
     public (List<int> Pieces, bool Finished) EndCheck(bool[] have)
     {
         lock (_lock)
@@ -70,7 +75,8 @@ internal sealed class EngineTorrent
     }
 
     /// <summary>
-    /// Returns true if the piece should be announced now. During a check, announcements wait until it ends.
+    /// Whether a verified piece should be reported to callers now. While the files are being checked, reports wait
+    /// until the check ends.
     /// </summary>
     public bool TryAnnounce(int piece)
     {
@@ -82,14 +88,16 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>Returns the pieces that are present but unannounced because alerts were dropped.</summary>
+    /// <summary>
+    /// Returns the pieces that are present but were not reported to callers because libtorrent dropped alerts.
+    /// </summary>
     public List<int> CatchUp(bool[] have)
     {
         lock (_lock)
             return _checking ? [] : CollectUnannounced(have);
     }
 
-    /// <summary>Returns true if the finished event should be published now.</summary>
+    /// <summary>Records that the download has finished. Returns true if the event should be published now.</summary>
     public bool Finish()
     {
         lock (_lock)
@@ -110,7 +118,7 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>Fails all pending and future waiters.</summary>
+    /// <summary>Fails all current and future calls that wait on this torrent.</summary>
     public void Fail(Exception error)
     {
         Flushes.Fail(error);

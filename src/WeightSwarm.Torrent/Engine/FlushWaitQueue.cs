@@ -37,8 +37,8 @@ internal sealed class FlushWaitQueue
     }
 
     /// <summary>
-    /// Handles a report. Returns true if the caller must request another flush, because waiters remain and no further
-    /// report is guaranteed.
+    /// Handles libtorrent's report that a flush has finished. Returns true if the caller must request another flush,
+    /// because waiters remain and no further report is guaranteed.
     /// </summary>
     public bool OnFlushed()
     {

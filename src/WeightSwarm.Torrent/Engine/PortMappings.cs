@@ -12,13 +12,17 @@ internal sealed class PortMappings
     private HashSet<int> _others = [], _own = [];
     private long _order;
 
-    /// <summary>Identifies a mapping. Its number is unique only for one protocol and local address.</summary>
+    /// <summary>
+    /// Identifies a router port mapping. Its number is unique only for one protocol and local address.
+    /// </summary>
     /// <param name="Protocol">0 NAT-PMP, 1 UPnP.</param>
     /// <param name="Address">The local address.</param>
     /// <param name="Number">The number assigned by libtorrent.</param>
     public readonly record struct Mapping(ulong Protocol, string Address, int Number);
 
-    /// <summary>The other local port for which a mapping was requested; 0 if there is none.</summary>
+    /// <summary>
+    /// The additional local port, besides the engine's own, that the router was asked to forward; 0 if there is none.
+    /// </summary>
     public int OtherPort
     {
         get
@@ -27,7 +31,9 @@ internal sealed class PortMappings
         }
     }
 
-    /// <summary>Records a mapping request for the other port.</summary>
+    /// <summary>
+    /// Records that the router was asked to forward an additional local port, besides the engine's own.
+    /// </summary>
     /// <param name="port">The local port.</param>
     /// <param name="others">The mapping numbers for that port.</param>
     /// <param name="own">The mapping numbers for the engine's own port, which was requested again.</param>
@@ -36,7 +42,7 @@ internal sealed class PortMappings
         lock (_lock) (_otherPort, _others, _own) = (port, [.. others], [.. own]);
     }
 
-    /// <summary>Clears all requested mappings and returns their numbers.</summary>
+    /// <summary>Clears all requested port mappings and returns their libtorrent mapping numbers.</summary>
     public IReadOnlyList<int> ReleaseAll()
     {
         lock (_lock)
@@ -70,8 +76,8 @@ internal sealed class PortMappings
     }
 
     /// <summary>
-    /// Returns the external port for the engine, or for the other port if <paramref name="isOther"/> is set; null if
-    /// there is none.
+    /// Returns the external port that the router forwards to the engine, or to the additional local port if
+    /// <paramref name="isOther"/> is set; null if there is none.
     /// </summary>
     public int? GetExternalPort(bool isOther)
     {

@@ -4,7 +4,9 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Handles session-level replies: ports, counters and DHT lookups.</summary>
+/// <summary>
+/// Handles libtorrent replies that concern the whole session rather than one torrent: ports, counters and DHT lookups.
+/// </summary>
 internal sealed class SessionReplies
 {
     private const int DhtKeySize = 20;

@@ -4,7 +4,9 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Indexes the engine's torrents by key for callers and by tag for alerts.</summary>
+/// <summary>
+/// Indexes the engine's torrents by key, for callers, and by the numeric tag that identifies them in libtorrent alerts.
+/// </summary>
 internal sealed class TorrentTable(NativeSession session)
 {
     private readonly ConcurrentDictionary<string, EngineTorrent> _byKey = new(StringComparer.Ordinal);
@@ -18,7 +20,9 @@ internal sealed class TorrentTable(NativeSession session)
     /// <summary>Finds a torrent by key; null if it was removed or never added.</summary>
     public EngineTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
 
-    /// <summary>Finds a torrent by tag; null if libtorrent no longer has it.</summary>
+    /// <summary>
+    /// Finds a torrent by the numeric tag in a libtorrent alert; null if libtorrent no longer has it.
+    /// </summary>
     public EngineTorrent? FindByTag(ulong tag) => _byTag.GetValueOrDefault(tag);
 
     /// <exception cref="TorrentEngineException">The torrent is unknown.</exception>

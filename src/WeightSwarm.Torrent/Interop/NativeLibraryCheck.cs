@@ -1,6 +1,8 @@
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>Rejects a native library whose ABI version differs from that of these declarations.</summary>
+/// <summary>
+/// Rejects a native torrent library whose ABI version differs from the one that this program was built for.
+/// </summary>
 internal static class NativeLibraryCheck
 {
     public static void Run()

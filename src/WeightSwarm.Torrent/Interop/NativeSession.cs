@@ -4,7 +4,9 @@ using static WeightSwarm.Torrent.Interop.NativeResult;
 
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>Wraps the native session, replacing pointers and error codes with spans, strings and exceptions.</summary>
+/// <summary>
+/// Wraps the native libtorrent session, replacing pointers and error codes with spans, strings and exceptions.
+/// </summary>
 internal sealed unsafe class NativeSession : IDisposable
 {
     private readonly SessionHandle _handle;
@@ -30,7 +32,9 @@ internal sealed unsafe class NativeSession : IDisposable
 
     public void Dispose() => _handle.Dispose();
 
-    /// <summary>Returns a wrapper for the torrent with the given tag, whether or not it has been added yet.</summary>
+    /// <summary>
+    /// Returns a wrapper for the torrent with the given numeric ID (tag), whether or not it has been added yet.
+    /// </summary>
     public NativeTorrent GetTorrent(ulong tag) => new(_handle, tag);
 
     /// <summary>Adds a torrent from a magnet link to fetch only its metadata.</summary>

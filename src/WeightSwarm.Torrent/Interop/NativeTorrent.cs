@@ -5,7 +5,7 @@ using static WeightSwarm.Torrent.Interop.NativeResult;
 
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>One torrent of a native session, identified by the tag that its alerts carry.</summary>
+/// <summary>One torrent of a native libtorrent session, identified by the numeric tag that its alerts carry.</summary>
 internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
 {
     public ulong Tag => tag;

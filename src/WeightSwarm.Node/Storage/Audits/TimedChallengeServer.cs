@@ -12,8 +12,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Answers timed challenges from other holders of a slice: reads and hashes the selected spans, and signs the hash. It
-/// has its own queue, so it does not delay proofs of possession.
+/// Answers timed audit challenges from other holders of a slice: reads and hashes the requested byte ranges, and signs
+/// the hash. Has its own queue, so it does not delay ordinary proofs of possession.
 /// </summary>
 internal sealed partial class TimedChallengeServer(
     ReplicaTable replica, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,

@@ -7,19 +7,22 @@ internal enum DonateOutcome
 {
     /// <summary>A new donation was created.</summary>
     Created,
-    /// <summary>The donation already existed. It has the new quota, and any return in progress is cancelled.</summary>
+    /// <summary>
+    /// The donation already existed and now has the new quota. If it was being given back to its owner, that is
+    /// cancelled.
+    /// </summary>
     QuotaChanged,
-    /// <summary>The donation is being returned to its owner.</summary>
+    /// <summary>The donated space is being given back to its owner.</summary>
     ReturnStarted,
     /// <summary>There is no donation to return at that path.</summary>
     NotFound,
     /// <summary>The path is not absolute, or not a folder.</summary>
     BadPath,
-    /// <summary>The volume is smaller than the quota and the reserve together.</summary>
+    /// <summary>The volume is smaller than the quota plus the space that must be kept free.</summary>
     TooLargeForVolume,
-    /// <summary>The folder to take over holds more than the quota.</summary>
+    /// <summary>The existing folder that is to become a donation holds more data than the quota allows.</summary>
     SmallerThanContents,
-    /// <summary>The folder has another node's marker, or holds files that are not this node's.</summary>
+    /// <summary>The folder is marked as another node's donation, or holds files that are not this node's.</summary>
     NotOurs,
     /// <summary>The folder is inside a donation, contains one, or overlaps the state folder's own files.</summary>
     Overlaps,

@@ -16,16 +16,18 @@ internal sealed class DonationAccount(Guid donation)
 
     internal Guid Donation { get; } = donation;
 
-    /// <summary>Whether disk usage has been measured since startup, or since the donation came back.</summary>
+    /// <summary>
+    /// Whether disk usage has been measured since startup, or since the donation became available again.
+    /// </summary>
     internal bool Counted { get; private set; }
 
     /// <summary>The device that the donation was last seen on in this run; null if it has not been seen.</summary>
     internal ulong? Device { get; private set; }
 
-    /// <summary>The on-disk layout of its models; null until detected.</summary>
+    /// <summary>How model files are laid out on disk in this donation; null until detected.</summary>
     internal DonationLayout? Form { get; set; }
 
-    /// <summary>See <see cref="DonationStatus.MetadataBacklogBytes"/>.</summary>
+    /// <summary>Bytes of recovery metadata that still have to be written to the donation.</summary>
     internal long MetadataBacklogBytes { get; set; }
 
     internal long UsedBytes
@@ -84,7 +86,9 @@ internal sealed class DonationAccount(Guid donation)
         }
     }
 
-    /// <summary>Forces a recount before the next use. Called when the donation is unavailable.</summary>
+    /// <summary>
+    /// Marks the disk usage as stale, so that it is measured again. Called when the donation is unavailable.
+    /// </summary>
     internal void Invalidate()
     {
         lock (_lock) (Counted, Form) = (false, null);

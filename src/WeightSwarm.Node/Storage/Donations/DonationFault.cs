@@ -5,13 +5,13 @@ internal enum DonationCause
 {
     /// <summary>The folder is missing, or its volume is unresponsive or has been replaced.</summary>
     Away,
-    /// <summary>Its volume is mounted read-only.</summary>
+    /// <summary>The donation's volume is mounted read-only.</summary>
     ReadOnly,
     /// <summary>This process has no write permission.</summary>
     NotPermitted,
-    /// <summary>Its contents cannot be read.</summary>
+    /// <summary>The donation's contents cannot be read.</summary>
     Unreadable,
-    /// <summary>Its disk is failing and is being drained.</summary>
+    /// <summary>The donation's disk is failing, so its data is being moved to other nodes.</summary>
     Failing,
     /// <summary>Backing off after a failed write.</summary>
     BackingOff,

@@ -9,7 +9,7 @@ public static class DonationFolder
     /// <summary>The name of the .torrent in a metadata folder.</summary>
     internal const string TorrentFile = "model.torrent";
 
-    /// <summary>Returns a model's save folder: DONATION/models/MODEL-ID.</summary>
+    /// <summary>Returns the folder in which a model is stored (its save folder): DONATION/models/MODEL-ID.</summary>
     public static string GetModelFolder(string donation, Hash256 model) =>
         Path.Combine(GetModelsFolder(donation), model.ToString());
 
@@ -22,16 +22,18 @@ public static class DonationFolder
     /// <summary>The names that <see cref="GetMetadataFolder"/> chooses from.</summary>
     internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
 
-    /// <summary>Returns the parent folder of all save folders.</summary>
+    /// <summary>Returns the folder that contains one subfolder per stored model.</summary>
     public static string GetModelsFolder(string donation) => Path.Combine(donation, "models");
 
-    /// <summary>Returns the folder where released data is kept until it is deleted.</summary>
+    /// <summary>Returns the trash folder, where data that the node no longer keeps waits to be deleted.</summary>
     public static string GetTrashFolder(string donation) => Path.Combine(donation, "trash");
 
     /// <summary>Returns the folder where corrupt data is kept temporarily.</summary>
     public static string GetQuarantineFolder(string donation) => Path.Combine(donation, "quarantine");
 
-    /// <summary>The recovery instructions. The name is specific because the folder may have the owner's files too.
+    /// <summary>
+    /// Returns the path of the README with recovery instructions. Its name is distinctive so that it does not clash
+    /// with the owner's files.
     /// </summary>
     internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
@@ -39,7 +41,7 @@ public static class DonationFolder
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
-    /// <summary>The save folders that exist in a donation.</summary>
+    /// <summary>Lists the model folders that exist in a donation.</summary>
     internal static IEnumerable<(Hash256 Model, string Folder)> ListModels(string donation)
     {
         if (!Directory.Exists(GetModelsFolder(donation))) yield break;
@@ -52,7 +54,7 @@ public static class DonationFolder
     public static bool IsDonation(string folder) =>
         File.Exists(DonationMarker.GetPath(folder)) || ListModels(folder).Any();
 
-    /// <summary>Whether a folder, under any name, is a save folder with recovery metadata.</summary>
+    /// <summary>Whether a folder, whatever its name, holds a stored model's recovery metadata.</summary>
     internal static bool HasMetadata(string folder) =>
         MetadataNames.Any(name => File.Exists(Path.Combine(folder, name, TorrentFile)));
 

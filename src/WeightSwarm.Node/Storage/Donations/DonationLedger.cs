@@ -39,7 +39,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Donates a folder, changes a donation's quota, or starts returning it (quota 0). Durable on return.
+    /// Donates a folder, changes a donation's quota, or starts giving the space back to its owner (quota 0). The change
+    /// is on disk when the call returns.
     /// </summary>
     /// <param name="quotaBytes">0 or more.</param>
     /// <param name="path">Absolute; null or empty for the default. Created if missing. If the folder belongs to another
@@ -66,11 +67,14 @@ internal sealed class DonationLedger
     /// <summary>The folder that is donated when no path is given.</summary>
     internal string DefaultPath => _rules.DefaultPath;
 
-    /// <summary>The reason that <see cref="TakeOver"/> would fail; otherwise null.</summary>
+    /// <summary>Returns the error that <see cref="TakeOver"/> would fail with, or null if it would succeed.</summary>
     internal DonateResult? CheckTakeOver(long quotaBytes, TakeOverCandidate folder) =>
         _rules.CheckTakeOver(quotaBytes, folder, _donations);
 
-    /// <summary>Makes a folder that no daemon uses this node's donation. Durable when it returns.</summary>
+    /// <summary>
+    /// Turns an existing folder that no daemon is using into a donation of this node. The change is on disk when the
+    /// call returns.
+    /// </summary>
     /// <exception cref="IOException">The marker cannot be written.</exception>
     internal DonateResult TakeOver(long quotaBytes, TakeOverCandidate folder)
     {
@@ -132,8 +136,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Recovers the default donation from its marker after the stored list was lost. If the marker has no quota, the
-    /// quota is set to the current usage, so nothing new is stored.
+    /// Recovers the default donation from its marker file after the database's list of donations was lost. If the
+    /// marker has no quota, the quota is set to the current usage, so nothing new is stored.
     /// </summary>
     public void RecoverDefault()
     {
@@ -162,7 +166,9 @@ internal sealed class DonationLedger
         lock (_lock) return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? ComputeStatus(donation) : null;
     }
 
-    /// <summary>Sum of the quotas, excluding donations that are being returned or drained.</summary>
+    /// <summary>
+    /// Sum of the quotas, excluding donations that are being given back or emptied because their disk is failing.
+    /// </summary>
     public long DonatedBytes => _donations.Where(d => !d.Returning && d.Drain is null).Sum(d => d.QuotaBytes);
 
     /// <summary>
@@ -192,7 +198,9 @@ internal sealed class DonationLedger
                 : null;
     }
 
-    /// <summary>Reserves space for recovery metadata; null if the donation is away or has too little.</summary>
+    /// <summary>
+    /// Reserves space for recovery metadata; null if the donation is unavailable or has too little space.
+    /// </summary>
     internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
     {
         lock (_lock)
@@ -202,7 +210,7 @@ internal sealed class DonationLedger
                 : null;
     }
 
-    /// <summary>Sets <see cref="DonationStatus.MetadataBacklogBytes"/>.</summary>
+    /// <summary>Records how many bytes of recovery metadata still have to be written to a donation.</summary>
     internal void SetMetadataBacklog(Guid donation, long bytes)
     {
         lock (_lock) _accounts.GetValueOrDefault(donation)?.MetadataBacklogBytes = bytes;
@@ -253,8 +261,8 @@ internal sealed class DonationLedger
         cancellation);
 
     /// <summary>
-    /// Removes a returned donation, its empty folders and, unless files remain, its marker. Returns false and does
-    /// nothing while the store still lists a model in it.
+    /// Removes a donation that has been given back, along with its empty folders and, unless files remain, its marker
+    /// file. Returns false and does nothing while the database still lists a model in it.
     /// </summary>
     public bool Forget(Guid id)
     {
@@ -299,8 +307,9 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Increments the donation's generation, first in the store and then in its marker. Called at startup, when its
-    /// volume comes back, and before verified data is deleted. Durable on return.
+    /// Increments the donation's generation counter (which detects a stale database), first in the database and then in
+    /// the marker file. Called at startup, when its volume comes back, and before verified data is deleted. Durable on
+    /// return.
     /// </summary>
     /// <returns>True if the marker was ahead: the store is a stale copy, and its records of this folder cannot be
     /// trusted.</returns>

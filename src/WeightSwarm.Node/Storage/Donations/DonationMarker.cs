@@ -6,8 +6,8 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// The file that ties a donated folder to one node. A folder without it is an empty mount point or someone else's, and
-/// counts as away.
+/// The file that ties a donated folder to one node. A folder without it is an empty mount point or someone else's, so
+/// the donation counts as unavailable.
 /// </summary>
 internal sealed record DonationMarker(
     [property: JsonPropertyName("node")] string Node,
@@ -15,13 +15,13 @@ internal sealed record DonationMarker(
     [property: JsonPropertyName("about")] string About)
 {
     /// <summary>
-    /// Incremented on every run and before verified data is deleted. A store with a lower number was restored from an
-    /// old copy, so its records of this folder may be stale.
+    /// Counter that is incremented on every run and before verified data is deleted. A database with a lower value was
+    /// restored from an old backup, so its records of this folder may be stale.
     /// </summary>
     [JsonPropertyName("generation")]
     public long Generation { get; init; }
 
-    /// <summary>The quota in bytes as of the last start; 0 if unknown.</summary>
+    /// <summary>The donation's quota in bytes when the daemon last started; 0 if unknown.</summary>
     [JsonPropertyName("quota_bytes")]
     public long QuotaBytes { get; init; }
 
@@ -68,7 +68,9 @@ internal sealed record DonationMarker(
         replace: true);
 }
 
-/// <summary>JSON context for markers. Indented, because owners may open the file.</summary>
+/// <summary>
+/// JSON serialiser context for donation marker files. Output is indented because owners may open the file.
+/// </summary>
 [JsonSourceGenerationOptions(WriteIndented = true)]
 [JsonSerializable(typeof(DonationMarker))]
 internal sealed partial class MarkerJson : JsonSerializerContext;

@@ -9,7 +9,9 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <summary>Checks whether a folder can be a donation, without changing it. A null result means it passed.</summary>
 internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes volumes)
 {
-    /// <summary>The one folder inside the state folder that may be donated, and the default.</summary>
+    /// <summary>
+    /// The default donation path, which is the only folder inside the daemon's state folder that may be donated.
+    /// </summary>
     internal string DefaultPath { get; } = Path.Combine(DonationPaths.Resolve(stateFolder), "donation");
 
     private const long Megabyte = 1_000_000;
@@ -113,7 +115,10 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         return null;
     }
 
-    /// <summary>Rejects a take-over that would mix up two disks, or release any of the contents.</summary>
+    /// <summary>
+    /// Rejects taking over an existing donation folder if that would mix up two disks or the quota is smaller than its
+    /// contents.
+    /// </summary>
     internal DonateResult? CheckTakeOver(long quotaBytes, TakeOverCandidate folder, ImmutableArray<Donation> all)
     {
         var (path, others) = (folder.Path, all.RemoveAll(donation => donation.Path == folder.Path));
@@ -173,7 +178,9 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         return new(isReadOnly ? DonationCause.ReadOnly : DonationCause.NotPermitted, description, remedy);
     }
 
-    /// <summary>Returns null if the folder has this donation's marker, otherwise the fault.</summary>
+    /// <summary>
+    /// Checks the folder's marker file. Returns null if it identifies this donation, otherwise the fault.
+    /// </summary>
     internal DonationFault? CheckMarker(Donation donation)
     {
         var path = DonationMarker.GetPath(donation.Path);

@@ -9,9 +9,9 @@ internal enum DonationState
     Present,
     /// <summary>The folder is unreachable or has been replaced. This implies nothing about its contents.</summary>
     Away,
-    /// <summary>Present, and being returned to its owner.</summary>
+    /// <summary>The folder is available, and its space is being given back to its owner.</summary>
     Returning,
-    /// <summary>Present, and being emptied because its disk failed.</summary>
+    /// <summary>The folder is available, and is being emptied because its disk failed.</summary>
     Draining,
 }
 
@@ -32,17 +32,22 @@ internal sealed record DonationStatus(
     public string Reason => Fault?.ToString() ?? "";
 
     /// <summary>
-    /// Whether the donation is present but accepts nothing, however much is freed: a write failed recently, or its
-    /// volume has no sparse files.
+    /// Whether the donation is available but accepts no new data regardless of free space, because a write failed
+    /// recently or its volume does not support sparse files.
     /// </summary>
     public bool IsSuspended { get; init; }
 
-    /// <summary>Recovery metadata that did not fit yet, in bytes. It gets free space before any slice does.</summary>
+    /// <summary>
+    /// Bytes of recovery metadata that have not been written yet for lack of space. They get free space before any
+    /// slice does.
+    /// </summary>
     public long MetadataBacklogBytes { get; init; }
 
     /// <summary>Space for recovery metadata within the quota and reserve, even while slices are not accepted.</summary>
     public long MetadataAvailableBytes { get; init; }
 
-    /// <summary>The device that holds it (<see cref="VolumeInfo.Device"/>); 0 while away.</summary>
+    /// <summary>
+    /// ID of the device that holds the donation (<see cref="VolumeInfo.Device"/>); 0 while it is unavailable.
+    /// </summary>
     public ulong Volume { get; init; }
 }

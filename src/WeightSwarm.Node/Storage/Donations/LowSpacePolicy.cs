@@ -6,9 +6,10 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Handles the owner's own files eating into the reserved free space. Short dips are ignored: data is released only
-/// after a grace period, and after a further deadline it is deleted whether or not other replicas exist. Any moment
-/// with enough space resets the timer. Only daemon uptime counts, because peers cannot make copies while it is stopped.
+/// Decides when to free donated space after the owner's own files have left too little free space on the volume. Short
+/// dips are ignored: data is handed over to peers only after a grace period, and after a further deadline it is deleted
+/// whether or not other replicas exist. Any moment with enough space resets the timer. Only daemon uptime counts,
+/// because peers cannot make copies while it is stopped.
 /// </summary>
 internal sealed class LowSpacePolicy(ShortageStore store, Clock clock)
 {
@@ -19,15 +20,19 @@ internal sealed class LowSpacePolicy(ShortageStore store, Clock clock)
 
     private sealed record Shortage(long DurationMs, long AtMs, long SavedMs);
 
-    /// <summary>Returns how long space may be low before anything is released: an hour in production.</summary>
+    /// <summary>
+    /// Returns how long free space may be low before the node starts to give up data: an hour in production.
+    /// </summary>
     public static long GetGracePeriodMs(Timings timings) => 2 * timings.ReleaseWaitMs;
 
-    /// <summary>Returns how long peers then have to make copies: a week in production.</summary>
+    /// <summary>
+    /// Returns how long peers have to copy the data after the grace period, before it is deleted: a week in production.
+    /// </summary>
     public static long GetDeadlineMs(Timings timings) => timings.TrashMs;
 
     /// <summary>
-    /// Applies the grace period and deadline to a low-space demand, returning null during the grace period. Demands
-    /// with other reasons pass through unchanged. Must be called periodically.
+    /// Applies the grace period and deadline to a demand to free space on a nearly full volume, returning null during
+    /// the grace period. Demands with other reasons pass through unchanged. Must be called periodically.
     /// </summary>
     public ReleaseDemand? Apply(Guid donation, ReleaseDemand? demand, Timings timings)
     {

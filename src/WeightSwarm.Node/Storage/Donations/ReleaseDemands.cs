@@ -7,12 +7,14 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Computes how much of a donation must be released: everything if it is being returned, the node is draining or its
-/// disk failed; otherwise the excess over its quota or reserve.
+/// Computes how much data must be removed from a donation: everything if it is being given back, the node is draining
+/// or its disk failed; otherwise enough to stay within the quota and keep the volume's reserve free.
 /// </summary>
 internal static class ReleaseDemands
 {
-    /// <summary>Returns the demand; null if nothing must be released or the donation is away.</summary>
+    /// <summary>
+    /// Returns how much space must be freed in a donation, and why; null if none, or if the donation is unavailable.
+    /// </summary>
     /// <param name="status">The donation's current status.</param>
     /// <param name="spareBytes">Bytes that are deleted first, such as trash, and so count as free.</param>
     /// <param name="drain">The node's drain request, or null.</param>

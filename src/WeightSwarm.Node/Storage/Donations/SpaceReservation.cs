@@ -44,7 +44,7 @@ internal sealed class SpaceReservation : IDisposable
         Dispose();
     }
 
-    /// <summary>Releases the unwritten remainder. Idempotent.</summary>
+    /// <summary>Frees the part of the reservation that was not written. Idempotent.</summary>
     public void Dispose()
     {
         lock (_lock)

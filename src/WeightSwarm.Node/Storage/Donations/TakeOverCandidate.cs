@@ -2,7 +2,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>A folder that the owner wants to take over, as found on the disk.</summary>
+/// <summary>An existing donation folder that the user wants this node to take over, as found on disk.</summary>
 /// <param name="Path">Absolute, links resolved.</param>
 /// <param name="Marker">Null if it is missing or damaged.</param>
 /// <param name="UsedBytes">The size of its contents, by blocks.</param>
@@ -21,7 +21,10 @@ internal sealed record TakeOverCandidate(
         return Directory.Exists(nested) && !DonationFolder.IsDonation(real) ? DonationPaths.Resolve(nested) : real;
     }
 
-    /// <summary>Checks every name in the donation. Reads no weights, and changes nothing.</summary>
+    /// <summary>
+    /// Inspects a donation folder before it is taken over, checking every directory entry. Reads no model data and
+    /// changes nothing.
+    /// </summary>
     /// <exception cref="IOException">The disk fails.</exception>
     public static TakeOverCandidate Inspect(string given, CancellationToken cancellation)
     {

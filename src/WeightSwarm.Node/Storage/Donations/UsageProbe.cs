@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Detects a daemon that uses a donation: the caller creates a file, and the owner deletes it at its next check. A lock
-/// would need an open file, which would keep an idle disk from being unmounted.
+/// Detects whether a running daemon uses a donation: the caller creates a file, and that daemon deletes it at its next
+/// check. A lock would need an open file, which would keep an idle disk from being unmounted.
 /// </summary>
 internal static class UsageProbe
 {
@@ -11,7 +11,7 @@ internal static class UsageProbe
     // Owners check their donations every second.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whether a daemon responded within five seconds.</summary>
+    /// <summary>Whether a daemon that uses the donation answered the probe within five seconds.</summary>
     /// <exception cref="IOException">The folder is not writable.</exception>
     public static async Task<bool> IsAnsweredAsync(string donation, TimeProvider time, CancellationToken cancellation)
     {
@@ -31,7 +31,7 @@ internal static class UsageProbe
         }
     }
 
-    /// <summary>Responds to a probe, if there is one.</summary>
+    /// <summary>Deletes the probe file, if there is one, to show that this daemon uses the donation.</summary>
     public static void Respond(string donation)
     {
         var path = Path.Combine(donation, FileName);

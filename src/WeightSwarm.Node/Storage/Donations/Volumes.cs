@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <param name="NotWritableReason">The reason that the folder is not writable; null if it is.</param>
 internal sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, string? NotWritableReason)
 {
-    /// <summary>Whether it is mounted read-only, at least for this process.</summary>
+    /// <summary>Whether the volume is mounted read-only, at least for this process.</summary>
     public bool IsReadOnly { get; init; }
 
     /// <summary>

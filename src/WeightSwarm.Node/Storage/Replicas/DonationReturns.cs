@@ -16,11 +16,12 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Publishes release demands to the core, and removes donations once they have been returned. <para> A donation may
-/// hold models that were removed from the catalogue. No peer will copy them, so waiting would never end, but removal of
-/// an entry does not authorise deletion. Their files are left to the owner. The same applies to a model that this node
-/// serves from another folder: the network does not know about those files and cannot take them over. If a model is
-/// withdrawn after the return was requested, the return waits for the owner. </para>
+/// Gives donated space back to its owner: tells the planner how much to free, and removes a donation once it is empty.
+/// <para> A donation may hold models that were removed from the catalogue. No peer will copy them, so waiting would
+/// never end, but removal of a catalogue entry does not authorise deletion. Their files are left to the owner. The same
+/// applies to a model that this node serves from another folder: the network does not know about those files and cannot
+/// take them over. If a model is withdrawn after the owner asked for the space back, the node waits for the owner.
+/// </para>
 /// </summary>
 internal sealed partial class DonationReturns(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, ReplicaTable table,
@@ -34,7 +35,7 @@ internal sealed partial class DonationReturns(
     private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
     private ImmutableArray<ReleaseDemand> _lastDemands = [];
 
-    /// <summary>Reports to the core what must be released.</summary>
+    /// <summary>Reports to the swarm core how much space must be freed in each donation.</summary>
     public void PublishDemands(ImmutableArray<DonationStatus> donations, Timings timings, bool isClockSuspect)
     {
         // Without a network there are no peers to drain to.
@@ -57,7 +58,10 @@ internal sealed partial class DonationReturns(
             status, table.GetReclaimableBytes(status.Donation.Id), drain, table.GetHeldSlices) is { } demand
             ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
-    /// <summary>Updates <see cref="FolderMark.Handover"/>. Call it before listings are reconciled.</summary>
+    /// <summary>
+    /// Marks the model folders whose donation the owner asked to have back while the model was in the catalogue
+    /// (<see cref="FolderMark.Handover"/>). Call it before model listings are reconciled.
+    /// </summary>
     public void MarkHandovers()
     {
         var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
@@ -72,7 +76,7 @@ internal sealed partial class DonationReturns(
         }
     }
 
-    /// <summary>Removes the returning donations that are empty.</summary>
+    /// <summary>Removes the donations that are being given back and are now empty.</summary>
     public async Task FinishReturnAsync(
         ImmutableArray<DonationStatus> donations, Timings timings, CancellationToken stopping)
     {
@@ -83,7 +87,8 @@ internal sealed partial class DonationReturns(
     }
 
     /// <summary>
-    /// Deletes a returning donation's incomplete data immediately, and removes the donation once it is empty.
+    /// Immediately deletes the incomplete data of a donation that is being given back, and removes the donation once it
+    /// is empty.
     /// </summary>
     private async Task FinishReturnAsync(Donation donation, Timings timings, CancellationToken stopping)
     {
@@ -97,8 +102,8 @@ internal sealed partial class DonationReturns(
     }
 
     /// <summary>
-    /// Abandons the models that no peer can take over, once nothing else is in the donation, and returns their
-    /// descriptions. The condition must hold for a while, because entries arrive with the first records after startup.
+    /// Stops managing the models that no peer can take over, once nothing else is in the donation, and returns their
+    /// descriptions. The condition must hold for a while, because catalogue entries arrive some time after startup.
     /// </summary>
     private async Task<List<string>> LeaveBehindAsync(Donation donation, Timings timings, CancellationToken stopping)
     {
@@ -134,7 +139,10 @@ internal sealed partial class DonationReturns(
         table.Models.TryGetValue(local.Key.Model, out var replica) && replica.LocalKey != local.Key
         && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
 
-    /// <summary>Whether the return must wait for a model's trash, a deadline, running work or the owner.</summary>
+    /// <summary>
+    /// Whether giving a donation back must wait because of this model: for its trash, a deadline, running work or the
+    /// owner.
+    /// </summary>
     private bool MustWaitFor(Donation donation, LocalModel local)
     {
         if (store.Models.Marks.Has(local.Key, FolderMark.Delete)) return true;
@@ -146,7 +154,7 @@ internal sealed partial class DonationReturns(
     }
 
     /// <summary>
-    /// Retracts a model from the network, then removes it from the engine and the store. No files are touched.
+    /// Stops advertising a model, then removes it from the BitTorrent engine and the database. No files are touched.
     /// </summary>
     private async Task<string> LeaveBehindAsync(LocalModel local, CancellationToken stopping)
     {

@@ -69,8 +69,8 @@ internal sealed class EngineEventHandler(
     }
 
     /// <summary>
-    /// Applies the engine's scan of the folder: withdraws held slices that are missing, and flushes newly found ones as
-    /// if they had just been fetched.
+    /// Applies the BitTorrent engine's check of a model folder: stops advertising slices that are missing, and flushes
+    /// newly found ones to disk as if they had just been fetched.
     /// </summary>
     private async Task OnTorrentCheckedAsync(LocalReplica replica, CancellationToken stopping)
     {

@@ -9,7 +9,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
-/// <summary>Chooses the entry, manifest and .torrent that a local model is kept under.</summary>
+/// <summary>Chooses the catalogue entry, manifest and .torrent to use for a locally stored model.</summary>
 internal sealed partial class EntryResolver(
     NodeStore store, ReplicaTable table, SwarmInbox inbox, FetchQueue queue, ModelContentProvider contents,
     ILogger<EntryResolver> log)
@@ -17,8 +17,8 @@ internal sealed partial class EntryResolver(
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
 
     /// <summary>
-    /// Returns the content under the network's entry if the network shares the model, otherwise under the stored one.
-    /// Missing metadata is fetched in the background; the result is then provisional or null.
+    /// Returns a model's metadata, using the network's catalogue entry if the network shares the model, otherwise the
+    /// locally stored entry. Missing metadata is fetched in the background; the result is then provisional or null.
     /// </summary>
     public (ModelContent? Content, bool IsFinal) Resolve(Hash256 model, Listing listing, CancellationToken stopping)
     {
@@ -66,9 +66,9 @@ internal sealed partial class EntryResolver(
         return null;
     }
 
-    [LoggerMessage(2030, LogLevel.Warning, "No entry is known for the model {Model}; its files are kept")]
+    [LoggerMessage(2030, LogLevel.Warning, "No catalogue entry is known for the model {Model}; its files are kept")]
     private partial void LogUnknown(Hash256 model);
 
-    [LoggerMessage(2033, LogLevel.Warning, "The entry of {Model} cannot be used yet: {Problem}")]
+    [LoggerMessage(2033, LogLevel.Warning, "The catalogue entry of {Model} cannot be used yet: {Problem}")]
     private partial void LogUnusable(string model, string problem);
 }

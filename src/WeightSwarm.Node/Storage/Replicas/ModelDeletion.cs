@@ -26,7 +26,10 @@ internal sealed partial class ModelDeletion(
 
     private long _retryAtMs = long.MinValue;
 
-    /// <summary>Deletes a model. Folders that cannot be deleted now keep <see cref="FolderMark.Delete"/>.</summary>
+    /// <summary>
+    /// Deletes a model from all donations. Folders that cannot be deleted now stay marked for deletion
+    /// (<see cref="FolderMark.Delete"/>).
+    /// </summary>
     public async Task DeleteAsync(Hash256 model, CancellationToken stopping)
     {
         var linked = table.Models.TryGetValue(model, out var replica)

@@ -12,7 +12,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
-/// <summary>Loads local replicas from the store, and unloads them. No weights are modified.</summary>
+/// <summary>Loads the local replicas that the database lists, and unloads them. No model files are modified.</summary>
 internal sealed partial class ModelLoader(
     NodeStore store, SwarmInbox inbox, FetchQueue queue, ReplicaTable table, HoldingTracker holdings,
     ModelTorrents torrents, ModelOpener opener, FilesInPlace inPlace, DonationVolumeMonitor volumes,
@@ -42,7 +42,9 @@ internal sealed partial class ModelLoader(
         return !failed;
     }
 
-    /// <summary>Retracts a model's holding, cancels its fetches and releases, and removes its torrents.</summary>
+    /// <summary>
+    /// Stops advertising a model, cancels its fetches and pending slice releases, and removes its torrents.
+    /// </summary>
     public async Task UnloadAsync(Hash256 model, CancellationToken stopping)
     {
         holdings.PublishDropped(model);
@@ -50,7 +52,9 @@ internal sealed partial class ModelLoader(
         if (table.Models.TryGetValue(model, out var replica)) await torrents.CancelAndUnloadAsync(replica, stopping);
     }
 
-    /// <summary>Cancels the fetches and releases of a model (null: of any) that have not started.</summary>
+    /// <summary>
+    /// Cancels the queued fetches and slice releases of a model (null: all models) that have not started.
+    /// </summary>
     public async Task CancelQueuedAsync(Hash256? model, CancellationToken stopping)
     {
         // After this round trip, every request that the core based on earlier reports is in the queue.

@@ -10,8 +10,8 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Stops sharing a model at the owner's request. The owner's own files are left unchanged and no longer served. Donated
-/// slices are released as usual, once peers have proved that they hold them, unless the owner requests deletion.
+/// Stops sharing a model at the owner's request. The owner's own files are left unchanged and no longer served. Slices
+/// in donations are given up as usual, once peers have proved that they hold them, unless the owner requests deletion.
 /// </summary>
 internal sealed class ModelUnsharing(
     NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, FilesInPlace inPlace,
@@ -31,7 +31,9 @@ internal sealed class ModelUnsharing(
         warnings.ClearModel(model);
     }
 
-    /// <summary>Returns the demand to release a donation's unshared models; null if there are none.</summary>
+    /// <summary>
+    /// Returns a demand to free the space that models no longer shared take up in a donation; null if there are none.
+    /// </summary>
     public ReleaseDemand? GetDemand(DonationStatus status)
     {
         var unshared = store.Unshared.List();

@@ -11,8 +11,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Keeps local replicas in line with the store and the current network: every local model with a known entry is loaded,
-/// and is shared exactly while its <see cref="Listing"/> allows. A pass that finds no change reads no files.
+/// Keeps local replicas consistent with the database and the current network: every local model with a known catalogue
+/// entry is loaded, and is shared only while its catalogue status (<see cref="Listing"/>) allows. A pass that finds no
+/// change reads no files.
 /// </summary>
 internal sealed partial class ReplicaReconciler(
     NodeStore store, DonationLedger ledger, Listings listings, ReplicaTable table, HoldingTracker holdings,
@@ -25,7 +26,7 @@ internal sealed partial class ReplicaReconciler(
     /// <summary>The inputs that a model was last reconciled with, and when (monotonic) to retry a failure.</summary>
     private readonly record struct Applied(Listing Listing, Entry? Stored, long RetryAtMs, long BackoffMs);
 
-    /// <summary>Reconciles every local model.</summary>
+    /// <summary>Loads, shares or unloads every local model to match the database and the current network.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         var models = store.Models.ListIds();
@@ -34,7 +35,7 @@ internal sealed partial class ReplicaReconciler(
             await ReconcileAsync(model, listing, stopping);
     }
 
-    /// <summary>Reconciles one model, if it is local.</summary>
+    /// <summary>Loads, shares or unloads one local model to match the database and the current network.</summary>
     public async Task RunAsync(Hash256 model, CancellationToken stopping)
     {
         if (store.Models.ListIds().Contains(model))
@@ -48,7 +49,7 @@ internal sealed partial class ReplicaReconciler(
         return RunAsync(model, stopping);
     }
 
-    /// <summary>Records a folder that is missing from the store, and starts verifying its files.</summary>
+    /// <summary>Records a model folder that is missing from the database, and starts verifying its files.</summary>
     public async Task RebuildAsync(FetchQueue.Rebuild rebuild, CancellationToken stopping)
     {
         var (key, donation, _, files) = rebuild.Local;
@@ -67,7 +68,9 @@ internal sealed partial class ReplicaReconciler(
         await RefreshAsync(key.Model, stopping);
     }
 
-    /// <summary>Carries out <see cref="FetchQueue.ReplaceNetworkAsync"/>.</summary>
+    /// <summary>
+    /// Switches the local replicas to another network; see <see cref="FetchQueue.ReplaceNetworkAsync"/>.
+    /// </summary>
     public async Task ReplaceNetworkAsync(FetchQueue.ReplaceNetwork work, CancellationToken stopping)
     {
         foreach (var model in store.Models.ListIds())
@@ -102,7 +105,9 @@ internal sealed partial class ReplicaReconciler(
             listing, store.Entries.Get(model), isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
 
-    /// <summary>Returns false if it must be retried.</summary>
+    /// <summary>
+    /// Applies a model's catalogue status to its local replica. Returns false if this must be retried.
+    /// </summary>
     private async Task<bool> ApplyAsync(Hash256 model, Listing listing, CancellationToken stopping)
     {
         var replica = table.Models.GetValueOrDefault(model);
@@ -132,7 +137,7 @@ internal sealed partial class ReplicaReconciler(
     }
 
     [LoggerMessage(2021, LogLevel.Information,
-        "{Folder} has files of {Model} that are not in the store: verifying them")]
+        "{Folder} has files of {Model} that are not in the database: verifying them")]
     private partial void LogRebuilding(string model, string folder);
 
     [LoggerMessage(2034, LogLevel.Information, "{Model} is no longer seeded ({State}); its files are kept")]

@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Polls, once a second, the state that raises no events: volumes, origins, v1 torrents, progress, duplicate files and
-/// pending releases.
+/// Polls, once a second, the replica state that raises no events: volumes, download origins, BitTorrent v1 torrents,
+/// fetch progress, duplicate files and space that must be freed.
 /// </summary>
 internal sealed class ReplicaUpdate(
     SwarmInbox inbox, DonationLedger ledger, ReplicaTable table, HoldingTracker holdings, ModelTorrents torrents,
@@ -24,7 +24,7 @@ internal sealed class ReplicaUpdate(
     private Timings? _timings;
     private bool _isClockSuspect;
 
-    /// <summary>Runs one pass.</summary>
+    /// <summary>Polls all replica state once.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await volumes.UpdateAsync(stopping);
@@ -50,7 +50,9 @@ internal sealed class ReplicaUpdate(
         holdings.PublishCapacity();
     }
 
-    /// <summary>Applies changes to the catalogue and the stored entries.</summary>
+    /// <summary>
+    /// Updates the local replicas after changes to the catalogue or the locally stored catalogue entries.
+    /// </summary>
     public Task ReconcileAsync(CancellationToken stopping)
     {
         returns.MarkHandovers();
@@ -58,8 +60,8 @@ internal sealed class ReplicaUpdate(
     }
 
     /// <summary>
-    /// Cancels a drain and returns the number of slices restored. Demands are withdrawn first, or the core would
-    /// release the slices again.
+    /// Stops draining the node and returns the number of slices restored from the trash. Demands to free space are
+    /// withdrawn first; otherwise the swarm core would release the slices again.
     /// </summary>
     public int EndDrain()
     {
@@ -67,7 +69,10 @@ internal sealed class ReplicaUpdate(
         return trash.RestoreDrained();
     }
 
-    /// <summary>Publishes release demands, empties the trash, and then removes returned donations.</summary>
+    /// <summary>
+    /// Tells the swarm core how much space to free, empties the trash, and then removes donations that have been given
+    /// back.
+    /// </summary>
     private async Task ReleaseAsync(CancellationToken stopping)
     {
         (var timings, _isClockSuspect) = await inbox.QueryAsync(

@@ -9,9 +9,9 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Copies slices from a second folder of a model into the served one. A model is served from one folder, but a disk
-/// that was taken over may have other slices of it, possibly the last copies. They are copied within the quota, then
-/// verified and adopted by a scan. The source folder is only read.
+/// Copies slices from a second folder of a model into the folder that it is served from. A disk that was taken over may
+/// have other slices of the model, possibly the last copies. They are copied within the quota, then verified and
+/// recorded by a scan. The source folder is only read.
 /// </summary>
 internal sealed class SliceImporter(
     NodeStore store, DonationLedger ledger, FetchQueue queue, ReplicaTable table, ReplicaWarnings warnings,
@@ -22,7 +22,9 @@ internal sealed class SliceImporter(
     private readonly Lock _writing = new();
     private bool _isCopying;
 
-    /// <summary>Starts the next import of a model, if one is due and no other is running.</summary>
+    /// <summary>
+    /// Starts copying a model's slices from its next additional folder, if that is due and no other import is running.
+    /// </summary>
     public void Update(LocalReplica replica, CancellationToken stopping)
     {
         if (_isCopying || replica.Imports.Count == 0 || replica.IsScanningForStrays || replica.IsBusy) return;

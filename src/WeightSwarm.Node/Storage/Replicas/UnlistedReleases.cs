@@ -8,16 +8,19 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Handles release demands for models that are not in the catalogue. No node copies those, so the release rule cannot
-/// apply: they stay until the owner deletes them or the owner's deadline passes.
+/// Handles demands to free the space of models that are not in the catalogue. No node copies those, so waiting for
+/// other replicas would never end: they stay until the owner deletes them or the owner's deadline passes.
 /// </summary>
 internal sealed class UnlistedReleases(ReplicaTable table, HoldingTracker holdings, TrashBin trash)
 {
-    /// <summary>Returns the demand without the unlisted models.</summary>
+    /// <summary>Returns a demand to free space, restricted to the models that are in the catalogue.</summary>
     public ReleaseDemand KeepCatalogued(ReleaseDemand demand) =>
         demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
-    /// <summary>Sets every <see cref="LocalReplica.BlockedRelease"/>, and moves overdue slices to the trash.</summary>
+    /// <summary>
+    /// Records, for each replica, the slices that cannot be freed without the owner's command, and moves those past the
+    /// deadline to the trash.
+    /// </summary>
     /// <param name="demands">All current demands.</param>
     /// <param name="nowMs">Unix milliseconds; null if the clock is suspect.</param>
     public void Update(IEnumerable<ReleaseDemand> demands, long? nowMs)
@@ -37,7 +40,8 @@ internal sealed class UnlistedReleases(ReplicaTable table, HoldingTracker holdin
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ListingState.Catalogued;
 
     /// <summary>
-    /// Selects the unlisted slices to release. Catalogued models count first, since other nodes can take them over.
+    /// Selects which slices of uncatalogued models to free. Catalogued models count towards the demand first, since
+    /// other nodes can take them over.
     /// </summary>
     private IEnumerable<(LocalReplica Replica, int Slice)> Choose(ReleaseDemand demand)
     {

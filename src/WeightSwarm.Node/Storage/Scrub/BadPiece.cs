@@ -8,7 +8,7 @@ public enum PieceFault
 {
     /// <summary>The data is present but does not match its hash.</summary>
     HashMismatch,
-    /// <summary>All zeros where data should be: a hole.</summary>
+    /// <summary>The piece is all zeros where data should be (a hole in a sparse file).</summary>
     Hole,
     /// <summary>The file ends before the piece does.</summary>
     Truncated,
@@ -30,16 +30,19 @@ public enum PieceFault
 internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string Detail);
 
 /// <summary>
-/// The result of verifying a slice. <c>Bad</c> lists the bad pieces found so far, in order. If <c>IsWhole</c> is set,
-/// the entire slice was read and every other piece is intact.
+/// The result of verifying a slice. <c>Bad</c> lists the bad pieces found so far, in order. If <c>IsComplete</c> is
+/// set, the entire slice was read and every other piece is intact.
 /// </summary>
 internal sealed record SliceFinding(LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsComplete)
 {
     /// <summary>
-    /// The value of <see cref="HeldModel.Repairs"/> before the read started; null if the finding is current.
+    /// The model's repair count (<see cref="HeldModel.Repairs"/>) before the read started, used to detect a stale
+    /// result; null if the result is known to be current.
     /// </summary>
     public int? Repairs { get; init; }
 
-    /// <summary>The slice size that <see cref="Slice"/> refers to; null: the current one.</summary>
+    /// <summary>
+    /// The slice size, in pieces, under which <see cref="Slice"/> is numbered; null for the current size.
+    /// </summary>
     public int? PiecesPerSlice { get; init; }
 }

@@ -8,17 +8,21 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Detects failing disks. Three bad pieces within a day, or one I/O error on reading, drains every donation on the
-/// volume. Missing, truncated, sparse or entirely replaced files are attributed to a person rather than the disk: they
-/// are repaired and speed up the scrub, but nothing more.
+/// Detects failing disks. After three bad pieces within a day, or one I/O error on reading, every donation on the
+/// volume is drained (its data is moved to other nodes). Missing, truncated, sparse or entirely replaced files are
+/// attributed to a person rather than the disk: they are repaired and speed up the scrub, but nothing more.
 /// </summary>
 internal sealed partial class DiskHealthMonitor(
     ScrubStore store, DonationLedger ledger, Clock clock, ILogger<DiskHealthMonitor> log)
 {
-    /// <summary>Number of bad pieces within a day that triggers a drain.</summary>
+    /// <summary>
+    /// Number of bad pieces within a day after which a disk is considered to be failing and is emptied.
+    /// </summary>
     public const int MaxBadPieces = 3;
 
-    /// <summary>Records a finding, and returns whether the volume is now being drained because of it.</summary>
+    /// <summary>
+    /// Records the result of verifying a slice, and returns whether the volume is now being drained because of it.
+    /// </summary>
     /// <param name="model">The affected model.</param>
     /// <param name="finding">Must have bad pieces. They are counted only once the slice has been read in full, because
     /// only then is a replaced file recognisable.</param>

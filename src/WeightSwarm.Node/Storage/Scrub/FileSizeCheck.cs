@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// </summary>
 internal static class FileSizeCheck
 {
-    /// <summary>Returns one finding for each slice that has absent pieces, in order.</summary>
+    /// <summary>Returns one result for each slice with pieces in missing or truncated files, in slice order.</summary>
     public static IReadOnlyList<SliceFinding> FindAbsent(HeldModel model, IScrubReader reader)
     {
         var entry = model.Content.Entry;

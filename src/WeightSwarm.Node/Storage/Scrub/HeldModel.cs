@@ -23,19 +23,19 @@ internal sealed record HeldModel(
     /// <summary>Whether no slice is held, suspect or being repaired.</summary>
     public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Repairing.IsEmpty;
 
-    /// <summary>Whether these are the owner's own files, which are never written to.</summary>
+    /// <summary>Whether the model is served from the owner's own files, which are never written to.</summary>
     public bool InPlace => Donation is null;
 }
 
-/// <summary>Lists the held models for verification, and receives the findings.</summary>
+/// <summary>Lists the models on this node's disks for verification, and receives the results.</summary>
 internal interface IHeldModels
 {
     /// <summary>Returns the models currently on disk.</summary>
     IReadOnlyList<HeldModel> List();
 
     /// <summary>
-    /// Reports a finding. Completes once a corrupt slice has been withdrawn from the network and the engine has dropped
-    /// its bad pieces.
+    /// Reports the result of verifying a slice. Completes once a corrupt slice is no longer advertised and the
+    /// BitTorrent engine has dropped its bad pieces.
     /// </summary>
     Task ReportFindingAsync(SliceFinding finding);
 }

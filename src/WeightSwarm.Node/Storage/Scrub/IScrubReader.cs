@@ -29,8 +29,8 @@ internal interface IScrubReader
 internal interface IScrubFile : IDisposable
 {
     /// <summary>
-    /// Reads up to <paramref name="max"/> bytes (at most <see cref="DiskReader.BlockBytes"/>) from a leaf-aligned
-    /// offset; fewer only at the end of the file. The result is valid until the next read.
+    /// Reads up to <paramref name="max"/> bytes (at most <see cref="DiskReader.BlockBytes"/>) from an offset aligned to
+    /// a Merkle tree leaf; fewer only at the end of the file. The result is valid until the next read.
     /// </summary>
     ReadOnlySpan<byte> Read(long offset, int max);
 }

@@ -10,8 +10,9 @@ internal interface ILoadGauge
 }
 
 /// <summary>
-/// Reports busy when pressure stall information shows a task waiting for I/O in more than 40% of the last ten seconds,
-/// twice what the scrub itself may cause. On kernels without it, uses a load average above two per processor.
+/// Reports the machine as busy when Linux pressure stall information shows a task waiting for I/O in more than 40% of
+/// the last ten seconds, twice what the scrub itself may cause. On kernels without it, uses a load average above two
+/// per processor.
 /// </summary>
 internal sealed class LoadGauge : ILoadGauge
 {
@@ -26,7 +27,9 @@ internal sealed class LoadGauge : ILoadGauge
     {
     }
 
-    /// <summary>Reads any files in the same formats.</summary>
+    /// <summary>
+    /// Reads I/O pressure and load average from the given files, which have the same formats as those in /proc.
+    /// </summary>
     public LoadGauge(string pressure, string loads, int processors) =>
         (_pressure, _loads, _processors) = (pressure, loads, processors);
 

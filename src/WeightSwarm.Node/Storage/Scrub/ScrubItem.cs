@@ -10,6 +10,6 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <param name="ReadMs">When it was last scrubbed, in Unix milliseconds; 0 to scrub it first; null if never.</param>
 internal sealed record ScrubItem(LocalModelKey Key, int Slice, long Bytes, long VerifiedMs, long? ReadMs)
 {
-    /// <summary>When all of it was last known to be intact, in Unix milliseconds.</summary>
+    /// <summary>When the whole slice was last known to be intact, in Unix milliseconds.</summary>
     public long LastMs => ReadMs is > 0 ? Math.Max(ReadMs.Value, VerifiedMs) : VerifiedMs;
 }

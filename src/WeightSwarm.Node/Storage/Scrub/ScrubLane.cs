@@ -8,7 +8,7 @@ internal sealed class ScrubLane
     public Dictionary<(LocalModelKey Key, int Slice), HeldModel> Models { get; } = [];
     public List<ScrubItem> Items { get; } = [];
 
-    /// <summary>The total size of its slices.</summary>
+    /// <summary>The total size of the slices on this volume, in bytes.</summary>
     public long Bytes => Items.Sum(item => item.Bytes);
 
     /// <summary>Whether the volume had faults recently.</summary>
@@ -16,7 +16,7 @@ internal sealed class ScrubLane
 
     public SliceVerifier? Reading { get; set; }
 
-    /// <summary>When the current slice was due, in Unix milliseconds.</summary>
+    /// <summary>When the slice being read was due for scrubbing, in Unix milliseconds.</summary>
     public long DueMs { get; set; }
 
     /// <summary>The earliest time for the next read, in monotonic milliseconds.</summary>
@@ -31,7 +31,8 @@ internal sealed class ScrubLane
     }
 
     /// <summary>
-    /// Drops the current read if its slice is gone or has since become suspect. Returns false if the lane is empty.
+    /// Abandons the current read if its slice is gone or has since become suspect. Returns false if the volume has
+    /// nothing to scrub.
     /// </summary>
     public bool Prune()
     {

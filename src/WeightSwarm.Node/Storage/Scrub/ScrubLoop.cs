@@ -65,7 +65,8 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>
-    /// Refreshes the list of slices. Missing and truncated files are reported immediately, since that needs no reads.
+    /// Refreshes the list of slices to scrub. Missing and truncated files are reported immediately, since that needs no
+    /// reads.
     /// </summary>
     private async Task SurveyAsync(ReadingThread thread, Timings timings)
     {
@@ -81,7 +82,7 @@ internal sealed partial class ScrubLoop(
         RebuildLanes(models, timings);
     }
 
-    /// <summary>Lists the models on available volumes. Nothing is known or reported about the others.</summary>
+    /// <summary>Lists the models to scrub, skipping those on unavailable volumes.</summary>
     private List<(HeldModel Model, string Folder, string Volume)> ListAvailableModels()
     {
         var donations = ledger.GetStatus().Where(d => d.State != DonationState.Away)
@@ -115,7 +116,10 @@ internal sealed partial class ScrubLoop(
                 _lanes.Remove(volume);
     }
 
-    /// <summary>Starts the lane's next due slice if necessary. Returns whether there is something to read.</summary>
+    /// <summary>
+    /// Starts reading the volume's next due slice if no read is in progress. Returns whether there is something to
+    /// read.
+    /// </summary>
     private bool TryStartReading(ScrubLane lane, Timings timings)
     {
         if (lane.Reading is not null) return true;

@@ -26,7 +26,8 @@ internal static class ScrubSchedule
     public static long GetMaxIntervalMs(long periodMs) => periodMs / 6 * 7;
 
     /// <summary>
-    /// Returns how long a volume with faults is read faster, in milliseconds: one day of a 30-day period.
+    /// Returns how long a volume is scrubbed faster after a fault, in milliseconds: one day if the scrub period is 30
+    /// days.
     /// </summary>
     public static long GetSuspectPeriodMs(long periodMs) => periodMs / 30;
 
@@ -58,7 +59,9 @@ internal static class ScrubSchedule
         return first;
     }
 
-    /// <summary>Whether a slice is so overdue that it is read faster and no longer paused by load.</summary>
+    /// <summary>
+    /// Whether a slice's scrub is so overdue that it runs faster and no longer pauses when the machine is busy.
+    /// </summary>
     public static bool IsLate(long dueMs, long periodMs, long nowMs) => dueMs > 0 && nowMs - dueMs > periodMs / 24;
 
     /// <summary>Returns the read rate for a volume of the given size, in bytes per second.</summary>

@@ -46,7 +46,7 @@ internal sealed class SliceVerifier
     /// <summary>The time of the first read, in Unix milliseconds.</summary>
     public long StartedMs { get; }
     public bool IsDone => Piece == _end;
-    /// <summary>The findings so far.</summary>
+    /// <summary>The result of verifying the slice so far.</summary>
     public SliceFinding Finding => new(_model.Key, Slice, [.. _bad], IsDone)
     {
         Repairs = _model.Repairs,

@@ -6,13 +6,18 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// <summary>Makes read-only exported files writable while a slice in them is fetched or repaired.</summary>
 internal sealed class ExportedFiles(IdenticalFiles identical)
 {
-    /// <summary>Call before the engine is asked for the slice's pieces.</summary>
+    /// <summary>
+    /// Makes a slice's files writable. Call before the BitTorrent engine is asked to download its pieces.
+    /// </summary>
     public static void Unprotect(LocalReplica replica, int slice)
     {
         foreach (var file in DonatedFile.ListForSlice(replica, slice)) WriteProtection.TryClear(file.Path);
     }
 
-    /// <summary>Call once the slice is held. Protects its files that have a hard link outside the donation.</summary>
+    /// <summary>
+    /// Makes a slice's exported files (those with a hard link outside the donation) read-only. Call once the slice is
+    /// stored.
+    /// </summary>
     public void Protect(LocalReplica replica, int slice)
     {
         foreach (var file in DonatedFile.ListForSlice(replica, slice))

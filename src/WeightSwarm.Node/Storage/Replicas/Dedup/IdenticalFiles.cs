@@ -71,7 +71,10 @@ internal sealed class IdenticalFiles(ReplicaTable table)
         return DonatedFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
     }
 
-    /// <summary>Once a model has the last hard link to a file, the slices that it does not hold can be freed.</summary>
+    /// <summary>
+    /// Called after a hard link to a shared file is deleted. If one model now has the only link, the parts of the file
+    /// that it does not hold can be freed.
+    /// </summary>
     internal static void OnUnlinked(IEnumerable<DonatedFile> others)
     {
         foreach (var last in others.Where(other => other.Stat() is { Links: 1 }))

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 internal sealed class SharedDamage(IdenticalFiles identical, HoldingTracker holdings, ModelTorrents torrents)
 {
     /// <summary>
-    /// Withdraws other models' slices that share the corrupt bytes, and marks them for re-verification.
+    /// Stops advertising other models' slices that share the corrupt bytes, and marks them for re-verification.
     /// </summary>
     public void OnCorruptionFound(LocalReplica replica, SliceFinding finding)
     {
@@ -32,8 +32,8 @@ internal sealed class SharedDamage(IdenticalFiles identical, HoldingTracker hold
             bad => new DonatedFile(replica, replica.Content.Metainfo.GetFileIndex(bad.Piece)).Stat() is { Links: > 1 });
 
     /// <summary>
-    /// Handles a newly held slice. Models still waiting for pieces of the same files stop and re-verify them: the files
-    /// may be intact now, and no peer may have those models.
+    /// Called when a slice has been stored. Other models that are still waiting for pieces of the same hard-linked
+    /// files stop and re-verify them: the files may be intact now, and no peer may have those models.
     /// </summary>
     public async Task OnRepairedAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {

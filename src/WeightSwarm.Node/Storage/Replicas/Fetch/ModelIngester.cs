@@ -9,8 +9,8 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Adds a model that was downloaded complete, outside the engine, to a donation. From then on it is held like any
-/// other, and released when peers have enough copies.
+/// Adds a model that was fully downloaded without BitTorrent to a donation. From then on it is managed like any other
+/// replica, and deleted when peers have enough copies.
 /// </summary>
 internal sealed class ModelIngester(
     NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrents torrents,

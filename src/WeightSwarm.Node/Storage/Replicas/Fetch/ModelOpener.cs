@@ -13,8 +13,8 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Opens models that the planner wants and that have no local data: fetches their manifest and .torrent, then creates
-/// their folder in a donation.
+/// Prepares to store a model that the planner wants and that has no local data yet: fetches its manifest and .torrent,
+/// then creates its folder in a donation.
 /// </summary>
 internal sealed partial class ModelOpener(
     SwarmInbox inbox, FetchQueue queue, ModelContentProvider contents, NodeStore store, DonationLedger ledger,
@@ -38,10 +38,12 @@ internal sealed partial class ModelOpener(
         slices.Add(slice);
     }
 
-    /// <summary>Removes a waiting slice that the planner no longer wants.</summary>
+    /// <summary>
+    /// Removes a slice that is waiting for its model's metadata, because the planner no longer wants it.
+    /// </summary>
     public void Forget(Hash256 model, int slice) => _waiting.GetValueOrDefault(model)?.Remove(slice);
 
-    /// <summary>Cancels and returns the waiting slices of a model (null: all models).</summary>
+    /// <summary>Cancels and returns the slices that are waiting for a model's metadata (null: for any model).</summary>
     public IReadOnlyList<(Hash256 Model, int Slice)> Cancel(Hash256? model)
     {
         var cancelled = _waiting.Where(waiting => model is null || waiting.Key == model)
@@ -50,7 +52,9 @@ internal sealed partial class ModelOpener(
         return cancelled;
     }
 
-    /// <summary>Removes and returns the waiting slices of a model whose preparation has finished.</summary>
+    /// <summary>
+    /// Removes and returns the slices that were waiting for a model's metadata, once fetching it has finished.
+    /// </summary>
     public IReadOnlyCollection<int> DequeueWaiting(FetchQueue.ContentPrepared prepared)
     {
         if (!_waiting.Remove(prepared.Model, out var slices)) return [];

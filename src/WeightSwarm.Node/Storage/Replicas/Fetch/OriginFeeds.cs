@@ -11,18 +11,23 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Fetches from a model's origin (where it was published) while too few nodes have it. Pieces are verified as from any
-/// peer, and the origin never counts as a replica.
+/// Fetches a model from its download origin (the URL where it was published) while too few nodes have it. Pieces are
+/// verified as from any peer, and the origin never counts as a replica.
 /// </summary>
 internal sealed class OriginFeeds(
     SwarmInbox inbox, OriginTracker origins, WebSeedShim shim, EngineHost host, SliceFetcher fetcher)
 {
     private ImmutableSortedSet<Hash256> _usable = [];
 
-    /// <summary>Forgets what was reported to a core that has been replaced.</summary>
+    /// <summary>
+    /// Clears the record of which download origins were reported, after the swarm core has been replaced.
+    /// </summary>
     public void Reset() => _usable = [];
 
-    /// <summary>Reports the usable origins to the planner, so that it does not wait for a holder.</summary>
+    /// <summary>
+    /// Tells the planner which models can be fetched from their download origin, so that it does not wait for a peer
+    /// that holds them.
+    /// </summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
         var (entries, timings) = await inbox.QueryAsync(core => (
@@ -35,7 +40,7 @@ internal sealed class OriginFeeds(
         inbox.Post(new CoreInput.OriginsUsable(usable));
     }
 
-    /// <summary>Attaches or detaches the origin of a model that is being fetched.</summary>
+    /// <summary>Adds or removes the download origin as a source for a model that is being fetched.</summary>
     public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;

@@ -37,7 +37,7 @@ internal sealed class SliceFetcher(
     }
 
     /// <summary>
-    /// Cancels a fetch that the planner no longer wants. A held slice is unaffected; it is released separately.
+    /// Cancels a fetch that the planner no longer wants. A slice that is already stored is not deleted by this call.
     /// </summary>
     public async Task CancelFetchAsync(Hash256 model, int slice, CancellationToken stopping)
     {

@@ -15,9 +15,10 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Manages released slices. They stay in place, are served on request, and can be restored without a fetch. They are
-/// deleted on expiry, or earlier if the owner or planner needs the space. Nothing else in the daemon deletes verified
-/// data, except <see cref="ModelDeletion"/> at the owner's request.
+/// Manages the trash: slices that the node no longer keeps but has not deleted yet. They stay in place, are served on
+/// request, and can be restored without a fetch. They are deleted on expiry, or earlier if the owner or planner needs
+/// the space. Nothing else in the daemon deletes verified data, except <see cref="ModelDeletion"/> at the owner's
+/// request.
 /// </summary>
 internal sealed partial class TrashBin(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, ReplicaTable table,
@@ -26,7 +27,9 @@ internal sealed partial class TrashBin(
 {
     private const long EraseRetryMs = 60_000;
 
-    /// <summary>Trashes a slice whose release the core has already announced.</summary>
+    /// <summary>
+    /// Moves a slice to the trash. The swarm core has already told peers that this node no longer keeps it.
+    /// </summary>
     public void Put(CoreOutput.MoveToTrash release)
     {
         if (!table.Models.TryGetValue(release.Model, out var replica) || replica.InPlace ||
@@ -41,7 +44,7 @@ internal sealed partial class TrashBin(
     }
 
     /// <summary>
-    /// Restores a slice from the trash. Returns false if it is not there, or its donation accepts nothing.
+    /// Restores a slice from the trash. Returns false if it is not there, or its donation is not accepting data.
     /// </summary>
     public bool Restore(LocalReplica replica, int slice)
     {
@@ -55,7 +58,8 @@ internal sealed partial class TrashBin(
     }
 
     /// <summary>
-    /// Restores all slices released by a drain, except those of unshared models. Returns their number.
+    /// Restores all slices that were trashed while the node was draining, except those of models that are no longer
+    /// shared. Returns their number.
     /// </summary>
     public int RestoreDrained()
     {
@@ -123,7 +127,7 @@ internal sealed partial class TrashBin(
             await EmptyAsync(replica, SliceSet.Create(replica.Dropped), stopping);
     }
 
-    /// <summary>Deletes the unheld ranges of files that are no longer shared with another model.</summary>
+    /// <summary>Frees the parts of formerly hard-linked files that only another model needed.</summary>
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
     {
         foreach (var replica in table.Models.Values.Where(
@@ -164,8 +168,8 @@ internal sealed partial class TrashBin(
     }
 
     /// <summary>
-    /// Permanently deletes slices or their partial data. The order matters: mark them in the store, notify the network,
-    /// close the files in the engine, and only then modify the files.
+    /// Permanently deletes slices or their partial data. The order matters: mark them in the database, notify the
+    /// network, close the files in the BitTorrent engine, and only then modify the files.
     /// </summary>
     private async Task EmptyAsync(LocalReplica replica, SliceSet slices, CancellationToken stopping)
     {

@@ -27,19 +27,19 @@ internal readonly record struct DonatedFile(LocalReplica Replica, int Index)
     /// <summary>The slices that overlap the file.</summary>
     public IEnumerable<int> Slices => GetSlices(0, Layout.Bytes);
 
-    /// <summary>Whether all of its slices are held. Thread-safe.</summary>
+    /// <summary>Whether this node holds every slice that overlaps the file. Thread-safe.</summary>
     public bool IsHeld => Slices.All(Replica.Held.Contains);
 
     /// <summary>
-    /// Lists a model's eligible files. Excludes the owner's own files, which are never modified, and files that are
-    /// split per slice.
+    /// Lists a model's files that can be deduplicated. Excludes the owner's own files, which are never modified, and
+    /// files that are split per slice.
     /// </summary>
     public static IEnumerable<DonatedFile> List(LocalReplica replica) =>
         replica.InPlace || replica.DiskFiles.SlicePieces > 0 ? [] : Enumerable
             .Range(0, replica.Content.Metainfo.Files.Length).Select(index => new DonatedFile(replica, index))
             .Where(file => file.Layout.Bytes >= MinBytes);
 
-    /// <summary>Lists the eligible files that overlap a slice.</summary>
+    /// <summary>Lists the files that overlap a slice and can be deduplicated.</summary>
     public static IEnumerable<DonatedFile> ListForSlice(LocalReplica replica, int slice) =>
         List(replica).Where(file => file.Slices.Contains(slice));
 

@@ -12,7 +12,10 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>The replica loop's ordered work queue: fetches and releases from the planner, and their results.</summary>
+/// <summary>
+/// The ordered work queue of the loop that manages local replicas: the planner's requests to fetch and release slices,
+/// and their results.
+/// </summary>
 internal sealed class FetchQueue
 {
     private readonly Channel<Work> _work =
@@ -84,10 +87,13 @@ internal sealed class FetchQueue
     /// <summary>Cancels the fetch of a slice.</summary>
     public void Stop(Hash256 model, int slice) => Post(new StopFetch(model, slice));
 
-    /// <summary>Queues a slice that the core released.</summary>
+    /// <summary>Queues moving a slice to the trash, after the swarm core decided to stop keeping it.</summary>
     public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new TrashSlices(release, NextSequence()));
 
-    /// <summary>Serves the owner's own files in place. Completes once they are in the engine and recorded.</summary>
+    /// <summary>
+    /// Serves the owner's own model files from where they are. Completes once they are loaded into the BitTorrent
+    /// engine and recorded in the database.
+    /// </summary>
     /// <param name="content">The model.</param>
     /// <param name="folder">The owner's folder, or the parent folder of a single file.</param>
     /// <param name="files">The files as they were when they were hashed.</param>
@@ -101,8 +107,9 @@ internal sealed class FetchQueue
     }
 
     /// <summary>
-    /// Moves a complete model within a donation to its save folder and holds it. Every byte in
-    /// <paramref name="folder"/> must have been hashed and flushed. Completes once it is in the engine and recorded.
+    /// Moves a complete model within a donation to its final folder and starts holding it. Every byte in
+    /// <paramref name="folder"/> must have been hashed and flushed. Completes once it is loaded into the BitTorrent
+    /// engine and recorded in the database.
     /// </summary>
     public Task IngestAsync(ModelContent content, Guid donation, string folder)
     {
@@ -112,14 +119,14 @@ internal sealed class FetchQueue
     }
 
     /// <summary>
-    /// Loads and shares local models as the store and the current network require. The replica loop does this every
+    /// Loads and shares local models to match the database and the current network. The replica loop does this every
     /// second; call it only to wait for the result.
     /// </summary>
     public Task ReconcileAsync() => RunAsync(done => new Reconcile(done));
 
     /// <summary>
-    /// Stops sharing and fetching for the current network, lets the caller replace the core, then reports holdings and
-    /// free space to the new one.
+    /// Switches networks: stops sharing and fetching for the current one, lets the caller replace the swarm core, then
+    /// reports holdings and free space to the new core.
     /// </summary>
     /// <param name="replaceCore">Must not wait for the replica loop. Its exceptions are propagated.</param>
     public Task ReplaceNetworkAsync(Func<Task> replaceCore) => RunAsync(done => new ReplaceNetwork(replaceCore, done));
@@ -131,7 +138,8 @@ internal sealed class FetchQueue
         RunAsync(done => new Unshare(model, deleteFiles, done));
 
     /// <summary>
-    /// Cancels a drain: slices that were handed over but are still on disk are held again. Returns their number.
+    /// Stops draining the node: slices that were handed over to peers but are still on disk are held again. Returns
+    /// their number.
     /// </summary>
     public Task<int> EndDrainAsync()
     {
@@ -141,8 +149,8 @@ internal sealed class FetchQueue
     }
 
     /// <summary>
-    /// Reports the result of verifying a slice. Completes once a corrupt slice has been withdrawn from the network and
-    /// released by the engine.
+    /// Reports the result of verifying a slice. Completes once a corrupt slice is no longer advertised to peers or
+    /// served by the BitTorrent engine.
     /// </summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
     public Task ReportFindingAsync(SliceFinding finding) => RunAsync(done => new SliceChecked(finding, done));
@@ -153,7 +161,7 @@ internal sealed class FetchQueue
     internal bool IsStale(Hash256 model, long sequence) =>
         sequence < _staleBefore.GetValueOrDefault(model) || sequence < _staleBefore.GetValueOrDefault(default);
 
-    /// <summary>Signals that in-place files may have changed.</summary>
+    /// <summary>Signals that the owner's own model files, which are served in place, may have changed.</summary>
     internal void SignalInPlace() => _inPlace.Writer.TryWrite(true);
 
     internal ChannelReader<bool> InPlaceSignals => _inPlace.Reader;
@@ -166,7 +174,7 @@ internal sealed class FetchQueue
         if (await work() is { } next) Post(next);
     });
 
-    /// <summary>Faults when background work fails.</summary>
+    /// <summary>A task that faults when background work throws.</summary>
     internal Task Failed => _background.Failed;
 
     /// <summary>Marks the loop as stopped, which cancels all waiting callers.</summary>

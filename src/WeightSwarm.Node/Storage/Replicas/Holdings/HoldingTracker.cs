@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Records held slices in the store and advertises them. A slice is recorded before it is advertised, and withdrawn
-/// from the network before anything else happens to it, so a crash never leaves a missing slice advertised.
+/// Records held slices in the database and advertises them to peers. A slice is recorded before it is advertised, and
+/// withdrawn from the network before anything else happens to it, so a crash never leaves a missing slice advertised.
 /// </summary>
 internal sealed partial class HoldingTracker(
     SwarmInbox inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
@@ -50,12 +50,12 @@ internal sealed partial class HoldingTracker(
         PublishCapacity();
     }
 
-    /// <summary>Withdraws a slice and marks it missing. Does nothing if it is not held.</summary>
+    /// <summary>Stops advertising a slice and marks it missing. Does nothing if it is not held.</summary>
     public void Withdraw(LocalReplica replica, int slice, string reason) =>
         Withdraw(replica, slice, reason, SliceState.Missing);
 
     /// <summary>
-    /// Withdraws a slice and marks it for re-verification, so that intact pieces are not fetched again.
+    /// Stops advertising a slice and marks it for re-verification, so that intact pieces are not fetched again.
     /// </summary>
     public void MarkSuspect(LocalReplica replica, int slice, string reason)
     {
@@ -71,7 +71,7 @@ internal sealed partial class HoldingTracker(
         warnings.Clear(new ReplicaWarnings.Damage(key.Folder, slice));
     }
 
-    /// <summary>Handles a failed fetch: releases its reservation and lets the core plan again.</summary>
+    /// <summary>Handles a failed fetch: frees its reserved disk space and lets the planner try again.</summary>
     public void FailFetch(LocalReplica replica, int slice)
     {
         replica.SetState(slice, SliceState.Missing);
@@ -80,7 +80,7 @@ internal sealed partial class HoldingTracker(
     }
 
     /// <summary>
-    /// Ends a slice's reservation. Its partial data stays on disk, so the space is free only after
+    /// Ends a slice's disk space reservation. Its partial data stays on disk, so the space is free only after
     /// <see cref="SettleReservationsAsync"/>.
     /// </summary>
     public void EndReservation(LocalReplica replica, int slice)
@@ -91,8 +91,8 @@ internal sealed partial class HoldingTracker(
     }
 
     /// <summary>
-    /// Ends the reservation of a slice that the planner no longer wants. Its partial data becomes reclaimable, unless
-    /// the slice was held before: then it may be the only data left.
+    /// Ends the disk space reservation of a slice that the planner no longer wants. Its partial data may then be
+    /// deleted, unless the slice was held before: then it may be the only data left.
     /// </summary>
     public void Drop(LocalReplica replica, int slice)
     {
@@ -101,7 +101,9 @@ internal sealed partial class HoldingTracker(
         if (!store.Scrubs.ListSuspect(replica.LocalKey).Contains(slice)) replica.Dropped.Add(slice);
     }
 
-    /// <summary>Recounts the donations in which fetches stopped, and frees their unused reservations.</summary>
+    /// <summary>
+    /// Measures disk usage again in the donations where fetches stopped, and frees their unused space reservations.
+    /// </summary>
     public async Task SettleReservationsAsync(CancellationToken stopping)
     {
         if (_endedReservations.Count == 0) return;
@@ -133,7 +135,7 @@ internal sealed partial class HoldingTracker(
         if (replica.IsShared) inbox.Post(new CoreInput.TrashHeld(replica.Entry.ModelId, replica.Trash));
     }
 
-    /// <summary>Retracts everything that was reported about a model.</summary>
+    /// <summary>Tells the swarm core that this node no longer has any of a model.</summary>
     public void PublishDropped(Hash256 model)
     {
         _awayDonations.Remove(model);
@@ -146,7 +148,9 @@ internal sealed partial class HoldingTracker(
         foreach (var slice in slices) inbox.Post(new CoreInput.SliceLost(model, slice));
     }
 
-    /// <summary>Reports slices that the store records as held on a currently unavailable volume.</summary>
+    /// <summary>
+    /// Tells the swarm core which slices the database lists on a volume that is currently unavailable.
+    /// </summary>
     public void PublishAway(LocalModel local)
     {
         if (table.Models.ContainsKey(local.Key.Model)) return;
@@ -156,8 +160,8 @@ internal sealed partial class HoldingTracker(
     }
 
     /// <summary>
-    /// Whether a model's replica is on an unavailable volume. A model is served from one folder, so no second one is
-    /// started: it would block the first when the volume returns.
+    /// Whether a model's replica is on an unavailable volume. A model is served from only one folder, so no second
+    /// replica is started: it would block the first when the volume returns.
     /// </summary>
     public bool IsAway(Hash256 model) => ListAwayModels(ledger.GetStatus()).Contains(model);
 

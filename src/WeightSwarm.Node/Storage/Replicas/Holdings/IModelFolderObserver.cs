@@ -9,8 +9,8 @@ internal interface IModelFolderObserver
     Task OnCreatedAsync(ModelContent content, Guid donation, string saveFolder, CancellationToken stopping);
 
     /// <summary>
-    /// Called after a model has left the <see cref="ReplicaTable"/> and before its folder is deleted. Completes when
-    /// the observer has stopped writing there.
+    /// Called after a model has been removed from the <see cref="ReplicaTable"/> and before its folder is deleted.
+    /// Completes when the observer has stopped writing there.
     /// </summary>
     Task OnDeletingAsync(Guid donation, CancellationToken stopping);
 }

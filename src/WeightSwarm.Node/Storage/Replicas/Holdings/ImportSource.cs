@@ -1,4 +1,4 @@
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>A second save folder of a model that is served from a different one.</summary>
+/// <summary>An additional folder with data of a model that this node serves from a different folder.</summary>
 internal sealed record ImportSource(Guid Donation, string Folder);

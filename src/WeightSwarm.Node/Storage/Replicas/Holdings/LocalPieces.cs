@@ -46,7 +46,9 @@ internal sealed class LocalPieces(Entry entry, SliceSet held)
         _bad.Add(piece);
     }
 
-    /// <summary>Replaces all flags with the result of the engine's scan of the folder.</summary>
+    /// <summary>
+    /// Replaces the state of every piece with the result of the BitTorrent engine's check of the folder.
+    /// </summary>
     public void ApplyScan(bool[] pieces)
     {
         pieces.CopyTo(_present, 0);
@@ -61,7 +63,7 @@ internal sealed class LocalPieces(Entry entry, SliceSet held)
         _bad.RemoveWhere(piece => _present[piece]);
     }
 
-    /// <summary>Resets the flags so that exactly the pieces of these slices are present.</summary>
+    /// <summary>Marks the pieces of these slices as present and all other pieces as absent.</summary>
     public void KeepOnly(SliceSet slices) => CreateMask(entry, slices.Slices).CopyTo(_present, 0);
 
     /// <summary>Marks the pieces of these slices as absent.</summary>
@@ -78,7 +80,9 @@ internal sealed class LocalPieces(Entry entry, SliceSet held)
         return pieces;
     }
 
-    /// <summary>Whether the engine's flags for a slice match the pieces that are present.</summary>
+    /// <summary>
+    /// Whether the BitTorrent engine's piece flags for a slice match the pieces recorded here as present.
+    /// </summary>
     public bool Matches(bool[] pieces, int slice)
     {
         var (first, count) = entry.GetPieceRange(slice);

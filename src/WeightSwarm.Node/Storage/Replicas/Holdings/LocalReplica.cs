@@ -16,7 +16,10 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     private readonly Dictionary<int, int> _lastRepair = [];
     private volatile int _repairs;
 
-    /// <summary>Replaced when the entry changes; the slice size never changes.</summary>
+    /// <summary>
+    /// The model's catalogue entry, manifest and .torrent. Replaced when the entry changes; the slice size never
+    /// changes.
+    /// </summary>
     public ModelContent Content { get; set; } = content;
     public Entry Entry => Content.Entry;
     public LocalModelKey LocalKey => key;
@@ -25,17 +28,20 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public Guid? Donation => donation;
     public bool InPlace => donation is null;
 
-    /// <summary>The parent of the torrent's own folder.</summary>
+    /// <summary>The BitTorrent save path: the folder that contains the torrent's root folder.</summary>
     public required string SaveFolder { get; init; }
 
-    /// <summary>The on-disk files that hold its pieces.</summary>
+    /// <summary>The on-disk files that hold the model's pieces.</summary>
     public required DiskFiles DiskFiles { get; init; }
 
-    /// <summary>The owner's files as they were hashed; empty for a donation.</summary>
+    /// <summary>
+    /// The state of the owner's own files when they were hashed; empty if the model is stored in a donation.
+    /// </summary>
     public ImmutableArray<FileInPlace> Files { get; set; } = [];
 
     /// <summary>
-    /// Whether nothing is trusted on load: the engine hashes the folder, and the complete slices it finds are flushed.
+    /// Whether the folder is verified in full when the model is loaded: the BitTorrent engine hashes it, and the
+    /// complete slices that it finds are flushed to disk.
     /// </summary>
     public bool VerifiesOnLoad { get; init; }
 
@@ -46,42 +52,56 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public ListingState Listing { get; set; }
 
     /// <summary>
-    /// Whether the model is in the engine and reported to the core. Set once, on loading: a change reloads the model.
+    /// Whether the model is loaded in the BitTorrent engine and reported to the swarm core. Set once, on loading: a
+    /// change reloads the model.
     /// </summary>
     public bool IsShared { get; set; }
 
     /// <summary>
-    /// Slices whose space the owner wants back, but that no node will copy because the model is unlisted.
+    /// Slices whose space the owner wants back, but that no node will copy because the model is not listed in the
+    /// catalogue.
     /// </summary>
     public BlockedRelease? BlockedRelease { get; set; }
 
-    /// <summary>Incomplete slices whose pieces were once part of a copy. They are not deleted to free space.</summary>
+    /// <summary>
+    /// Incomplete slices whose pieces used to belong to a held slice, for example before the slice size changed. They
+    /// are not deleted to free space.
+    /// </summary>
     public SliceSet Partial { get; set; } = SliceSet.Empty;
 
-    /// <summary>Other folders of the model, with the free bytes that an import from each needs.</summary>
+    /// <summary>Other folders with data of this model, each with the free bytes needed to import that data.</summary>
     public Dictionary<ImportSource, long> Imports { get; } = [];
 
-    /// <summary>Whether the folder has <see cref="FolderMark.Scan"/>.</summary>
+    /// <summary>
+    /// Whether the folder is marked to be scanned for slices that the database does not list
+    /// (<see cref="FolderMark.Scan"/>).
+    /// </summary>
     public bool NeedsScan { get; set; }
 
     /// <summary>The engine's key for the torrent; empty unless the model is shared.</summary>
     public string Key { get; set; } = "";
 
     /// <summary>
-    /// The sequence number under which it was added to the engine. Events from earlier additions are stale.
+    /// The sequence number assigned when the torrent was last added to the BitTorrent engine. Events with an earlier
+    /// number are stale.
     /// </summary>
     public long Addition { get; set; }
 
     /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
     public bool IsPrivate { get; set; }
 
-    /// <summary>The engine's key for the v1 torrent; empty if there is none.</summary>
+    /// <summary>
+    /// The BitTorrent engine's key for the model's additional BitTorrent v1 torrent; empty if there is none.
+    /// </summary>
     public string V1Key { get; set; } = "";
 
-    /// <summary>The slices that the v1 torrent serves.</summary>
+    /// <summary>The slices that the model's BitTorrent v1 torrent serves.</summary>
     public SliceSet V1Held { get; set; } = SliceSet.Empty;
 
-    /// <summary>The state of the model's origin in the engine; null until first checked.</summary>
+    /// <summary>
+    /// The state of the model's download origin (the URL that it came from) as a source in the BitTorrent engine; null
+    /// until first checked.
+    /// </summary>
     public OriginLink? Origin { get; set; }
 
     /// <summary>The earliest time to retry after a failed deletion, in monotonic milliseconds.</summary>
@@ -96,26 +116,31 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
 
     /// <summary>
-    /// Slices with data that the donation's usage already includes, left by an earlier fetch or in a file shared with
-    /// another model.
+    /// Slices whose existing data is already counted in the donation's usage, because an earlier fetch left it or it is
+    /// in a file shared with another model.
     /// </summary>
     public HashSet<int> PartlyCounted { get; } = [];
 
-    /// <summary>Incomplete slices that the planner no longer wants. Their data is reclaimable.</summary>
+    /// <summary>Incomplete slices that the planner no longer wants. Their data may be deleted to free space.</summary>
     public HashSet<int> Dropped { get; } = [];
 
     /// <summary>
-    /// Missing slices whose bytes were kept in a shared file for another model that has since released them.
+    /// Slices that this model does not hold, but whose bytes remain in a hard-linked file because another model used to
+    /// need them.
     /// </summary>
     public HashSet<int> LeftByOthers { get; } = [];
 
-    /// <summary>Slices that are suspect because another model found corruption in a shared file.</summary>
+    /// <summary>
+    /// Slices that need re-verification because corruption was found in a file that is hard-linked with another model.
+    /// </summary>
     public HashSet<int> SuspectViaSharedFile { get; } = [];
 
     /// <summary>Whether its files have been deduplicated against other models since its last slice arrived.</summary>
     public bool IsDeduplicated { get; set; }
 
-    /// <summary>Bytes on disk of dropped slices, counting complete pieces only.</summary>
+    /// <summary>
+    /// Bytes on disk of incomplete slices that the planner no longer wants, counting complete pieces only.
+    /// </summary>
     public long DroppedBytes => Dropped.Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
 
     public SliceSet Held => slices.GetSlices(SliceState.Held);
@@ -133,8 +158,8 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public IReadOnlyList<int> Wanted => [.. Scanning.Slices.Concat(Fetching.Slices).Order()];
 
     /// <summary>
-    /// Whether this donated replica should be replaced by an owner's folder that has come back with the given slices. A
-    /// model is served from one place, and the owner's folder wins if it has a strict superset.
+    /// Whether this replica in a donation should be replaced by the owner's own folder, which is available again and
+    /// has the given slices. A model is served from one place, and the owner's folder wins if it has a strict superset.
     /// </summary>
     public bool IsSupersededBy(SliceSet others) =>
         !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
@@ -151,7 +176,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// <summary>Slices that may have unrecorded pieces on disk, and so are scanned before they are fetched.</summary>
     public SliceSet Unscanned { get; set; } = SliceSet.Empty;
 
-    /// <summary>Whether the folder is being scanned for complete slices that the store does not list.</summary>
+    /// <summary>Whether the folder is being scanned for complete slices that the database does not list.</summary>
     public bool IsScanningForStrays { get; set; }
 
     /// <summary>The slices currently being scanned; null if no scan is running.</summary>
@@ -197,13 +222,15 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
         Repairs = _repairs,
     };
 
-    /// <summary>Whether the slice was repaired after the check started, which makes the finding stale.</summary>
+    /// <summary>
+    /// Whether the slice was repaired after the given verification started, which makes its result stale.
+    /// </summary>
     public bool WasRepairedSince(SliceFinding finding) =>
         _lastRepair.GetValueOrDefault(finding.Slice) > finding.Repairs;
 
     /// <summary>
-    /// Returns the engine's priority for each piece: 1 for held and wanted pieces, otherwise 0. Repairs wait until no
-    /// slice is suspect.
+    /// Returns the BitTorrent download priority of each piece: 1 for held and wanted pieces, otherwise 0. Repairs wait
+    /// until no slice is awaiting re-verification.
     /// </summary>
     public byte[] GetPriorities() =>
     [

@@ -13,7 +13,9 @@ internal sealed record PieceRun(PieceVerified First) : FetchQueue.Work
     private int _count = 1;
     private bool _isClosed;
 
-    /// <summary>Appends a piece; returns false if it does not continue the run, or the run is closed.</summary>
+    /// <summary>
+    /// Appends a piece; returns false if it does not directly follow the last one, or the batch is closed.
+    /// </summary>
     public bool TryAppend(PieceVerified next)
     {
         lock (_lock)
@@ -26,7 +28,7 @@ internal sealed record PieceRun(PieceVerified First) : FetchQueue.Work
         }
     }
 
-    /// <summary>Ends the run and returns its pieces.</summary>
+    /// <summary>Closes the batch and returns its pieces.</summary>
     public IEnumerable<int> Close()
     {
         lock (_lock)

@@ -18,12 +18,14 @@ internal sealed class ReplicaTable
     internal ConcurrentDictionary<Hash256, LocalReplica> Models { get; } = new();
 
     /// <summary>
-    /// Whether this instance is still the loaded one. The model may have been unloaded and reloaded since work on it
-    /// started.
+    /// Whether the given replica object is still the loaded one. The model may have been unloaded and reloaded since
+    /// work on it started.
     /// </summary>
     internal bool IsCurrent(LocalReplica replica) => Models.GetValueOrDefault(replica.Entry.ModelId) == replica;
 
-    /// <summary>Finds a model that may be served and whose slices are numbered as in that entry.</summary>
+    /// <summary>
+    /// Finds the shared replica of a catalogue entry's model, provided that its slices are numbered as in that entry.
+    /// </summary>
     internal LocalReplica? FindShared(Entry entry) =>
         Models.GetValueOrDefault(entry.ModelId) is { IsShared: true } replica
         && LocalEntryStore.HaveSameSlices(replica.Entry, entry) ? replica : null;
@@ -31,7 +33,9 @@ internal sealed class ReplicaTable
     /// <summary>Bytes read for proofs of possession since startup, in complete pieces.</summary>
     public long BytesProved => Interlocked.Read(ref _bytesProved);
 
-    /// <summary>Returns a model's content, which audits need; null if the model is not loaded.</summary>
+    /// <summary>
+    /// Returns a model's catalogue entry, manifest and .torrent, which audits need; null if the model is not loaded.
+    /// </summary>
     public ModelContent? GetContent(Hash256 model) => Models.TryGetValue(model, out var replica)
         ? replica.Content : null;
 

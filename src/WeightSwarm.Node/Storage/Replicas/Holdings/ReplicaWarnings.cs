@@ -49,6 +49,6 @@ internal sealed class ReplicaWarnings
     /// <summary>A donation whose volume is full.</summary>
     internal sealed record Space(Guid Donation) : WarningSubject;
 
-    /// <summary>Files left in a donation that was returned.</summary>
+    /// <summary>Files left in a folder after the donation was given back to its owner.</summary>
     internal sealed record LeftBehind(string Folder) : WarningSubject;
 }

@@ -18,8 +18,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal static class SliceEraser
 {
     /// <summary>
-    /// Returns the temporary path in a save folder for a file being moved into place. A file left there by a crash is
-    /// deleted with the model.
+    /// Returns the temporary path in a model's folder for a file being moved into place. A file left there by a crash
+    /// is deleted with the model.
     /// </summary>
     public static string GetScratchPath(string saveFolder) => Path.Combine(saveFolder, ".scratch");
 

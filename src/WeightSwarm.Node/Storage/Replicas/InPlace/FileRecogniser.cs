@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// <summary>
 /// Recognises files whose inode number or timestamp changed but whose contents did not. Some file systems (exFAT, FAT,
 /// many network ones) assign new inode numbers on every mount, and some programs touch their files. If a sample piece
-/// verifies, the file's new stamp is stored. The regular scrub still reads every byte.
+/// verifies, the file's new metadata is stored. The regular scrub still reads every byte.
 /// </summary>
 internal sealed partial class FileRecogniser(
     NodeStore store, Func<IScrubReader> readers, Clock clock, ILogger<FileRecogniser> log)
@@ -19,7 +19,10 @@ internal sealed partial class FileRecogniser(
     // Maximum number of randomly chosen files to sample per model, so that a newly attached disk is served quickly.
     private const int MaxSampledFiles = 16;
 
-    /// <summary>Returns the model with updated stamps. Files whose contents differ keep their old stamps.</summary>
+    /// <summary>
+    /// Returns the model with the recorded inode numbers and timestamps of its unchanged files updated. Files whose
+    /// contents differ keep their old values.
+    /// </summary>
     public async Task<LocalModel> RecogniseAsync(
         ModelContent content, LocalModel local, CancellationToken stopping)
     {

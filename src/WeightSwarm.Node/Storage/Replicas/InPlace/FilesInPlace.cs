@@ -12,9 +12,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Serves the owner's own files, which may change or disappear at any time and are never written to. The store records
-/// the verified slices and the files' stamps at that time; only files whose stamps still match are served and
-/// advertised.
+/// Serves the owner's own model files from where they are. They may change or disappear at any time and are never
+/// written to. The database records the verified slices and each file's stamp (size, timestamp and inode number) at
+/// that time; only files whose stamps still match are served and advertised.
 /// </summary>
 internal sealed partial class FilesInPlace(
     NodeStore store, StateFolder state, FetchQueue queue, ReplicaTable table, ReplicaWarnings warnings,
@@ -90,7 +90,10 @@ internal sealed partial class FilesInPlace(
         holdings.PublishLost(local.Key.Model, local.Verified.Slices.Except(served.Slices));
     }
 
-    /// <summary>Compares the owner's files with their stamps, and withdraws or restores slices accordingly.</summary>
+    /// <summary>
+    /// Checks whether the owner's files have changed since they were hashed, and stops or resumes advertising their
+    /// slices accordingly.
+    /// </summary>
     public async Task CheckAsync(LocalModelKey key, CancellationToken stopping)
     {
         var known = table.Models.GetValueOrDefault(key.Model);
@@ -113,8 +116,8 @@ internal sealed partial class FilesInPlace(
     }
 
     /// <summary>
-    /// Whether an engine error was caused by the owner changing this file (null: any file). If so, the slices are
-    /// already withdrawn, and can be served again when the file is restored.
+    /// Whether a BitTorrent engine error was caused by the owner changing this file (null: any file). If so, its slices
+    /// are no longer advertised, and can be served again when the file is restored.
     /// </summary>
     public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
     {
@@ -195,8 +198,8 @@ internal sealed partial class FilesInPlace(
     }
 
     /// <summary>
-    /// Whether there is nothing to load. Suspect slices are not served, but the model must be in the engine to
-    /// re-verify them.
+    /// Whether a model has no slices to serve or re-verify. Suspect slices are not served, but the model must be loaded
+    /// into the BitTorrent engine to re-verify them.
     /// </summary>
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0 && !store.Models.Marks.Has(key, FolderMark.Scan);

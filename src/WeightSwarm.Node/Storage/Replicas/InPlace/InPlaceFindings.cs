@@ -5,9 +5,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// The file changes that the replica loop last acted on, per in-place folder. The loop compares stamps both when the
-/// monitor asks and after an engine file error. The monitor therefore checks here: on its own it would miss files that
-/// disappeared and returned between two of its checks.
+/// Remembers which file changes the replica loop last handled in each folder that is served in place. The loop looks
+/// for changes both at the folder monitor's request and after a file error, so the monitor compares with this record:
+/// on its own it would miss files that disappeared and returned between two of its checks.
 /// </summary>
 internal sealed class InPlaceFindings
 {
@@ -16,7 +16,9 @@ internal sealed class InPlaceFindings
     /// <summary>Records the changes found in a folder.</summary>
     public void Set(LocalModelKey key, ImmutableArray<FileChange> changes) => _found[key] = Format(changes);
 
-    /// <summary>Whether these are the changes last acted on; false for a folder that has not been checked.</summary>
+    /// <summary>
+    /// Whether the given file changes are those last handled for the folder; false if it has not been checked.
+    /// </summary>
     public bool Matches(LocalModelKey key, ImmutableArray<FileChange> changes) =>
         _found.TryGetValue(key, out var found) && found == Format(changes);
 

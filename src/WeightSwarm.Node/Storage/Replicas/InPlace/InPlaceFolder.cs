@@ -9,19 +9,23 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
 /// Helpers for serving the owner's files in place. A symbolic link under the state folder gives them the torrent's
-/// name, and stamps show whether they changed since hashing. Neither this code nor the engine ever writes to them.
+/// name, and recorded file metadata (stamps) shows whether they changed since hashing. Neither this code nor the
+/// BitTorrent engine ever writes to them.
 /// </summary>
 internal static class InPlaceFolder
 {
-    /// <summary>Returns the save folder of an in-place model.</summary>
+    /// <summary>Returns the BitTorrent save path for a model that is served from the owner's own files.</summary>
     public static string GetSaveFolder(StateFolder state, Hash256 model) =>
         Path.Combine(state.FolderPath, "in-place", model.ToString());
 
-    /// <summary>Returns the save folder used while some of the model's files have changed.</summary>
+    /// <summary>
+    /// Returns the BitTorrent save path that exposes only the unchanged files, used while some of the owner's files
+    /// have changed.
+    /// </summary>
     public static string GetUnchangedFolder(StateFolder state, Hash256 model) =>
         Path.Combine(GetSaveFolder(state, model), "unchanged");
 
-    /// <summary>Creates the link, replacing one that points elsewhere.</summary>
+    /// <summary>Creates the symbolic link to the owner's folder, replacing one that points elsewhere.</summary>
     public static void Link(Metainfo metainfo, string ownerFolder, string saveFolder)
     {
         Directory.CreateDirectory(saveFolder);
@@ -56,7 +60,9 @@ internal static class InPlaceFolder
         }
     }
 
-    /// <summary>Returns the current stamps of those of the model's files that exist.</summary>
+    /// <summary>
+    /// Returns the current size, timestamp and inode number of each of the model's files that exists.
+    /// </summary>
     public static ImmutableArray<FileInPlace> ReadStamps(Manifest manifest, string folder) =>
     [
         .. manifest.Files.Select(f => (f.Path, Stamp: FileStamp.Read(Path.Combine(folder, f.Path))))
@@ -64,18 +70,19 @@ internal static class InPlaceFolder
             .Select(f => FileInPlace.FromStamp(f.Path, f.Stamp!.Value)),
     ];
 
-    /// <summary>Returns the target of a model's link; null if there is none.</summary>
+    /// <summary>Returns the owner's folder that a model's symbolic link points to; null if there is no link.</summary>
     public static string? FindOwnerFolder(string saveFolder) =>
         Directory.EnumerateFileSystemEntries(saveFolder).Select(e => new DirectoryInfo(e).LinkTarget)
             .FirstOrDefault(target => target is not null);
 
-    /// <summary>Returns the files that no longer match their stamps.</summary>
+    /// <summary>Returns the files whose size, timestamp or inode number differs from the recorded one.</summary>
     public static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<FileInPlace> files) =>
         [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()];
 
     /// <summary>
-    /// Returns a file's new stamp if it has changed but the contents may be the same: only the inode number differs, or
-    /// the file is a hash-named blob, which programs touch or download again but never modify. Otherwise returns null.
+    /// Returns a file's new metadata if it has changed but the contents may be the same: only the inode number differs,
+    /// or the file is a hash-named blob, which programs touch or download again but never modify. Otherwise returns
+    /// null.
     /// </summary>
     public static FileInPlace? FindRenewedStamp(string folder, FileInPlace file)
     {

@@ -8,9 +8,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Detects when in-place files change, shrink, disappear or return: immediately through inotify(7), or otherwise (a
-/// network volume, a renamed ancestor folder) within a minute by polling their stamps. One change is often followed by
-/// another, so the polling interval starts short after a change and then backs off.
+/// Detects when the owner's files that are served in place change, shrink, disappear or return: immediately through
+/// inotify(7), or otherwise (a network volume, a renamed ancestor folder) within a minute by polling their metadata.
+/// One change is often followed by another, so the polling interval starts short after a change and then backs off.
 /// </summary>
 internal sealed partial class InPlaceMonitor : BackgroundLoop
 {

@@ -40,7 +40,10 @@ internal static class LinkFolders
         if (IsLinkFolder(state, folder) && Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
     }
 
-    /// <summary>Returns the folder as the owner knows it: for a link folder, the parent of its first target.</summary>
+    /// <summary>
+    /// Returns the folder to show to the owner: for a generated folder of symbolic links, the parent of the first
+    /// link's target.
+    /// </summary>
     public static string GetOwnerFolder(StateFolder state, string folder)
     {
         if (!IsLinkFolder(state, folder) || !Directory.Exists(folder)) return folder;

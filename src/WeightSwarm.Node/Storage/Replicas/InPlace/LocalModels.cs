@@ -9,13 +9,14 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Loads models that are already on this machine, and serves and advertises what the store records for them.
+/// Loads models that are already on this machine, and serves and advertises the slices that the database lists for
+/// them.
 /// </summary>
 internal sealed class LocalModels(
     NodeStore store, DonationLedger ledger, StateFolder state, HoldingTracker holdings,
     ModelTorrents torrents, StraySliceScanner strays, IEnumerable<IModelFolderObserver> observers)
 {
-    /// <summary>Lists the models that the store records in a donation.</summary>
+    /// <summary>Lists the models that the database records in a donation.</summary>
     public IReadOnlyList<LocalModel> ListInDonation(Guid donation) =>
         [.. store.Models.List().Where(m => m.Donation == donation)];
 
@@ -37,7 +38,7 @@ internal sealed class LocalModels(
         if (replica.NeedsScan) strays.StartScan(replica, stopping);
     }
 
-    /// <summary>Stores the entry of a model that is not loaded and is about to get a folder.</summary>
+    /// <summary>Stores the catalogue entry of a model that is not loaded yet, before its folder is created.</summary>
     public void SaveEntry(Entry entry)
     {
         if (store.Entries.Get(entry.ModelId) is { } stored && !LocalEntryStore.HaveSameSlices(stored, entry))
@@ -58,7 +59,8 @@ internal sealed class LocalModels(
     }
 
     /// <summary>
-    /// Removes a folder from the store, along with the entry if it was the last one. No files are touched.
+    /// Removes a model folder from the database, along with the model's catalogue entry if it was its last folder. No
+    /// files are touched.
     /// </summary>
     public void Forget(LocalModelKey key)
     {
@@ -66,7 +68,10 @@ internal sealed class LocalModels(
         store.Entries.Remove(key.Model);
     }
 
-    /// <summary>Gets the file layout of a folder, and records it there if the entry no longer implies it.</summary>
+    /// <summary>
+    /// Gets the file layout of a model folder, and records it in the folder if it can no longer be derived from the
+    /// catalogue entry.
+    /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public DiskFiles OpenFiles(ModelContent content, LocalModelKey key, Guid? donation)
     {

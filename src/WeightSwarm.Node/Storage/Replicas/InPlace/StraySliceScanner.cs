@@ -10,8 +10,9 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Scans a folder once for slices that the store lists as missing. A store that is older than the donation does not
-/// record later fetches, which may be the last copy. Complete slices are held again; nothing is fetched for the others.
+/// Scans a folder once for slices that the database lists as missing. A database that is older than the donation does
+/// not record later fetches, which may be the last copy. Complete slices are held again; nothing is fetched for the
+/// others.
 /// </summary>
 internal sealed partial class StraySliceScanner(
     Func<IScrubReader> readers, FetchQueue queue, ReplicaTable table, ModelTorrents torrents, SliceFlusher flusher,
@@ -34,7 +35,10 @@ internal sealed partial class StraySliceScanner(
         queue.RunInBackground(() => scan);
     }
 
-    /// <summary>Clears <see cref="FolderMark.Scan"/> once the results of the scan are in the store.</summary>
+    /// <summary>
+    /// Clears the folder's needs-scan mark (<see cref="FolderMark.Scan"/>) once the results of the scan are in the
+    /// database.
+    /// </summary>
     public void Update(LocalReplica replica)
     {
         if (!replica.NeedsScan || replica.IsScanningForStrays || replica.IsBusy) return;
@@ -92,7 +96,7 @@ internal sealed partial class StraySliceScanner(
     }
 
     [LoggerMessage(2096, LogLevel.Information,
-        "{Model}: found {Slices} complete slices in {Folder} that are not in the store")]
+        "{Model}: found {Slices} complete slices in {Folder} that are not in the database")]
     private partial void LogFound(string model, int slices, string folder);
 
     [LoggerMessage(2097, LogLevel.Debug, "Stopped while scanning for unrecorded slices of {Model}")]

@@ -14,7 +14,7 @@ internal static class WatchedFolders
     // Each uses one of the user's 128 inotify instances.
     private const int MaxFolders = 32;
 
-    /// <summary>Returns the folders to watch, omitting those over the limit.</summary>
+    /// <summary>Returns the folders to watch for file changes, up to the maximum number of watches.</summary>
     public static HashSet<WatchedFolder> List(IEnumerable<LocalModel> locals) =>
         [.. locals.SelectMany(List).Distinct().Take(MaxFolders)];
 

@@ -13,8 +13,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Handles disk errors. Data that may be lost is withdrawn first. A full volume loses nothing but backs off from new
-/// fetches, and a broken disk is drained.
+/// Handles disk errors. The node first stops advertising data that may be lost. On a full volume nothing is lost, but
+/// new fetches back off; a broken disk's data is moved to other nodes.
 /// </summary>
 internal sealed partial class DiskErrorHandler(
     SwarmInbox inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings, HoldingTracker holdings,
@@ -71,7 +71,7 @@ internal sealed partial class DiskErrorHandler(
     }
 
     /// <summary>
-    /// Withdraws the slices that overlap a file until they are re-verified. The others are still served.
+    /// Stops advertising the slices that overlap a file until they are re-verified. The others are still served.
     /// </summary>
     private void WithdrawFile(LocalReplica replica, TorrentFileError error)
     {
@@ -83,7 +83,8 @@ internal sealed partial class DiskErrorHandler(
     }
 
     /// <summary>
-    /// Makes the donation back off. If its disk is broken, it accepts nothing until the owner donates it again.
+    /// Pauses writes to the replica's donation. If its disk is broken, it accepts no data until the owner donates it
+    /// again.
     /// </summary>
     private async Task BackOffAsync(LocalReplica replica, bool isDiskError, string detail, CancellationToken stopping)
     {

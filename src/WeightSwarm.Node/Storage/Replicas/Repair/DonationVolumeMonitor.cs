@@ -32,11 +32,11 @@ internal sealed partial class DonationVolumeMonitor(
     private readonly Dictionary<Guid, ulong> _volumes = [];
 
     /// <summary>
-    /// Donations whose generation has been incremented since startup, or since their volume returned.
+    /// Donations whose generation counter has been incremented since startup, or since their volume returned.
     /// </summary>
     private readonly HashSet<Guid> _current = [];
 
-    /// <summary>Donations that were found to be newer than the store.</summary>
+    /// <summary>Donations whose marker file was found to be newer than the database.</summary>
     private readonly HashSet<Guid> _ahead = [];
 
     /// <summary>Detects volumes that have disappeared or returned.</summary>
@@ -67,7 +67,9 @@ internal sealed partial class DonationVolumeMonitor(
         return true;
     }
 
-    /// <summary>Resumes serving what an earlier run held in a donation, now or when its volume returns.</summary>
+    /// <summary>
+    /// Resumes serving a model that an earlier run stored in a donation, now or when its volume returns.
+    /// </summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
     {
@@ -89,7 +91,7 @@ internal sealed partial class DonationVolumeMonitor(
             strays.StartScan(table.Models[local.Key.Model], stopping);
     }
 
-    /// <summary>Handles the result of a scan for unrecorded slices.</summary>
+    /// <summary>Handles the result of scanning a folder for slices that the database does not list.</summary>
     public Task OnStraysScannedAsync(FetchQueue.StrayPiecesScanned found, CancellationToken stopping) =>
         strays.OnScannedAsync(found, stopping);
 
@@ -133,9 +135,9 @@ internal sealed partial class DonationVolumeMonitor(
     }
 
     /// <summary>
-    /// Checks whether the store is older than the folder, which means that a backup was restored. Slices recorded as
-    /// verified may since have been released or found corrupt, and trashed ones may have been restored and now be the
-    /// last copy. All of them are then re-verified before being advertised, and none is deleted.
+    /// Checks whether the database is older than the donation folder, which means that a backup was restored. Slices
+    /// recorded as verified may since have been released or found corrupt, and trashed ones may have been restored and
+    /// now be the last copy. All of them are then re-verified before being advertised, and none is deleted.
     /// </summary>
     public void SyncGeneration(Guid donation)
     {
@@ -169,6 +171,6 @@ internal sealed partial class DonationVolumeMonitor(
     private partial void LogNotResumed(string model, string problem);
 
     [LoggerMessage(2093, LogLevel.Warning,
-        "the store is older than {Folder}, perhaps restored from a backup; re-verifying the folder")]
+        "the database is older than {Folder}, perhaps restored from a backup; re-verifying the folder")]
     private partial void LogStaleStore(string folder);
 }

@@ -14,9 +14,9 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Finds models that are on disk but not in the store: donated models and in-place links after the database was lost,
-/// and the models on a disk that was taken over. Those with a known entry are queued for verification; everything else
-/// is left alone.
+/// Finds models that are on disk but not in the database: donated models and links to the owner's files after the
+/// database was lost, and the models on a disk that was taken over. Those with a known catalogue entry are queued for
+/// verification; everything else is left alone.
 /// </summary>
 internal sealed partial class ReplicaRebuilder(
     NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelContentProvider contents,
@@ -25,7 +25,10 @@ internal sealed partial class ReplicaRebuilder(
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>State whose change triggers a search before the interval has elapsed.</summary>
+    /// <summary>
+    /// The state that is compared between passes: any change triggers a search for unrecorded models without waiting
+    /// for the interval.
+    /// </summary>
     private sealed record Inputs(object Entries, int Donations, int Catalogued, Timings Timings);
 
     /// <inheritdoc/>
@@ -104,6 +107,6 @@ internal sealed partial class ReplicaRebuilder(
                 yield return (model, path);
     }
 
-    [LoggerMessage(2040, LogLevel.Warning, "Cannot search for files that are missing from the store: {Problem}")]
+    [LoggerMessage(2040, LogLevel.Warning, "Cannot search for files that are missing from the database: {Problem}")]
     private partial void LogNotReadable(string problem);
 }

@@ -14,9 +14,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Repairs slices that have corrupt pieces on disk. The slice is withdrawn from the network, the engine drops only the
-/// corrupt pieces, and their bytes are quarantined. Once all suspect slices are verified, only those pieces are
-/// fetched. The owner's files are withdrawn but never written to.
+/// Repairs slices that have corrupt pieces on disk. The slice is no longer advertised, the BitTorrent engine drops only
+/// the corrupt pieces, and their bytes are quarantined. Once all suspect slices are verified, only those pieces are
+/// fetched. The owner's own files stop being served but are never written to.
 /// </summary>
 internal sealed partial class SliceRepair(
     SwarmInbox inbox, DonationLedger ledger, Quarantine quarantine, DiskHealthMonitor disks, ReplicaTable table,
@@ -24,8 +24,8 @@ internal sealed partial class SliceRepair(
     FilesInPlace inPlace, SharedDamage shared, ILogger<SliceRepair> log)
 {
     /// <summary>
-    /// Handles the result of verifying a slice. Completes once a corrupt slice has been withdrawn and released by the
-    /// engine.
+    /// Handles the result of verifying a slice. Completes once a corrupt slice is no longer advertised to peers or
+    /// served by the BitTorrent engine.
     /// </summary>
     public async Task OnFindingAsync(SliceFinding finding, CancellationToken stopping)
     {
@@ -52,7 +52,10 @@ internal sealed partial class SliceRepair(
             && finding.Bad.All(bad => replica.Entry.GetSliceIndex(bad.Piece) == finding.Slice)
             && replica[finding.Slice] is (SliceState.Held or SliceState.Suspect) ? replica : null;
 
-    /// <summary>A change made by the owner, or an unavailable volume, is not corruption.</summary>
+    /// <summary>
+    /// Whether a failed verification is explained by the owner changing a file or by an unavailable volume, rather than
+    /// by corruption.
+    /// </summary>
     private async Task<bool> IsBenignAsync(
         LocalReplica replica, SliceFinding finding, CancellationToken stopping)
     {

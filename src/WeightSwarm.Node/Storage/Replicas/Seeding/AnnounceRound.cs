@@ -19,7 +19,8 @@ internal sealed class AnnounceRound
 
     /// <summary>
     /// Returns up to <paramref name="maxCount"/> torrents not yet announced in this round: models with the fewest
-    /// holders first, then the v1 torrents in the same order. Includes models added since the round started.
+    /// holders first, then their BitTorrent v1 torrents in the same order. Includes models added since the round
+    /// started.
     /// </summary>
     public IReadOnlyList<string> NextBatch(IEnumerable<AnnouncedModel> models, int maxCount)
     {

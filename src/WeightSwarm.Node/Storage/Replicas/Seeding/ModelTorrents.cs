@@ -69,7 +69,8 @@ internal sealed partial class ModelTorrents(
     }
 
     /// <summary>
-    /// Adds a closed model to the engine again. If the engine rejects it, all of its slices are withdrawn.
+    /// Adds a model to the BitTorrent engine again after its files were closed. If the engine rejects it, none of its
+    /// slices are advertised any more.
     /// </summary>
     public async Task ReopenAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
     {
