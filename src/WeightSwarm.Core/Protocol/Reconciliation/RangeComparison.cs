@@ -2,7 +2,9 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>Processes one message: compares the peer's ranges with the index and builds the reply.</summary>
+/// <summary>
+/// Processes one reconciliation message: compares the peer's ranges with the local record index and builds the reply.
+/// </summary>
 /// <remarks>
 /// A range that differs is expanded: listed if it has few local items, otherwise split. When the reply is nearly full,
 /// each remaining range is echoed with the local fingerprint, so that the peer expands it. If even those do not fit,
@@ -71,7 +73,8 @@ internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
     }
 
     /// <summary>
-    /// Whether there is space for a skip, the expansion, the given echoes, and a final skip and echo.
+    /// Whether the reply has space to split or list a range of this many items and still return a fingerprint for each
+    /// remaining range.
     /// </summary>
     private bool CanExpand(long count, int echoes) => count < ReconcileLimits.ListBelow
         ? _writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)

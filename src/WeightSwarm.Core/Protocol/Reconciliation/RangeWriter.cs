@@ -4,11 +4,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>Collects the ranges of a message in order, fills gaps with skips and tracks the remaining space.</summary>
+/// <summary>
+/// Collects the ranges of a reconciliation message in order, marks gaps between them as skipped, and tracks the
+/// remaining space.
+/// </summary>
 internal sealed class RangeWriter
 {
     /// <summary>
-    /// Maximum size of a range without ids: tag and length 3, days 6, id 34, fingerprint 14, rounded up.
+    /// Maximum encoded size in bytes of a range without ids: 3 for tag and length, 6 for days, 34 for the id and 14 for
+    /// the fingerprint, rounded up.
     /// </summary>
     private const int RangeBytes = 64;
 
@@ -27,7 +31,7 @@ internal sealed class RangeWriter
     public void WriteFingerprint(RangeBound lower, RangeBound upper, Fingerprint fingerprint) =>
         Write(lower, upper, new V1.Range { Fingerprint = UnsafeByteOperations.UnsafeWrap(fingerprint.ToArray()) });
 
-    /// <summary>Writes ids, 32 bytes each, ascending.</summary>
+    /// <summary>Writes a range as a list of its record ids, 32 bytes each, in ascending order.</summary>
     public void WriteIds(RangeBound lower, RangeBound upper, byte[] ids) =>
         Write(lower, upper, new V1.Range { Ids = UnsafeByteOperations.UnsafeWrap(ids) });
 

@@ -11,7 +11,9 @@ internal static class ReconcileLimits
     /// <summary>Maximum number of ids that a peer may list in one range.</summary>
     public const int MaxListedIds = 1_024;
 
-    /// <summary>The scope of the last bucket.</summary>
+    /// <summary>
+    /// Highest valid scope number in a reconciliation message, which denotes the last catalogue shard (bucket).
+    /// </summary>
     public const int MaxScope = (1 << 10) + 1;
 
     /// <summary>Maximum number of messages that the initiator sends in one session.</summary>
@@ -20,7 +22,9 @@ internal static class ReconcileLimits
     /// <summary>Maximum number of records pushed per step; the rest wait for the next round.</summary>
     public const int MaxPushPerStep = 4_096;
 
-    /// <summary>Ranges with fewer items than this are listed; others are split.</summary>
+    /// <summary>
+    /// A range with fewer items than this is sent as a list of ids; a larger one is split into subranges.
+    /// </summary>
     public const int ListBelow = 32;
 
     /// <summary>The number of parts into which a range is split.</summary>

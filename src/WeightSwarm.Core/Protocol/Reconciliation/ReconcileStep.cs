@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>The state of a session after a message.</summary>
+/// <summary>The state of a reconciliation session after a message has been processed.</summary>
 internal enum ReconcileOutcome
 {
     /// <summary>There is more to compare: send the reply.</summary>
@@ -15,14 +15,14 @@ internal enum ReconcileOutcome
     /// <summary>The initiator used all 16 rounds without finishing; a new session continues the work.</summary>
     OutOfRounds,
 
-    /// <summary>An answer to a session that is not open here: ignore it.</summary>
+    /// <summary>The message answers a session that is not open on this node, and is ignored.</summary>
     Stale,
 
     /// <summary>The message is invalid; see <see cref="ReconcileStep.Reason"/>.</summary>
     Malformed,
 }
 
-/// <summary>The result of processing one message.</summary>
+/// <summary>The result of processing one reconciliation message.</summary>
 /// <param name="Outcome">The state of the session.</param>
 /// <param name="Reply">The message to send after the pushed records, if any.</param>
 /// <param name="ToPush">Ids that we have and the peer lacks, at most 4,096.</param>

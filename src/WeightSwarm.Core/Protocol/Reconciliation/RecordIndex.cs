@@ -2,8 +2,8 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
 /// A node's records in reconciliation order, stored in a B+ tree with subtree counts. Add, remove, rank and select are
-/// O(log n). A fingerprint costs one or two multiplications per item in its range (see <see cref="FingerprintKey"/>),
-/// or O(log n) with a trusting key. Uses about 60 bytes per item. Not thread-safe.
+/// O(log n). A range fingerprint costs one or two multiplications per item (see <see cref="FingerprintKey"/>), or O(log
+/// n) with the insecure key for in-process peers. Uses about 60 bytes per item. Not thread-safe.
 /// </summary>
 public sealed class RecordIndex
 {

@@ -8,30 +8,32 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Reads and writes audit reports: one record per auditor that lists its passed audits. Each pass has an eight-byte id
-/// for the holder and model, a slice bitmap and an age. A report shows other nodes that a replica was audited recently.
-/// It can neither discredit a replica nor restore its credit.
+/// Reads and writes audit reports: one record per auditor that lists the replicas that passed its audits. Each item has
+/// an eight-byte id for the holder and model, a slice bitmap and an age. A report only shows other nodes that a replica
+/// was audited recently; it never changes whether the replica is counted.
 /// </summary>
 public static class AuditReports
 {
-    /// <summary>Maximum number of passes in a report, so that it fits in an envelope.</summary>
+    /// <summary>Maximum number of passed audits in a report, so that it fits in one signed record.</summary>
     public const int MaxPasses = 768;
 
-    /// <summary>Resolution of a pass's age: the number of units per audit period.</summary>
+    /// <summary>Number of time units per audit period. Reports give the age of a passed audit in these units.</summary>
     public const int PartsPerPeriod = 8;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/audited/1\0"u8;
 
-    /// <summary>Returns how long a pass is included in reports, in milliseconds.</summary>
+    /// <summary>Returns how long a passed audit is included in reports, in milliseconds.</summary>
     public static long GetWindowMs(Timings timings) => timings.AuditMs * 3 / 2;
 
-    /// <summary>Returns how long a replica counts as recently audited after a pass, in milliseconds.</summary>
+    /// <summary>
+    /// Returns how long a replica counts as recently audited after it passes an audit, in milliseconds.
+    /// </summary>
     public static long GetFreshMs(Timings timings) => 2 * timings.AuditMs;
 
-    /// <summary>Returns the lease of a report, in milliseconds.</summary>
+    /// <summary>Returns the time to live of an audit report, in milliseconds.</summary>
     public static long GetTtlMs(Timings timings) => Math.Min(GetFreshMs(timings), timings.LeaseTtlMs);
 
-    /// <summary>Finds a node's live report; null if there is none.</summary>
+    /// <summary>Finds a node's unexpired audit report; null if there is none.</summary>
     public static Record? Find(RecordSet records, NodeId auditor) =>
         records.Find(RecordKey.Create(auditor, RecordKind.AuditReport, []));
 
@@ -46,7 +48,7 @@ public static class AuditReports
     }
 
     /// <summary>
-    /// Builds a report of the passes in the window, newest first and truncated to fit. Replicas that have failed since
+    /// Builds a report of recently passed audits, newest first and truncated to fit. Replicas that have failed since
     /// are left out.
     /// </summary>
     public static V1.AuditReport Write(
@@ -71,13 +73,13 @@ public static class AuditReports
         return report;
     }
 
-    /// <summary>Whether a body is within the limits.</summary>
+    /// <summary>Whether an audit report is within the size and age limits.</summary>
     internal static bool IsValid(V1.AuditReport body) => body.Passes.Count <= MaxPasses &&
         body.Passes.All(p => p.Slices.Length is > 0 and <= RecordBodies.MaxSlices / 8 && p.Ago <= 1 << 10);
 
     /// <summary>
-    /// Returns when the report's author last passed a replica, in Unix milliseconds by its own clock, rounded down to
-    /// an eighth of a period; 0 if the report lists no pass.
+    /// Returns when a replica last passed an audit by the report's author, in Unix milliseconds by the author's clock,
+    /// rounded down to an eighth of an audit period; 0 if the report does not list the replica.
     /// </summary>
     public static long GetPassedMs(Record report, CopyKey copy, Timings timings)
     {

@@ -4,18 +4,18 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Assigns the models of a large network to buckets, so that a node does not need the records of all of them. These are
-/// pure functions, identical on every node; see docs/internals/protocol-buckets.md.
+/// Divides the catalogue of a large network into shards (buckets), so that a node does not need the records of every
+/// model. These are pure functions, identical on every node; see docs/internals/protocol-buckets.md.
 /// </summary>
 internal static class Bucket
 {
-    /// <summary>There are at most 2^10 buckets.</summary>
+    /// <summary>Maximum number of bits in a bucket number, which allows 1,024 catalogue shards.</summary>
     public const int MaxBits = 10;
 
-    /// <summary>Maximum number of buckets that one node subscribes to.</summary>
+    /// <summary>Maximum number of catalogue shards (buckets) that one node subscribes to.</summary>
     public const int MaxPerNode = 64;
 
-    /// <summary>The bucket value for global records, which every node stores.</summary>
+    /// <summary>The bucket number of records that belong to no catalogue shard, which every node stores.</summary>
     public const int None = -1;
 
     private const ulong AssignmentSeed = 0x6475_7479_2D2D_7631;
@@ -30,7 +30,10 @@ internal static class Bucket
         return Compute(id, bits);
     }
 
-    /// <summary>Returns the bucket of a record's model, or <see cref="None"/> for a global record.</summary>
+    /// <summary>
+    /// Returns the catalogue shard (bucket) of a record's model, or <see cref="None"/> for a record that every node
+    /// stores.
+    /// </summary>
     public static int Compute(Record record, int bits)
     {
         ArgumentNullException.ThrowIfNull(record);
@@ -39,8 +42,9 @@ internal static class Bucket
     }
 
     /// <summary>
-    /// Returns the bucket that a node subscribes to regardless of what it holds: the one with the lowest score, or the
-    /// first in a tie. It depends only on the node id, so a bucket keeps subscribers after its holders are gone.
+    /// Returns the catalogue shard (bucket) that a node subscribes to regardless of what it stores: the one with the
+    /// lowest hash score, or the first in a tie. It depends only on the node id, so a shard keeps subscribers after its
+    /// holders are gone.
     /// </summary>
     public static int GetAssigned(NodeId node, int bits = MaxBits)
     {
@@ -51,7 +55,9 @@ internal static class Bucket
         return assigned;
     }
 
-    /// <summary>A node's score for a bucket; smaller is better.</summary>
+    /// <summary>
+    /// Returns the hash score that ranks a node for a catalogue shard (bucket); lower scores are preferred.
+    /// </summary>
     public static ulong Score(NodeId node, int bucket) => Score(SplitMix64.Absorb(AssignmentSeed, node.Hash), bucket);
 
     private static ulong Score(ulong digest, int bucket) =>

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Validates the bucket list of a node record.</summary>
+/// <summary>Validates the list of subscribed catalogue shards (buckets) in a node record.</summary>
 internal static class BucketBodies
 {
     public static bool IsValid(IReadOnlyList<uint> buckets)

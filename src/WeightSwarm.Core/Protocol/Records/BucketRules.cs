@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// The thresholds for sharding a network into buckets. All nodes of a network must use the same rules; tests use
-/// smaller values.
+/// The network sizes at which the catalogue is split into shards (buckets), and their number. All nodes of a network
+/// must use the same rules; tests use smaller values.
 /// </summary>
 /// <param name="Above">A node enters sharded mode with more live node records than this.</param>
 /// <param name="Below">A node leaves sharded mode with fewer than this. Less than <paramref name="Above"/>.</param>

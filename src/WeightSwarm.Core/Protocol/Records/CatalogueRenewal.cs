@@ -1,14 +1,18 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Selects the charters and entries that their author must re-sign.</summary>
+/// <summary>
+/// Selects the charters (network rules) and catalogue entries that their author must re-sign to renew their leases.
+/// </summary>
 public static class CatalogueRenewal
 {
-    /// <summary>Records per round, so that a large catalogue stays within the peers' push budget.</summary>
+    /// <summary>
+    /// Number of records renewed per round, so that a large catalogue stays within the peers' rate limits.
+    /// </summary>
     public const int BatchSize = 128;
 
     /// <summary>
-    /// The records to renew now, in signing order: those past half their lease, which 0.1 daemons would drop, and those
-    /// signed under a clock that was ahead, which every peer rejects.
+    /// Returns the records to renew now, in signing order: those past half their lease, since version 0.1 daemons drop
+    /// them on expiry, and those signed while the clock was ahead, which every peer rejects.
     /// </summary>
     /// <param name="records">The records of one author.</param>
     /// <param name="unixMs">The time, confirmed by peers.</param>

@@ -3,7 +3,9 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Converts and validates the decline rules in a node record.</summary>
+/// <summary>
+/// Converts and validates the rules in a node record that say which models the node declines to store.
+/// </summary>
 public static class DeclineBodies
 {
     /// <summary>Decodes the rules of a well-formed node record.</summary>

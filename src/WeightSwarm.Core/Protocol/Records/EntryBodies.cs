@@ -5,12 +5,15 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Converts between entries and their record bodies. Proposals contain the same body.</summary>
+/// <summary>
+/// Converts between catalogue entries and their protobuf record bodies. Model proposals contain the same body.
+/// </summary>
 internal static class EntryBodies
 {
     /// <summary>
-    /// Decodes a valid body. Names end up in paths and commands, so an invalid name or revision is replaced by one
-    /// derived from the content. A replica that an older version stored under it can then still be restored.
+    /// Decodes a valid catalogue entry body. Names end up in paths and commands, so an invalid model name or revision
+    /// is replaced by one derived from the content. A replica that an older version stored under the invalid name can
+    /// then still be restored.
     /// </summary>
     public static Entry Map(V1.Entry body) => new()
     {
@@ -80,8 +83,8 @@ internal static class EntryBodies
     }
 
     /// <summary>
-    /// The dates of an entry record. Values beyond the envelope's are clamped rather than rejected, because older
-    /// daemons accept any value and all nodes must keep the same records.
+    /// Returns when a catalogue entry was added and changed. Dates later than the record's issue time are clamped
+    /// rather than rejected, because older daemons accept any value and all nodes must keep the same records.
     /// </summary>
     public static EntryDates ReadDates(Record record) => record.GetBody(V1.Entry.Parser).Dates is { } dates
         ? new EntryDates(
@@ -104,7 +107,7 @@ internal static class EntryBodies
         ChangedMs = (ulong)dates.ChangedMs,
     };
 
-    /// <summary>Whether the body is a valid entry for the subject.</summary>
+    /// <summary>Whether the body is a valid catalogue entry for the model id in the record's subject.</summary>
     public static bool IsValid(V1.Entry body, ReadOnlySpan<byte> subject) =>
         body.Model.Length is > 0 and <= RecordBodies.MaxTextLength &&
         body.Revision.Length is > 0 and <= RecordBodies.MaxTextLength &&

@@ -6,15 +6,15 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Encodes, decodes and signs envelopes. The signature covers a domain string, the network id, the author's key and
-/// every field with its length, so no field can be mistaken for another (libp2p RFC 0002, BEP 44). Including the
+/// Encodes, decodes and signs record envelopes. The signature covers a domain string, the network id, the author's key
+/// and every field with its length, so no field can be mistaken for another (libp2p RFC 0002, BEP 44). Including the
 /// author's key gives identical statements by two authors different record ids.
 /// </summary>
 public static class EnvelopeCodec
 {
     /// <summary>Maximum size of a serialised envelope, in bytes.</summary>
     public const int MaxBytes = 16 * 1024;
-    /// <summary>Maximum size of a subject, in bytes.</summary>
+    /// <summary>Maximum size in bytes of a record's subject, the key that says what the record is about.</summary>
     public const int MaxSubjectBytes = 64;
     /// <summary>Maximum size of an author's key, in bytes. A P-256 key has 91.</summary>
     public const int MaxAuthorBytes = 128;

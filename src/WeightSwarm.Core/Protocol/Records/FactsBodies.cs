@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Converts and validates the part of an entry that describes the model's weights.</summary>
+/// <summary>Converts and validates the metadata in a catalogue entry that describes the model's weights.</summary>
 internal static class FactsBodies
 {
     private const ulong MaxCount = 1UL << 60;

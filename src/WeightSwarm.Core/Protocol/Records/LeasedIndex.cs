@@ -3,8 +3,8 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// An index without the permanent records whose lease has ended. Daemons of version 0.1 reject those, so reconciling
-/// the full index with them would never converge.
+/// A reconciliation index that omits charters and catalogue entries whose lease has ended. Daemons of version 0.1
+/// reject those, so reconciling the full index with them would never converge.
 /// </summary>
 /// <param name="table">The records.</param>
 /// <param name="includes">Selects the records of the reconciliation scope.</param>
@@ -16,7 +16,9 @@ internal sealed class LeasedIndex(RecordTable table, Func<Record, bool> includes
     // The index is correct for cutoffs in [_cutoffMs, _nextLapseMs).
     private long _cutoffMs, _nextLapseMs;
 
-    /// <summary>Whether a permanent record's lease ended at or before a time in Unix milliseconds.</summary>
+    /// <summary>
+    /// Whether the lease of a charter or catalogue entry ended at or before the given Unix time in milliseconds.
+    /// </summary>
     public static bool HasLapsed(Record record, long cutoffMs) =>
         record.IsPermanent && record.IssuedMs + record.TtlMs <= cutoffMs;
 

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Reads and writes origin reports. A report is never malformed, because daemons that do not know the kind forward all
-/// of them and must not be penalised for it.
+/// Reads and writes reports on the state of a model's download origin (source URL). A report is never treated as
+/// malformed, because older daemons forward such records unchecked and must not be penalised for it.
 /// </summary>
 internal static class OriginReports
 {
@@ -21,7 +21,8 @@ internal static class OriginReports
     public static bool IsAboutModel(Record record) => record.Subject.Length == Hash256.Size;
 
     /// <summary>
-    /// Reads a report, capping its times at the issue time; null if this version cannot interpret it.
+    /// Reads a report on a model's download origin, capping its times at the record's issue time; null if this version
+    /// cannot interpret it.
     /// </summary>
     public static OriginFinding? Read(Record record)
     {

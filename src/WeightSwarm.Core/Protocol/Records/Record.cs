@@ -25,11 +25,11 @@ public sealed class Record
     public Hash256 Id { get; }
     /// <summary>SHA-256 of the author's key.</summary>
     public NodeId Author => Key.Author;
-    /// <summary>The register that this record belongs to.</summary>
+    /// <summary>The record's author, kind and subject. A newer record with the same key replaces this one.</summary>
     public RecordKey Key { get; }
     /// <summary>The record's kind, which may be unknown to this version.</summary>
     public RecordKind Kind => Key.Kind;
-    /// <summary>The sequence number. Within a register, the larger one wins.</summary>
+    /// <summary>The sequence number. Of two records with the same key, the one with the larger number wins.</summary>
     public ulong Seq { get; }
     /// <summary>The author's wall clock when it signed, Unix milliseconds.</summary>
     public long IssuedMs { get; }
@@ -37,7 +37,9 @@ public sealed class Record
     public long TtlMs => TtlS * 1000L;
     /// <summary><see cref="IssuedMs"/> in days since 1970-01-01; the first part of the reconciliation key.</summary>
     public uint IssuedDay => (uint)(IssuedMs / 86_400_000);
-    /// <summary>The subject, whose meaning depends on the kind.</summary>
+    /// <summary>
+    /// Identifies what the record is about, such as a model id. Its format depends on the record's kind.
+    /// </summary>
     public ReadOnlySpan<byte> Subject => _parts.Subject.Slice(_bytes);
     /// <summary>The serialised message for the record's kind.</summary>
     public ReadOnlySpan<byte> Body => _parts.Body.Slice(_bytes);
@@ -46,11 +48,15 @@ public sealed class Record
     internal ReadOnlySpan<byte> Signature => _parts.Signature.Slice(_bytes);
     internal uint TtlS { get; }
 
-    /// <summary>Whether it is a charter or an entry. These outlive their lease, which only 0.1 daemons obey.</summary>
+    /// <summary>
+    /// Whether the record is a charter or a catalogue entry. These are kept after their lease ends, except by version
+    /// 0.1 daemons.
+    /// </summary>
     public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
 
     /// <summary>
-    /// Whether the record only retracts its predecessor. It stays in the set for the allowed clock skew.
+    /// Whether the record exists only to retract the previous one with its key. It is kept for as long as the allowed
+    /// clock skew.
     /// </summary>
     public bool IsRetraction => TtlMs == RecordSet.RetractionTtlMs;
 
@@ -69,7 +75,9 @@ public sealed class Record
         _parsed as T ?? (T)(_parsed = parser.ParseFrom(Body));
 }
 
-/// <summary>Identifies a register: an author, a kind and the SHA-256 of a subject.</summary>
+/// <summary>
+/// The key under which a newer record replaces an older one: author, kind and the SHA-256 of the subject.
+/// </summary>
 public readonly record struct RecordKey(NodeId Author, RecordKind Kind, Hash256 Subject) : IComparable<RecordKey>
 {
     /// <summary>Creates a key, hashing the subject.</summary>

@@ -16,19 +16,22 @@ public interface ISequence
     /// <summary>Ensures that the next number is larger than <paramref name="seq"/>.</summary>
     void JumpAbove(ulong seq);
 
-    /// <summary>Durably lowers <see cref="Last"/> after a wrong clock pushed it beyond what peers accept.</summary>
+    /// <summary>
+    /// Durably lowers <see cref="Last"/> after a wrong clock pushed the sequence number beyond what peers accept.
+    /// </summary>
     void RewindTo(ulong seq);
 }
 
 /// <summary>Creates and signs records with one key for one network.</summary>
 public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence sequence)
 {
-    /// <summary>The id of the key.</summary>
+    /// <summary>The id of the signing key.</summary>
     public NodeId Id { get; } = NodeId.FromPublicKey(signer.PublicKey);
 
     /// <summary>
-    /// Creates a signed record with the next sequence number. Unless <paramref name="clockTrusted"/>, the number
-    /// ignores the clock: one from the year 2038 would be rejected until then, long after the clock was fixed.
+    /// Creates a signed record with the next sequence number, which is normally at least the current time. Unless
+    /// <paramref name="clockTrusted"/>, the clock is ignored: a number taken from a clock set to 2038 would be rejected
+    /// until that year.
     /// </summary>
     public Record Create(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs, Instant now, bool clockTrusted = true)
@@ -49,8 +52,10 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
             record.TtlMs);
     }
 
-    /// <summary>Signs a charter or entry that replaces <paramref name="current"/> even if the clock is behind
-    /// it, dated no earlier than <paramref name="notBeforeMs"/> (Unix milliseconds).</summary>
+    /// <summary>
+    /// Signs a charter or catalogue entry that replaces <paramref name="current"/>, even if the clock is behind that
+    /// record's date. It is dated no earlier than <paramref name="notBeforeMs"/> (Unix milliseconds).
+    /// </summary>
     public Record CreatePermanent(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, Record? current, Instant now,
         long notBeforeMs = 0) =>
@@ -58,7 +63,7 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
             signer, network, kind, subject, body, Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
             Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), RecordSet.CatalogueTtlMs);
 
-    /// <summary>Signs a charter or entry again with a new lease, keeping its dates and unknown fields.</summary>
+    /// <summary>Re-signs a charter or catalogue entry with a new lease, keeping its dates and unknown fields.</summary>
     /// <param name="record">A record of this key.</param>
     /// <param name="unixMs">The start of the lease, from a clock that peers confirm.</param>
     /// <param name="clockSkewMs">The allowed clock skew.</param>
@@ -74,7 +79,8 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
     }
 
     /// <summary>
-    /// Continues numbering above a record of this key that came from the network and is newer than any created here.
+    /// Advances the sequence number past a record signed with this key that came from the network and is newer than any
+    /// created locally.
     /// </summary>
     public void JumpAbove(Record record) => sequence.JumpAbove(record.Seq);
 }

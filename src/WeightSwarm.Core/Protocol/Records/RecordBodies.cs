@@ -7,13 +7,13 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Converts between record bodies and domain values. No other code does this.</summary>
+/// <summary>Converts between the protobuf bodies of signed records and domain types. No other code does this.</summary>
 public static class RecordBodies
 {
     internal const int MaxTextLength = 256;
     internal const int MaxSlices = 4096;
 
-    /// <summary>Maximum number of curators, so that a charter fits in an envelope.</summary>
+    /// <summary>Maximum number of curators, so that the charter (network rules) fits in one signed record.</summary>
     public const int MaxCurators = 64;
     private const int MaxKeyLength = 128;
 
@@ -86,13 +86,13 @@ public static class RecordBodies
         return body;
     }
 
-    /// <summary>Decodes a well-formed entry record.</summary>
+    /// <summary>Decodes a well-formed catalogue entry record.</summary>
     public static Entry MapEntry(Record record) => EntryBodies.Map(V1.Entry.Parser.ParseFrom(record.Body));
 
-    /// <summary>Encodes an entry.</summary>
+    /// <summary>Encodes a catalogue entry.</summary>
     public static V1.Entry MapEntry(Entry entry) => EntryBodies.Map(entry);
 
-    /// <summary>Encodes an entry with the dates of an earlier one.</summary>
+    /// <summary>Encodes a catalogue entry, keeping the added and changed dates of an earlier version.</summary>
     public static V1.Entry MapEntry(Entry entry, EntryDates dates)
     {
         var body = EntryBodies.Map(entry);
@@ -101,7 +101,8 @@ public static class RecordBodies
     }
 
     /// <summary>
-    /// Encodes a curator's withdrawal that the founder takes over. It keeps only a curator's authority.
+    /// Encodes a curator's withdrawal of a model for the network's founder to re-sign. The withdrawal keeps a curator's
+    /// authority and does not gain the founder's.
     /// </summary>
     public static V1.Entry CreateInheritedWithdrawal(Entry entry, EntryDates dates)
     {
@@ -110,7 +111,7 @@ public static class RecordBodies
         return body;
     }
 
-    /// <summary>Decodes a well-formed entry record, including its author and dates.</summary>
+    /// <summary>Decodes a well-formed catalogue entry record, including its author and dates.</summary>
     public static CuratedEntry ReadCuratedEntry(Record record) =>
         new(record.Author, MapEntry(record), ReadEntryDates(record))
     {
@@ -127,10 +128,10 @@ public static class RecordBodies
         _ => false,
     };
 
-    /// <summary>The dates of a well-formed entry record.</summary>
+    /// <summary>Returns when the catalogue entry in a well-formed record was added and last changed.</summary>
     public static EntryDates ReadEntryDates(Record record) => EntryBodies.ReadDates(record);
 
-    /// <summary>Parses an entry body that is stored outside a record; null if it is malformed.</summary>
+    /// <summary>Parses a catalogue entry body that is stored outside a record; null if it is malformed.</summary>
     public static Entry? ParseEntry(ReadOnlySpan<byte> bytes)
     {
         try
@@ -144,7 +145,9 @@ public static class RecordBodies
         }
     }
 
-    /// <summary>Decodes a well-formed proposal record, without any refusal.</summary>
+    /// <summary>
+    /// Decodes a well-formed record that proposes a model for the catalogue. Any curator's rejection is not included.
+    /// </summary>
     public static Proposal MapProposal(Record record)
     {
         var body = V1.Proposal.Parser.ParseFrom(record.Body);
@@ -155,39 +158,41 @@ public static class RecordBodies
     /// <summary>Encodes a proposal.</summary>
     public static V1.Proposal MapProposal(Entry entry, string note) => new() { Entry = MapEntry(entry), Note = note };
 
-    /// <summary>The body of a refusal.</summary>
+    /// <summary>Parses the body of a refusal record, in which a curator rejects a proposed model.</summary>
     public static V1.Refusal ReadRefusal(Record record) => record.GetBody(V1.Refusal.Parser);
 
-    /// <summary>The subject of a refusal.</summary>
+    /// <summary>Builds the subject of a record that rejects a proposal, from the model id and the proposer.</summary>
     public static byte[] CreateRefusalSubject(Hash256 model, NodeId proposer) =>
         [.. model.ToArray(), .. proposer.Hash.ToArray()];
 
-    /// <summary>Returns the proposer that a refusal refers to.</summary>
+    /// <summary>Returns the node whose proposal a refusal record rejects.</summary>
     public static NodeId GetProposer(Record record) => new(new Hash256(record.Subject[32..]));
 
-    /// <summary>The body of a node record.</summary>
+    /// <summary>Parses the body of a node record.</summary>
     public static V1.Node ReadNode(Record record) => record.GetBody(V1.Node.Parser);
 
-    /// <summary>The body of a holding.</summary>
+    /// <summary>Parses the body of a holding record, which lists the slices of a model that a node stores.</summary>
     public static V1.Holding ReadHolding(Record record) => record.GetBody(V1.Holding.Parser);
 
-    /// <summary>The body of a claim.</summary>
+    /// <summary>Parses the body of a claim record, which announces that a node is fetching a slice.</summary>
     public static V1.Claim ReadClaim(Record record) => record.GetBody(V1.Claim.Parser);
 
-    /// <summary>The body of a release intent.</summary>
+    /// <summary>Parses the body of a release intent, which announces that a node plans to delete a slice.</summary>
     public static V1.ReleaseIntent ReadReleaseIntent(Record record) => record.GetBody(V1.ReleaseIntent.Parser);
 
-    /// <summary>The body of an observation.</summary>
+    /// <summary>Parses the body of an observation record, in which a monitor reports on another node.</summary>
     public static V1.Observation ReadObservation(Record record) => record.GetBody(V1.Observation.Parser);
 
-    /// <summary>The model that a holding, claim or release intent is about.</summary>
+    /// <summary>Returns the model id of a holding, fetch claim or release intent record.</summary>
     public static Hash256 GetModel(Record record) => new(record.Subject[..32]);
 
-    /// <summary>The slice that a claim or release intent is about.</summary>
+    /// <summary>Returns the slice number of a fetch claim or release intent record.</summary>
     public static int GetSlice(Record record) =>
         (int)(BinaryPrimitives.ReadUInt32BigEndian(record.Subject[32..]) & int.MaxValue);
 
-    /// <summary>The subject of claims and release intents.</summary>
+    /// <summary>
+    /// Builds the subject of a fetch claim or release intent record from the model id and slice number.
+    /// </summary>
     public static byte[] CreateSliceSubject(Hash256 model, int slice)
     {
         var subject = new byte[36];

@@ -4,24 +4,32 @@ namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
 /// The reconciliation indexes of a record set. An unsharded node compares all records in one session. A sharded node
-/// compares the global records and then each bucket. An unsharded node builds those scoped indexes only when a sharded
-/// peer asks for them.
+/// compares the records that belong to no catalogue shard (bucket), and then each shard. An unsharded node builds those
+/// partial indexes only when a sharded peer asks for them.
 /// </summary>
 internal sealed class RecordIndexes(RecordTable table)
 {
     private ScopedIndexes? _scopes;
     private bool _isSharded;
 
-    /// <summary>The index compared with every peer: all records, or the global ones when sharded.</summary>
+    /// <summary>
+    /// The index reconciled with every peer: all records or, in sharded mode, those that belong to no catalogue shard.
+    /// </summary>
     public RecordIndex Main { get; private set; } = new();
 
-    /// <summary>All records, as an old daemon keeps them.</summary>
+    /// <summary>
+    /// The index of all records, without the expired charters and catalogue entries that version 0.1 daemons drop.
+    /// </summary>
     public LeasedIndex LeasedAll { get; } = new(table, static _ => true);
 
-    /// <summary>The global records, as an old daemon keeps them.</summary>
+    /// <summary>
+    /// The index of records that belong to no catalogue shard, without the expired ones that version 0.1 daemons drop.
+    /// </summary>
     public LeasedIndex LeasedGlobal { get; } = new(table, static r => Bucket.Compute(r, Bucket.MaxBits) == Bucket.None);
 
-    /// <summary>Enters sharded mode with 2^<paramref name="bits"/> buckets.</summary>
+    /// <summary>
+    /// Enters sharded mode, in which the catalogue is split into 2^<paramref name="bits"/> shards (buckets).
+    /// </summary>
     public void Shard(int bits)
     {
         BuildScopes(bits);
@@ -39,10 +47,12 @@ internal sealed class RecordIndexes(RecordTable table)
 
     public RecordIndex GetBucket(int bucket, int bits) => GetScopes(bits).GetBucket(bucket);
 
-    /// <summary>Drops the indexes of unsubscribed buckets.</summary>
+    /// <summary>Drops the indexes of catalogue shards (buckets) that this node no longer subscribes to.</summary>
     public void Trim(BucketFilter kept) => _scopes?.Trim(kept);
 
-    /// <summary>Drops the scoped indexes of an unsharded node once no peer uses them.</summary>
+    /// <summary>
+    /// Drops the partial indexes that an unsharded node built for sharded peers, once no peer uses them.
+    /// </summary>
     public void ForgetScopes()
     {
         if (!_isSharded) _scopes = null;

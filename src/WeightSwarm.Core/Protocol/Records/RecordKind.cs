@@ -17,9 +17,9 @@ public enum RecordKind
     Holding = 4,
     /// <summary>A node is fetching a slice.</summary>
     Claim = 5,
-    /// <summary>A node intends to release a slice.</summary>
+    /// <summary>A node intends to delete its replica of a slice.</summary>
     ReleaseIntent = 6,
-    /// <summary>A monitor's view of another node.</summary>
+    /// <summary>A monitoring node's report on whether another node is online.</summary>
     Observation = 7,
     /// <summary>The replicas that recently passed an auditor's audits.</summary>
     AuditReport = 8,
@@ -29,6 +29,8 @@ public enum RecordKind
     Refusal = 10,
     /// <summary>Extends the leases of its author's node record and holdings without republishing them.</summary>
     Renewal = 11,
-    /// <summary>The state of a model's origin, as checked by a holder.</summary>
+    /// <summary>
+    /// The state of a model's download origin (source URL), as checked by a node that holds the model.
+    /// </summary>
     OriginReport = 12,
 }

@@ -4,16 +4,16 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Computes when records expire. A record lives until its own lease ends, and for as long as a renewal from the same
-/// author lists it. This depends only on the current set: a record that a newer renewal omits reverts to its own lease.
-/// Times are in milliseconds, and expiry times are on the monotonic clock.
+/// Computes when records expire. A record lives until its own lease ends, and for as long as a lease renewal from the
+/// same author lists it. This depends only on the current set: a record that a newer renewal omits reverts to its own
+/// lease. Times are in milliseconds, and expiry times are on the monotonic clock.
 /// </summary>
 internal sealed class RecordLeases(RecordTable table)
 {
     // One more than the highest renewal page seen so far; almost always at most 1.
     private int _pages;
 
-    /// <summary>The renewals in the set that list a record.</summary>
+    /// <summary>Returns the lease renewal records that cover a record.</summary>
     public IEnumerable<Record> FindRenewals(Record record)
     {
         for (var page = 0; page < _pages; page++)
@@ -26,7 +26,7 @@ internal sealed class RecordLeases(RecordTable table)
         record.IsPermanent
             ? long.MaxValue : Math.Max(ComputeOwnExpiryMs(record, clockSkewMs, now), GetRenewedUntilMs(record));
 
-    /// <summary>Whether a renewal keeps a record alive now.</summary>
+    /// <summary>Whether a lease renewal currently keeps a record from expiring.</summary>
     public bool IsRenewed(Record record, Instant now) => GetRenewedUntilMs(record) > now.MonotonicMs;
 
     /// <summary>
@@ -65,7 +65,8 @@ internal sealed class RecordLeases(RecordTable table)
     }
 
     /// <summary>
-    /// Either node's wall clock may be wrong, so the lease is capped at its length on the monotonic clock.
+    /// Returns the monotonic time at which a record's own lease ends. It is at most one lease length from now, because
+    /// the author's or this node's wall clock may be wrong.
     /// </summary>
     private static long ComputeOwnExpiryMs(Record record, long clockSkewMs, Instant now) => now.MonotonicMs +
         Math.Min(record.IssuedMs + record.TtlMs - now.UnixMs, record.TtlMs) + clockSkewMs;

@@ -7,19 +7,23 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// This node's replica of the record set, from which all shared state is derived. Each register (author, kind and
-/// subject) holds the record with the highest sequence number, until its lease ends. No tombstones are needed: an old
-/// copy that reappears is rejected as stale before then, and as expired afterwards. Charters and entries are permanent,
-/// and stay until they are replaced or their author is no longer authorised.
+/// This node's copy of the gossiped records, from which all shared state is derived. For each key (author, kind and
+/// subject) it holds the record with the highest sequence number, until its lease ends. No tombstones are needed: an
+/// old copy that reappears is rejected as stale before then, and as expired afterwards. Charters and catalogue entries
+/// are permanent, and stay until they are replaced or their author is no longer authorised.
 /// </summary>
 public sealed class RecordSet
 {
-    /// <summary>Maximum lease of a charter or entry. Daemons of version 0.1 drop the record when it ends.</summary>
+    /// <summary>
+    /// Maximum lease of a charter or catalogue entry. Daemons of version 0.1 drop the record when it ends.
+    /// </summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
-    /// <summary>Maximum lease of a proposal or refusal.</summary>
+    /// <summary>Maximum lease of a record that proposes a model or rejects a proposal, in milliseconds.</summary>
     public const long ProposalTtlMs = 90L * 86_400_000;
-    /// <summary>The lease of a node record or proposal whose only purpose is to end the previous one.</summary>
+    /// <summary>
+    /// Lease in milliseconds of a node record or proposal that is published only to retract the previous one.
+    /// </summary>
     public const long RetractionTtlMs = 1_000;
 
     private readonly ISignatureVerifier _verifier;
@@ -46,33 +50,45 @@ public sealed class RecordSet
 
     /// <summary>The network whose records these are.</summary>
     public NetworkId Network { get; }
-    /// <summary>The founder's newest charter, or null if none has arrived.</summary>
+    /// <summary>
+    /// The newest charter (network rules) signed by the network's founder, or null if none has arrived.
+    /// </summary>
     public Charter? Charter { get; private set; }
-    /// <summary>The charter's timing profile, or the real profile until there is a charter.</summary>
+    /// <summary>
+    /// The timing profile set by the network's charter, or the production profile until a charter has arrived.
+    /// </summary>
     public Timings Timings { get; private set; } = Timings.Real;
-    /// <summary>The allowed clock skew.</summary>
+    /// <summary>The allowed clock skew between nodes, in milliseconds.</summary>
     public long ClockSkewMs => Timings.ClockSkewMs;
     /// <summary>
     /// Milliseconds by which the local clock is ahead of most peers; 0 while they agree. A lease ends only when both
     /// clocks say so, or a node whose clock jumped forward would drop all other nodes.
     /// </summary>
     public long AheadMs { get; set; }
-    /// <summary>Whether peers confirm the local clock. A stored record numbered in the future was then signed under a
-    /// wrong clock, and any valid record may replace it.</summary>
+    /// <summary>
+    /// Whether peers agree with the local clock. If so, a stored record whose time-based sequence number is in the
+    /// future must have been signed under a wrong clock, and any valid record may replace it.
+    /// </summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>The main reconciliation index: all records, or only the global ones in sharded mode.</summary>
+    /// <summary>
+    /// The index reconciled with every peer: all records or, in sharded mode, those that belong to no catalogue shard.
+    /// </summary>
     public RecordIndex Index => _indexes.Main;
-    /// <summary>The reconciliation indexes for each scope.</summary>
+    /// <summary>
+    /// The reconciliation indexes: for all records, and for each subset that is reconciled separately.
+    /// </summary>
     internal RecordIndexes Indexes => _indexes;
-    /// <summary>Whether the node is in sharded mode.</summary>
+    /// <summary>
+    /// Whether the node is in sharded mode, in which it keeps the records of only some catalogue shards.
+    /// </summary>
     internal bool IsSharded => _filter is not null;
-    /// <summary>Authors that signed two different records with the same seq.</summary>
+    /// <summary>Authors that signed two different records with the same sequence number.</summary>
     public IReadOnlyCollection<NodeId> Equivocators => _equivocators;
     /// <summary>Number of live records.</summary>
     public int Count => _table.Count;
     /// <summary>Lower bound on the next expiry, on the monotonic clock.</summary>
     public long NextExpiryMs => _table.NextExpiryMs;
-    /// <summary>All live records, ordered by register. Sorts on every call.</summary>
+    /// <summary>All live records, ordered by key (author, kind and subject). Sorts on every call.</summary>
     public IEnumerable<Record> Records => Sorted(_table.All.ToArray());
 
     /// <summary>Finds a record by id; null if there is none.</summary>
@@ -81,10 +97,10 @@ public sealed class RecordSet
     /// <summary>The record whose id starts with these eight bytes (big-endian), or null.</summary>
     public Record? FindShort(ulong shortId) => _table.FindShort(shortId);
 
-    /// <summary>Finds the record in a register; null if there is none.</summary>
+    /// <summary>Finds the current record with a key; null if there is none.</summary>
     public Record? Find(RecordKey key) => _table.Find(key);
 
-    /// <summary>The renewals in this set that list a record.</summary>
+    /// <summary>Returns the lease renewal records that cover a record.</summary>
     public IEnumerable<Record> FindRenewals(Record record) => _leases.FindRenewals(record);
 
     /// <summary>Finds any one record by an author; null if there is none.</summary>
@@ -96,7 +112,10 @@ public sealed class RecordSet
         return null;
     }
 
-    /// <summary>Offers a serialised envelope. <paramref name="record"/> is set whenever it can be decoded.</summary>
+    /// <summary>
+    /// Decodes a serialised record and stores it if it passes the acceptance checks. <paramref name="record"/> is set
+    /// whenever it can be decoded.
+    /// </summary>
     public Acceptance Offer(ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
     {
         record = Read(bytes);
@@ -106,7 +125,7 @@ public sealed class RecordSet
     /// <summary>Decodes an envelope without the acceptance checks; null if it is malformed.</summary>
     public Record? Read(ReadOnlyMemory<byte> bytes) => _known?.Find(bytes) ?? EnvelopeCodec.Read(bytes, Network);
 
-    /// <summary>All records of an author, ordered by register.</summary>
+    /// <summary>Returns all records of an author, ordered by key.</summary>
     public IReadOnlyList<Record> ListByAuthor(NodeId author)
     {
         List<Record> found = [];
@@ -116,7 +135,7 @@ public sealed class RecordSet
         return Sorted([.. found]);
     }
 
-    /// <summary>Removes and returns an author's future-dated records, except permanent ones.</summary>
+    /// <summary>Removes and returns an author's future-dated records, except charters and catalogue entries.</summary>
     public IReadOnlyList<Record> RemoveFutureDated(NodeId author, Instant now)
     {
         var horizon = now.UnixMs + ClockSkewMs;
@@ -131,8 +150,8 @@ public sealed class RecordSet
     public Acceptance Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
 
     /// <summary>
-    /// Offers a record that this node stored or signed. A permanent one is accepted whatever its date, so that a wrong
-    /// clock never hides the catalogue.
+    /// Tries to add a record that this node saved or signed. A charter or catalogue entry is accepted whatever its
+    /// date, so that a wrong clock never hides the catalogue.
     /// </summary>
     public Acceptance OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
 
@@ -185,7 +204,7 @@ public sealed class RecordSet
         return removed;
     }
 
-    /// <summary>Restricts the set to the given buckets.</summary>
+    /// <summary>Keeps only the records that the catalogue shard filter selects, and returns those removed.</summary>
     /// <returns>The removed records, ordered by register.</returns>
     internal IReadOnlyList<Record> Restrict(BucketFilter filter)
     {
@@ -201,7 +220,7 @@ public sealed class RecordSet
         return removed;
     }
 
-    /// <summary>Leaves sharded mode and accepts records of all buckets.</summary>
+    /// <summary>Leaves sharded mode and accepts the records of all catalogue shards (buckets).</summary>
     internal void KeepAll()
     {
         _filter = null;
@@ -209,7 +228,7 @@ public sealed class RecordSet
     }
 
     /// <summary>
-    /// Returns the time, in Unix milliseconds, at or before which a lease must have ended to be expired.
+    /// Returns the expiry cutoff in Unix milliseconds: a lease that ends at or before it counts as expired.
     /// </summary>
     internal long GetLeaseCutoffMs(Instant now) => AdjustToPeers(now).UnixMs - ClockSkewMs;
 

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Stores records and their expiry times, indexed by register and by id. Uses about 40 bytes per record, in addition to
-/// the records themselves, which sets in one process share.
+/// Stores records and their expiry times, indexed by key and by id. Uses about 40 bytes per record, in addition to the
+/// record objects, which all record sets in a process share.
 /// </summary>
 internal sealed class RecordTable(ulong salt)
 {
@@ -25,7 +25,7 @@ internal sealed class RecordTable(ulong salt)
 
     public Record? Find(in RecordKey key) => FindSlot(key) is >= 0 and var slot ? _records[slot] : null;
 
-    /// <summary>Finds the record in a register and its expiry time; null if there is none.</summary>
+    /// <summary>Finds the record with a key, and its expiry time; null if there is none.</summary>
     public Record? Find(in RecordKey key, out long endsMs)
     {
         var slot = FindSlot(key);
@@ -80,7 +80,7 @@ internal sealed class RecordTable(ulong salt)
         return old;
     }
 
-    /// <summary>Removes and returns the record in a register, if any.</summary>
+    /// <summary>Removes and returns the record with a key, if any.</summary>
     public Record? Remove(in RecordKey key)
     {
         var slot = FindSlot(key);

@@ -5,21 +5,24 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Reads and writes renewals, which extend the leases of many records by listing their short ids. A node that holds a
-/// hundred models renews all of its leases with one signature and about 1,100 bytes.
+/// Reads and writes lease renewal records, which extend the leases of many records by listing their short ids. A node
+/// that holds a hundred models renews all of its leases with one signature and about 1,100 bytes.
 /// </summary>
 internal static class Renewals
 {
-    /// <summary>Maximum number of short ids in a renewal.</summary>
+    /// <summary>Maximum number of records that one lease renewal can list.</summary>
     public const int MaxListed = 1024;
 
-    /// <summary>Maximum number of renewals per author. Each has a page number, starting at 0.</summary>
+    /// <summary>Maximum number of lease renewal records per author. Each has a page number, starting at 0.</summary>
     public const int MaxPages = 16;
 
     private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(CreateSubject)];
     private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Compute(s))];
 
-    /// <summary>Returns the subject of a page: empty for page 0, otherwise the page number.</summary>
+    /// <summary>
+    /// Returns the record subject for one page of an author's lease renewals: empty for page 0, otherwise the page
+    /// number.
+    /// </summary>
     public static ReadOnlySpan<byte> GetSubject(int page) => _subjects[page];
 
     public static RecordKey GetKey(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
@@ -31,7 +34,7 @@ internal static class Renewals
     public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
 
     /// <summary>
-    /// Whether a record's own lease has ended, so that nodes accept it only with a renewal that lists it.
+    /// Whether a record's own lease has ended, so that nodes accept it only with a lease renewal that lists it.
     /// </summary>
     public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
@@ -43,10 +46,12 @@ internal static class Renewals
         return body;
     }
 
-    /// <summary>The short ids that a well-formed renewal lists, ascending.</summary>
+    /// <summary>
+    /// Returns the short ids of the records that a well-formed lease renewal covers, in ascending order.
+    /// </summary>
     public static ReadOnlySpan<ulong> GetListedIds(Record renewal) => renewal.GetDerived(Read);
 
-    /// <summary>Whether a well-formed renewal lists a record.</summary>
+    /// <summary>Whether a well-formed lease renewal covers a record.</summary>
     public static bool Lists(Record renewal, Record record) =>
         renewal.Author == record.Author && MayRenew(record.Kind) && Lists(renewal, record.Id.Prefix);
 

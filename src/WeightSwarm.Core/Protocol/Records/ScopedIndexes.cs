@@ -2,7 +2,9 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>One reconciliation index for the global records and one for each bucket.</summary>
+/// <summary>
+/// One reconciliation index for each catalogue shard (bucket), and one for the records that belong to none.
+/// </summary>
 internal sealed class ScopedIndexes(int bits)
 {
     private readonly SortedDictionary<int, RecordIndex> _buckets = [];
@@ -19,7 +21,9 @@ internal sealed class ScopedIndexes(int bits)
         return index;
     }
 
-    /// <summary>Drops the indexes of buckets that are empty and unsubscribed.</summary>
+    /// <summary>
+    /// Drops the indexes of catalogue shards (buckets) that are empty and that this node does not subscribe to.
+    /// </summary>
     public void Trim(BucketFilter filter)
     {
         foreach (var bucket in _buckets.Where(b => b.Value.Count == 0 && !filter.Has(b.Key)).Select(b => b.Key)

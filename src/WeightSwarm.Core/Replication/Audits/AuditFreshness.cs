@@ -9,15 +9,18 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Evidence for a replica beyond its holding. The first two values mean verified, the rest unaudited.
+/// The evidence that a replica exists, beyond its holder's word. <c>Own</c> and <c>Audited</c> count as verified; all
+/// other values count as unaudited.
 /// </summary>
 public enum CopyEvidence
 {
-    /// <summary>This node's own replica: it hashed every piece and scrubs them.</summary>
+    /// <summary>
+    /// The replica is this node's own, so the node has hashed every piece and scrubs them periodically.
+    /// </summary>
     Own,
-    /// <summary>An audit passed within the last two periods.</summary>
+    /// <summary>The replica passed an audit within the last two audit periods.</summary>
     Audited,
-    /// <summary>Audits have passed, but none within the last two periods.</summary>
+    /// <summary>The replica has passed audits, but none within the last two audit periods.</summary>
     Stale,
     /// <summary>No audit is known.</summary>
     None,
@@ -27,7 +30,9 @@ public enum CopyEvidence
     NoAuditor,
     /// <summary>The replica is on a local volume that is unavailable.</summary>
     Away,
-    /// <summary>This node's audit got wrong data or a confirmed denial.</summary>
+    /// <summary>
+    /// The replica failed this node's audit: its holder returned wrong data or confirmed that it lacks the slice.
+    /// </summary>
     Failed,
 }
 
@@ -47,7 +52,7 @@ public sealed class AuditFreshness(SwarmView view, AuditTracker tracker, Func<No
 
     private readonly AuditSchedule _schedule = new(view, now);
 
-    /// <summary>Returns the evidence for a replica.</summary>
+    /// <summary>Returns the evidence, such as a recent audit, that a replica really exists.</summary>
     public CopyEvidence GetEvidence(CopyKey copy)
     {
         if (copy.Holder == view.Self) return IsAway(copy) ? CopyEvidence.Away : CopyEvidence.Own;
@@ -59,11 +64,11 @@ public sealed class AuditFreshness(SwarmView view, AuditTracker tracker, Func<No
             : CopyEvidence.NoAuditor;
     }
 
-    /// <summary>Whether a replica is verified, as opposed to unaudited.</summary>
+    /// <summary>Whether a replica counts as verified: it is this node's own or recently passed an audit.</summary>
     public bool IsVerified(CopyKey copy) => GetEvidence(copy) <= CopyEvidence.Audited;
 
     /// <summary>
-    /// Returns, by model id, the minimum number of counted and verified replicas over the model's slices.
+    /// Returns, for each model id, the number of counted and verified replicas of the slice that has the fewest.
     /// </summary>
     public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelView> models)
     {
@@ -89,8 +94,8 @@ public sealed class AuditFreshness(SwarmView view, AuditTracker tracker, Func<No
     }
 
     /// <summary>
-    /// Returns the time of a replica's last pass in Unix milliseconds (0 for never) and the number of auditors
-    /// examined. The search stops once it finds a pass within two periods.
+    /// Returns when a replica last passed an audit, in Unix milliseconds (0 for never), and the number of auditors
+    /// consulted. The search stops at the first pass within two audit periods.
     /// </summary>
     private (long PassedMs, int Auditors) FindLastPass(CopyKey copy)
     {

@@ -9,17 +9,19 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Finds the replicas that this node must audit. Scans all replicas at startup, then only those whose model changed or
-/// whose epoch starts. New replicas and those of a restarted holder are scheduled promptly.
+/// Finds the replicas that this node must audit. Scans all replicas at startup, then only those whose model has changed
+/// or whose next audit period is starting. New replicas and those of a restarted holder are scheduled promptly.
 /// </summary>
 internal sealed class AuditScanner(NodeId self, AuditTracker tracker, AuditQueue queue)
 {
     /// <summary>
-    /// Number of leaves in the audit after a holder restarts, which replaces that period's single leaf.
+    /// Number of Merkle leaves challenged after a holder restarts, instead of the usual one for that audit period.
     /// </summary>
     private const int RestartLeaves = 4;
 
-    /// <summary>Minimum number of periods between two restart audits of a replica.</summary>
+    /// <summary>
+    /// Minimum number of audit periods between two audits of a replica that are triggered by its holder restarting.
+    /// </summary>
     private const int RestartPeriods = 30;
 
     private const int MaxDoublings = 5;
@@ -35,7 +37,7 @@ internal sealed class AuditScanner(NodeId self, AuditTracker tracker, AuditQueue
     /// <summary>A model as of the last scan. <c>Complete</c> means that every holder had a node record.</summary>
     private sealed record ScannedModel(ModelView View, bool Complete, SortedDictionary<NodeId, SliceSet> Advertised);
 
-    /// <summary>Time (monotonic) at which the next epochs start.</summary>
+    /// <summary>Monotonic time at which the next audit period (epoch) starts for any replica.</summary>
     public long NextMs { get; private set; } = long.MinValue;
 
     public bool IsEpochDue(Instant now) => now.MonotonicMs >= NextMs;
@@ -48,7 +50,9 @@ internal sealed class AuditScanner(NodeId self, AuditTracker tracker, AuditQueue
         return Schedule.GetAuditors(copy, epoch);
     }
 
-    /// <summary>The schedule for the last scanned view. Created lazily, because most scans find nothing new.</summary>
+    /// <summary>
+    /// The audit schedule for the last scanned network view. Created lazily, because most scans find nothing new.
+    /// </summary>
     private AuditSchedule Schedule => _schedule ??= new AuditSchedule(_scanned!.Value.View, _scanned.Value.Now);
 
     public void Run(SwarmView view, Instant now)
@@ -128,7 +132,8 @@ internal sealed class AuditScanner(NodeId self, AuditTracker tracker, AuditQueue
     }
 
     /// <summary>
-    /// Returns the time (monotonic) of a turn. A missed turn, as after starting mid-epoch, gets a new jitter.
+    /// Returns the monotonic time of this node's turn to audit a replica. A turn that has already passed, as after
+    /// starting in mid-period, is rescheduled with a short jitter.
     /// </summary>
     private static long GetTurnMs(CopyKey copy, long epoch, int place, Timings timings, Instant now)
     {
@@ -152,7 +157,8 @@ internal sealed class AuditScanner(NodeId self, AuditTracker tracker, AuditQueue
     }
 
     /// <summary>
-    /// Brings the first auditor's turn forward, with more leaves, to detect data lost in a crash early.
+    /// Audits a restarted holder's replicas early and with more Merkle leaves, where this node is the first auditor, to
+    /// detect data lost in a crash.
     /// </summary>
     private void OnHolderRestarted(SwarmView view, NodeId id, Instant now)
     {
@@ -175,8 +181,8 @@ internal sealed class AuditScanner(NodeId self, AuditTracker tracker, AuditQueue
     }
 
     /// <summary>
-    /// Retries failed replicas with one leaf, after one period and then with exponential backoff, to limit the effort
-    /// spent on dishonest holders.
+    /// Schedules new audits of failed replicas: one Merkle leaf after one audit period, then with exponential backoff,
+    /// to limit the effort spent on dishonest holders.
     /// </summary>
     private void ScheduleRetries(Instant now, Timings timings)
     {
@@ -190,7 +196,8 @@ internal sealed class AuditScanner(NodeId self, AuditTracker tracker, AuditQueue
     }
 
     /// <summary>
-    /// Schedules one leaf, followed by the burst that clears the failure only if that leaf is correct.
+    /// Schedules a one-leaf audit of a failed replica. Only if it passes does the longer series of challenges follow
+    /// that can clear the failure.
     /// </summary>
     private void AddRetry(CopyKey copy, long dueMs) => queue.Add(new ScheduledAudit(
         copy, AuditCause.Failure, dueMs, 1, 1 + AuditTracker.ClearingLeaves / LeafDraw.MaxLeaves));

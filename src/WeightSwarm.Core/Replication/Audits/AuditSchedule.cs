@@ -21,7 +21,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// </summary>
 internal sealed class AuditSchedule
 {
-    /// <summary>Maximum number of auditors per replica and epoch.</summary>
+    /// <summary>Maximum number of auditors per replica and audit period (epoch).</summary>
     public const int PerCopy = 3;
 
     private const int MaxConsidered = 16, EpochOffsets = 6;
@@ -33,15 +33,17 @@ internal sealed class AuditSchedule
 
     public AuditSchedule(SwarmView view, Instant now) => _nodes = new NodeIndex(view, now);
 
-    /// <summary>Returns the number of the replica's epoch that contains a time.</summary>
+    /// <summary>Returns the number of the replica's audit period (epoch) that contains the given time.</summary>
     public static long GetEpoch(CopyKey copy, long unixMs, Timings timings) =>
         (unixMs - GetOffsetMs(HashReplica(copy), timings)) / timings.AuditMs;
 
-    /// <summary>Returns the start of a replica's epoch, in Unix milliseconds.</summary>
+    /// <summary>Returns the start of a replica's audit period (epoch), in Unix milliseconds.</summary>
     public static long GetStartMs(CopyKey copy, long epoch, Timings timings) =>
         epoch * timings.AuditMs + GetOffsetMs(HashReplica(copy), timings);
 
-    /// <summary>Returns the replica's epoch at a time, and its start in Unix milliseconds.</summary>
+    /// <summary>
+    /// Returns the number of a replica's audit period (epoch) at a time, and its start in Unix milliseconds.
+    /// </summary>
     internal static (long Epoch, long StartMs) GetEpochAndStart(CopyKey copy, long unixMs, Timings timings)
     {
         var offset = GetOffsetMs(HashReplica(copy), timings);
@@ -50,7 +52,8 @@ internal sealed class AuditSchedule
     }
 
     /// <summary>
-    /// Returns the time of an auditor's turn in Unix milliseconds. <paramref name="place"/> is its rank, 0 to 2.
+    /// Returns when an auditor is due to audit a replica, in Unix milliseconds. <paramref name="place"/> is the
+    /// auditor's rank, 0 to 2.
     /// </summary>
     public static long GetDueMs(CopyKey copy, long epoch, int place, Timings timings) =>
         GetStartMs(copy, epoch, timings) + GetJitterMs(copy, timings.AuditMs / PerCopy) +
@@ -60,7 +63,9 @@ internal sealed class AuditSchedule
     public static long GetJitterMs(CopyKey copy, long boundMs) =>
         (long)Math.BigMul(SplitMix64.Mix(HashReplica(copy)), (ulong)boundMs, out _);
 
-    /// <summary>Returns the next time at which any replica's epoch starts, in Unix milliseconds.</summary>
+    /// <summary>
+    /// Returns the next time at which any replica's audit period (epoch) starts, in Unix milliseconds.
+    /// </summary>
     public static long GetNextEpochStartMs(long unixMs, Timings timings)
     {
         var next = long.MaxValue;
@@ -72,7 +77,10 @@ internal sealed class AuditSchedule
         return next;
     }
 
-    /// <summary>Returns the auditors in turn order; fewer than three if there are too few failure domains.</summary>
+    /// <summary>
+    /// Returns a replica's auditors in the order in which they act; fewer than three if there are too few failure
+    /// domains.
+    /// </summary>
     public ImmutableArray<NodeId> GetAuditors(CopyKey copy, long epoch)
     {
         var holder = _nodes.Find(copy.Holder);

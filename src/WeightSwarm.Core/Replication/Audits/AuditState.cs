@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
 /// Runs this node's audits: tracks pending audits, open challenges and verdicts, and builds the audit report. Never
-/// blocks: the driver sends the challenges and reports their outcomes.
+/// blocks: the I/O layer sends the challenges and reports their outcomes.
 /// </summary>
 internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte> secret, RecordSet records)
 {
@@ -28,10 +28,10 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
     private long _reportedMs = long.MinValue;
     private bool _republish;
 
-    /// <summary>This node's verdicts.</summary>
+    /// <summary>The results of this node's audits, per replica.</summary>
     public AuditTracker Tracker { get; } = new();
 
-    /// <summary>Number of challenges and leaves requested since startup.</summary>
+    /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
     public (long Challenges, long Leaves) Issued { get; private set; }
 
     /// <summary>Time (monotonic) of the next scan or challenge.</summary>
@@ -56,7 +56,9 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
         return AuditReports.Write(Tracker.Copies, now.UnixMs, timings);
     }
 
-    /// <summary>Scans for replicas to audit if the view has changed or new epochs have started.</summary>
+    /// <summary>
+    /// Scans for replicas to audit if the network view has changed or a new audit period has started.
+    /// </summary>
     public void Scan(SwarmView view, Instant now)
     {
         _scanner ??= new AuditScanner(self, Tracker, _queue);
@@ -113,8 +115,8 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
     }
 
     /// <summary>
-    /// Schedules a burst audit after a timed hash mismatch. Leaves are verified against the manifest, so they show
-    /// which side has the wrong data.
+    /// Schedules a series of Merkle proof challenges after a timed hash mismatch. The proofs are verified against the
+    /// manifest, so they show which node has the wrong data.
     /// </summary>
     public void ConfirmMismatch(CopyKey copy, Instant now) =>
         Add(new ScheduledAudit(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
@@ -146,7 +148,7 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
             timings.AuditTimeoutMs + audit.Leaves * 1000L * ProofBytes / BytesPerSecond));
     }
 
-    /// <summary>Whether another auditor has reported a pass of the replica in this epoch.</summary>
+    /// <summary>Whether another auditor has reported that the replica passed in the current audit period.</summary>
     private bool IsPassedByOthers(ScheduledAudit audit, SwarmView view, Instant now)
     {
         if (audit.Cause != AuditCause.Turn) return false;
@@ -160,7 +162,10 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
             && AuditReports.GetPassedMs(report, audit.Copy, timings) >= start);
     }
 
-    /// <summary>Schedules a burst audit of each of a failed holder's other replicas, at most once per period.</summary>
+    /// <summary>
+    /// Schedules a series of challenges for each other replica on a holder that failed an audit, at most once per audit
+    /// period.
+    /// </summary>
     private void AuditOtherReplicas(SwarmView view, CopyKey failed, Instant now)
     {
         var timings = view.Policy.Timings;
@@ -210,8 +215,8 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
     private static long GetRetryDelayMs(Timings timings) => timings.AuditMs / 12;
 
     /// <summary>
-    /// Returns the time (monotonic) at which the next report is due: soon after the first unpublished pass, but at most
-    /// four times per period.
+    /// Returns the monotonic time at which the next audit report is due: soon after the first unreported passed audit,
+    /// but at most four times per audit period.
     /// </summary>
     public long GetReportDueMs(Timings timings) => _republish ? long.MinValue
         : _unreportedMs is not { } since ? long.MaxValue

@@ -4,20 +4,23 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>The effect of one challenge on whether a replica counts.</summary>
+/// <summary>The effect of one audit challenge on whether a replica counts towards the replica target.</summary>
 public enum AuditVerdict
 {
     /// <summary>Inconclusive: no answer, an unclear answer, or verdicts are suspended.</summary>
     Inconclusive,
     /// <summary>The holder proved possession.</summary>
     Passed,
-    /// <summary>The replica had failed, and has since proved enough leaves to count again.</summary>
+    /// <summary>
+    /// The replica had failed an audit, and has since proved enough Merkle leaves to be counted again.
+    /// </summary>
     Cleared,
     /// <summary>
-    /// The holder denied the slice. It is challenged again once an updated holding could have arrived.
+    /// The holder denied having the slice. It is challenged again once its updated holding record has had time to
+    /// arrive.
     /// </summary>
     Denied,
-    /// <summary>The replica no longer counts.</summary>
+    /// <summary>The replica failed the audit and no longer counts towards the replica target.</summary>
     Failed,
 }
 
@@ -39,7 +42,7 @@ public readonly record struct AuditContext(long UnixMs, bool IsAdvertised, long 
 /// </summary>
 public sealed class AuditTracker
 {
-    /// <summary>Number of consecutive correct leaves that clears a failed replica.</summary>
+    /// <summary>Number of consecutive Merkle leaves that a failed replica must prove to be counted again.</summary>
     public const int ClearingLeaves = 16;
 
     private readonly SortedDictionary<CopyKey, CopyAudits> _copies = [];
@@ -57,12 +60,14 @@ public sealed class AuditTracker
     /// <summary>Restores a history saved by an earlier run.</summary>
     public void Restore(CopyKey copy, CopyAudits audits) => Put(copy, audits);
 
-    /// <summary>Records that a holder's restart triggered a burst audit, so that it is not repeated soon.</summary>
+    /// <summary>
+    /// Records that a replica was audited because its holder restarted, so that this is not repeated soon.
+    /// </summary>
     public void NoteRestart(CopyKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
 
     /// <summary>
-    /// Corrects times that are in the future because the clock was set back. A pass becomes stale, since its age is
-    /// unknown. A failure stays in force and is retried as if it had happened now.
+    /// Corrects audit times that are in the future because the clock was set back. A passed audit becomes stale, since
+    /// its age is unknown. A failure stays in force and is retried as if it had happened now.
     /// </summary>
     /// <returns>The replicas that changed.</returns>
     internal List<CopyKey> CorrectFutureTimes(long unixMs, Timings timings)

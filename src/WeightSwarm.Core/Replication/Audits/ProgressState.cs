@@ -11,10 +11,11 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Challenges claimants to prove their reported progress with one leaf of the data added since their last proof. A
-/// challenge is due after half of the claim's lifetime, and at most once per quarter. A correct leaf extends the claim
-/// as much as the report alone does on nodes that do not challenge. A missing answer has no effect. After a wrong
-/// answer or two denials, this node stops counting the claim. Results are not gossiped.
+/// Challenges nodes that are fetching a slice to prove their reported progress with one Merkle leaf of the data added
+/// since their last proof. A challenge is due after half of the fetch claim's lifetime, and at most once per quarter. A
+/// correct leaf extends the claim by as much as the progress report alone does on nodes that do not challenge. A
+/// missing answer has no effect. After a wrong answer or two denials, this node stops counting the claim. Results are
+/// not gossiped.
 /// </summary>
 internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
 {
@@ -41,7 +42,7 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
     /// <summary>Number of challenges since startup, and how many were answered with the correct leaf.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
 
-    /// <summary>Replaces the set of claims that must prove their progress.</summary>
+    /// <summary>Replaces the set of fetch claims whose reported progress must be proven.</summary>
     public void SetClaimsToCheck(ImmutableArray<ClaimCheck> checks, Instant now)
     {
         _checks = checks;
@@ -57,7 +58,9 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
     public long NextDueMs => _open.Count >= MaxConcurrent ? long.MaxValue
         : _checks.Select(GetDueMs).DefaultIfEmpty(long.MaxValue).Min();
 
-    /// <summary>Issues the challenges that are due, least recently challenged claimants first.</summary>
+    /// <summary>
+    /// Issues the progress challenges that are due, starting with the least recently challenged nodes.
+    /// </summary>
     public void Update(Timings timings, Instant now)
     {
         if (_checks.IsEmpty || NextDueMs > now.MonotonicMs) return;
@@ -101,7 +104,9 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
         else views.OnUnproven(ended.Claim);
     }
 
-    /// <summary>A responsive claimant may have several open challenges; an unresponsive one only one.</summary>
+    /// <summary>
+    /// Whether a fetching node has reached its limit of open challenges: several if it is responsive, otherwise one.
+    /// </summary>
     private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Responsive ? MaxPerClaimant : 1);
 
     private long GetDueMs(ClaimCheck check)

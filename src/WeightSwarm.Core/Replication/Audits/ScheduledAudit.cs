@@ -2,16 +2,16 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>The reason for an audit. If two apply, the later value takes precedence.</summary>
+/// <summary>The reason for an audit. If two apply, the one declared later takes precedence.</summary>
 internal enum AuditCause
 {
-    /// <summary>This node's scheduled turn has come.</summary>
+    /// <summary>It is this node's turn to audit the replica under the regular schedule.</summary>
     Turn,
     /// <summary>The holder has restarted.</summary>
     Restart,
     /// <summary>The replica is newly advertised.</summary>
     FirstHolding,
-    /// <summary>The holder denied the slice.</summary>
+    /// <summary>The holder denied having the slice in an earlier challenge.</summary>
     Denial,
     /// <summary>This replica, or another on the same holder, failed an audit.</summary>
     Failure,
@@ -47,7 +47,9 @@ internal sealed class AuditQueue
         return audit;
     }
 
-    /// <summary>Adds an audit, unless the replica already has one with an equal or stronger cause.</summary>
+    /// <summary>
+    /// Queues an audit, unless the replica already has one whose reason has equal or higher priority.
+    /// </summary>
     public void Add(ScheduledAudit audit)
     {
         if (_byCopy.TryGetValue(audit.Copy, out var other))

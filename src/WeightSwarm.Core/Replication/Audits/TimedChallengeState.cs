@@ -90,7 +90,8 @@ internal sealed class TimedChallengeState(NodeId self, Outbox outbox, ReadOnlyMe
     }
 
     /// <summary>
-    /// Returns this node's first challenge time for a replica from a given time on, in Unix milliseconds.
+    /// Returns the first time at or after <paramref name="from"/> at which this node should challenge a replica, in
+    /// Unix milliseconds.
     /// </summary>
     private long GetChallengeTimeMs(CopyKey copy, long from, Timings timings)
     {

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>Binary searches over the sorted arrays of a view.</summary>
+/// <summary>Binary searches over the sorted model and holder arrays of the network view.</summary>
 internal static class ViewSearch
 {
     /// <summary>Returns the model with the given id, or null.</summary>
@@ -23,7 +23,7 @@ internal static class ViewSearch
         return null;
     }
 
-    /// <summary>Returns a node's holding, or null.</summary>
+    /// <summary>Returns the holder with the given node id, or null.</summary>
     public static Holder? BinarySearch(this ImmutableArray<Holder> holders, NodeId node)
     {
         int low = 0, high = holders.Length - 1;

@@ -7,20 +7,24 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>The phase of a slice's release.</summary>
+/// <summary>The phase of the procedure by which a node safely releases (deletes) its replica of a slice.</summary>
 public enum ReleasePhase
 {
-    /// <summary>The release is wanted, but it is not due yet or too few other replicas are known.</summary>
+    /// <summary>The node wants to delete the slice, but it is too early or too few other replicas are known.</summary>
     Waiting,
-    /// <summary>The intent is published, and the node is waiting for it to reach the other holders.</summary>
+    /// <summary>
+    /// The node has announced its intent to delete the slice, and is waiting for that to reach the other holders.
+    /// </summary>
     Announced,
-    /// <summary>The other holders are being challenged.</summary>
+    /// <summary>The other holders are being challenged to prove that they have the slice.</summary>
     Collecting,
-    /// <summary>The intent was withdrawn, and the release will be retried later.</summary>
+    /// <summary>The node withdrew its intent to delete the slice, and will retry later.</summary>
     BackingOff,
 }
 
-/// <summary>Immutable state of this node's release of one slice. <see cref="ReleaseRule"/> advances it.</summary>
+/// <summary>
+/// Immutable state of this node's attempt to release (delete) one slice. <see cref="ReleaseRule"/> advances it.
+/// </summary>
 internal sealed record Release
 {
     public required Hash256 Model { get; init; }
@@ -31,13 +35,16 @@ internal sealed record Release
     /// Monotonic time at which the phase may end (Waiting, BackingOff) or ends (Announced, Collecting).
     /// </summary>
     public required long DueMs { get; init; }
-    /// <summary>This node's ticket, from <see cref="ReleasePhase.Announced"/> on.</summary>
+    /// <summary>
+    /// This node's ticket, which orders competing attempts to delete the same slice. Set from
+    /// <see cref="ReleasePhase.Announced"/> on.
+    /// </summary>
     public ReleaseTicket Ticket { get; init; }
-    /// <summary>Number of neighbours when the intent was announced.</summary>
+    /// <summary>Number of overlay neighbours when this node announced its intent to delete the slice.</summary>
     public int NeighboursAtStart { get; init; }
     /// <summary>
-    /// Holders seen with a smaller ticket since this intent was announced. They stay excluded even if they withdraw
-    /// their intent, because their earlier answers cannot be relied on.
+    /// Holders seen with an earlier intent (smaller ticket) to delete the slice. Their replicas are not counted, even
+    /// if they withdraw that intent, because their earlier answers cannot be relied on.
     /// </summary>
     public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
     /// <summary>Challenge outcomes of this attempt. Holders that were not challenged have no entry.</summary>
@@ -48,6 +55,6 @@ internal sealed record Release
     /// <summary>Describes what the release is waiting for, or why it was last withdrawn.</summary>
     public string StatusText { get; init; } = "";
 
-    /// <summary>Whether an intent is currently published for this release.</summary>
+    /// <summary>Whether this node's intent to delete the slice is currently published.</summary>
     public bool IsPending => Phase is ReleasePhase.Announced or ReleasePhase.Collecting;
 }

@@ -8,13 +8,15 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>Extracts the release rule's inputs for a slice from a view.</summary>
+/// <summary>Extracts from the network view the inputs for deciding whether a slice may be released (deleted).</summary>
 internal sealed class ReleaseFactsReader(SwarmView view, NodeId self, Instant now)
 {
     private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
     private readonly ImmutableSortedSet<NodeId> _discredited = DiscreditedNodes.Find(view.FailedAudits);
 
-    /// <summary>Returns the facts for a slice, or null if the model is not in the view.</summary>
+    /// <summary>
+    /// Returns the inputs for deciding whether to delete a slice, or null if the model is not in the network view.
+    /// </summary>
     public ReleaseFacts? Read(Hash256 model, int slice)
     {
         if (FindModel(model) is not { IsWatched: true } seen) return null;
@@ -54,7 +56,7 @@ internal sealed class ReleaseFactsReader(SwarmView view, NodeId self, Instant no
         return new ReleaseHolder(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
     }
 
-    /// <summary>Returns a node's failure domains under the network's rule.</summary>
+    /// <summary>Returns a node's failure domains, as defined by the network's policy.</summary>
     public ImmutableArray<string> GetDomains(NodeView node)
     {
         if (view.Policy.Domains != DomainRule.Subnet) return [];

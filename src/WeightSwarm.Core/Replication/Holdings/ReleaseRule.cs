@@ -7,43 +7,48 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>The action that a release step requires.</summary>
+/// <summary>The action that the node must take after one step of the procedure for deleting a slice.</summary>
 internal enum ReleaseAction
 {
     None,
-    /// <summary>Publish the intent with the release's ticket.</summary>
+    /// <summary>
+    /// Publish this node's intent to delete the slice, with the ticket that orders it among other nodes' intents.
+    /// </summary>
     Announce,
     /// <summary>Challenge the holders in <see cref="Release.Challenged"/>.</summary>
     Challenge,
-    /// <summary>Publish that the intent is withdrawn.</summary>
+    /// <summary>Publish that this node no longer intends to delete the slice.</summary>
     Withdraw,
-    /// <summary>
-    /// Enough other replicas are proven: publish the holding without the slice, then move it to the trash.
-    /// </summary>
+    /// <summary>Enough other replicas are proven: stop advertising the slice, then move it to the trash.</summary>
     Complete,
-    /// <summary>Release the slice without proofs, because the owner's deadline has passed.</summary>
+    /// <summary>
+    /// Delete the slice without proof of other replicas, because the owner's deadline for freeing space has passed.
+    /// </summary>
     CompleteUnproven,
-    /// <summary>The release is no longer wanted and has no published intent.</summary>
+    /// <summary>Discard the attempt: the slice no longer needs to be deleted, and no intent is published.</summary>
     Drop,
 }
 
-/// <summary>A release's new state after one step, and the action to perform.</summary>
+/// <summary>The new state of an attempt to delete a slice after one step, and the action to perform.</summary>
 internal sealed record ReleaseStep(Release Release, ReleaseAction Action);
 
 /// <summary>
-/// The release rule: announce a ticketed intent, wait, then collect fresh proofs of possession. It is the only way in
-/// which this node gives up a verified slice. Deterministic for the same release, facts, time and random numbers. See
-/// docs/internals/releases.md for the safety proof.
+/// The procedure for safely releasing (deleting) a replica: announce the intent, wait, then collect fresh proofs of
+/// possession from other holders. It is the only way in which this node gives up a verified slice. Deterministic for
+/// the same inputs, time and random numbers. See docs/internals/releases.md for the safety proof.
 /// </summary>
 internal sealed class ReleaseRule(NodeId self, Timings timings, SplitMix64 random)
 {
-    /// <summary>Replicas that a trim leaves above the target (h), so that the next absence does not undo it.</summary>
+    /// <summary>
+    /// Number of replicas above the target that remain after surplus ones are deleted, so that the next node to go
+    /// offline does not cause a new fetch.
+    /// </summary>
     public const int TrimMargin = 2;
 
     /// <summary>Maximum number of holders challenged per attempt.</summary>
     public const int MaxChallenged = 64;
 
-    /// <summary>Advances a release by one step.</summary>
+    /// <summary>Advances an attempt to delete a slice by one step.</summary>
     public ReleaseStep Advance(Release release, ReleaseFacts facts, Instant now)
     {
         if (!facts.Wanted)
@@ -62,8 +67,9 @@ internal sealed class ReleaseRule(NodeId self, Timings timings, SplitMix64 rando
     }
 
     /// <summary>
-    /// Records the outcome of a challenge. <paramref name="ticketMs"/> is the holder's own pending ticket from its
-    /// answer, or 0. A smaller ticket excludes the holder even if its intent has not arrived by gossip.
+    /// Records the outcome of a challenge to another holder. <paramref name="ticketMs"/> is when that holder announced
+    /// its own intent to delete the slice, or 0. An earlier intent excludes the holder's replica from the count, even
+    /// if it has not arrived by gossip.
     /// </summary>
     public static Release RecordProof(Release release, NodeId holder, ChallengeOutcome outcome, long ticketMs)
     {
@@ -79,8 +85,8 @@ internal sealed class ReleaseRule(NodeId self, Timings timings, SplitMix64 rando
 
     /// <summary>
     /// Greedily counts holders in distinct failure domains, in the given order. A holder without domains shares none.
-    /// Holders on probation come last and at most floor(N/3) count, because one operator may control them all. The
-    /// planner exceeds that limit when too few other nodes exist, but a release never does.
+    /// Holders on probation come last and count for at most a third of the target (rounded down), because one operator
+    /// may control them all. The planner exceeds that limit when too few other nodes exist, but a deletion never does.
     /// </summary>
     public static int CountIndependent(IEnumerable<ReleaseHolder> holders, int target)
     {
@@ -106,12 +112,15 @@ internal sealed class ReleaseRule(NodeId self, Timings timings, SplitMix64 rando
         CountIndependent(facts.Holders.Where(h => h.Counts), facts.Target);
 
     /// <summary>
-    /// Counts the independent replicas on other nodes that have no release intent and could provide a proof.
+    /// Counts the replicas in distinct failure domains whose holders do not intend to delete them and could prove
+    /// possession.
     /// </summary>
     public static int CountAvailable(ReleaseFacts facts) =>
         CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
 
-    /// <summary>Counts the independent replicas proven in this attempt (C in the rule).</summary>
+    /// <summary>
+    /// Counts the replicas in distinct failure domains whose holders have proven possession in this attempt.
+    /// </summary>
     public static int CountProven(Release release, ReleaseFacts facts) => CountIndependent(facts.Holders.Where(holder =>
         holder.Counts && !release.Excluded.Contains(holder.Node) &&
         release.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == ChallengeOutcome.Proven), facts.Target);
@@ -157,8 +166,8 @@ internal sealed class ReleaseRule(NodeId self, Timings timings, SplitMix64 rando
     }
 
     /// <summary>
-    /// Returns a reason to withdraw if the machine slept or its clock was changed, otherwise null. The intent may then
-    /// have expired on the other nodes.
+    /// Returns a reason to withdraw the intent to delete a slice if the machine slept or its clock was changed, since
+    /// the intent may have expired on other nodes. Returns null otherwise.
     /// </summary>
     private string? CheckClockJump(Release release, Instant now)
     {

@@ -9,7 +9,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>A slice selected for release.</summary>
+/// <summary>A slice that this node has selected for release (deletion).</summary>
 /// <param name="Reason">The reason for the release.</param>
 /// <param name="DelayMs">Delay before the intent may be announced.</param>
 /// <param name="DeadlineUnixMs">Time after which the slice is released without proofs, or null for never.</param>
@@ -18,8 +18,9 @@ internal sealed record ReleaseCandidate(
     ReleaseReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason);
 
 /// <summary>
-/// Selects the slices to release: enough to meet the owner's demands, safest first, and those that have had more than N
-/// + h replicas for a week, unless their origin has changed.
+/// Selects the slices to release (delete): enough to free the space that the owner asked for, safest first, and those
+/// whose replica count has exceeded the target plus a margin for a week. Surplus replicas are kept if the model has
+/// changed at, or disappeared from, its download origin.
 /// </summary>
 internal sealed class ReleaseSelector(NodeId self, ReplicationState replication, SplitMix64 random)
 {
@@ -27,13 +28,15 @@ internal sealed class ReleaseSelector(NodeId self, ReplicationState replication,
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
     private Policy? _policy;
 
-    /// <summary>Whether any slice is selected, or will be once its surplus has lasted long enough.</summary>
+    /// <summary>
+    /// Whether any slice is selected for deletion, or will be once it has had surplus replicas for long enough.
+    /// </summary>
     public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0;
 
-    /// <summary>All candidates, by model and slice.</summary>
+    /// <summary>All slices selected for deletion, by model and slice number.</summary>
     public IReadOnlyDictionary<(Hash256 Model, int Slice), ReleaseCandidate> All => _candidates;
 
-    /// <summary>Returns the candidate for a slice, or null.</summary>
+    /// <summary>Returns the deletion candidate for a slice; null if the slice is not selected.</summary>
     public ReleaseCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
 
     /// <summary>Returns the slices whose space the owner wants back, by model.</summary>
@@ -41,7 +44,7 @@ internal sealed class ReleaseSelector(NodeId self, ReplicationState replication,
         .Where(w => w.Value.Reason != ReleaseReason.Trim).GroupBy(w => w.Key.Model)
         .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(w => w.Key.Slice))));
 
-    /// <summary>Returns the name of a reason as published in intents.</summary>
+    /// <summary>Returns the name under which a reason for deleting a slice is published to other nodes.</summary>
     public static string FormatReason(ReleaseReason reason) => reason switch
     {
         ReleaseReason.Trim => "trim",
@@ -51,7 +54,10 @@ internal sealed class ReleaseSelector(NodeId self, ReplicationState replication,
         _ => "drain",
     };
 
-    /// <summary>Recomputes the selection. Slices selected earlier stay selected while the demand remains.</summary>
+    /// <summary>
+    /// Recomputes which slices to delete. Slices selected earlier stay selected while the request to free space
+    /// remains.
+    /// </summary>
     public void Choose(
         SwarmView view, ImmutableArray<ReleaseDemand> demands, ReleaseConditions conditions, Instant now)
     {
@@ -123,9 +129,9 @@ internal sealed class ReleaseSelector(NodeId self, ReplicationState replication,
     }
 
     /// <summary>
-    /// Returns a delay that lets the worst-placed replicas go first: those that share a failure domain, then those last
-    /// in rendezvous order. The first <paramref name="surplus"/> holders start together, and each further one a step
-    /// later.
+    /// Returns how long this node waits before deleting a surplus replica, so that the worst-placed replicas go first:
+    /// those that share a failure domain, then those last in rendezvous order. The first <paramref name="surplus"/>
+    /// holders start together, and each further one a step later.
     /// </summary>
     private long ComputeTrimDelayMs(SwarmView view, ModelView model, int slice, ReleaseFactsReader reader, int surplus)
     {
