@@ -7,8 +7,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>
-/// Keeps a backup of the database in case it is damaged. Refreshes it soon after each change that exists only on this
-/// machine, and every few hours. Also clears the notice of a past recovery once it has been shown long enough.
+/// Backs up the database every few hours, and soon after each change that could not be recovered from peers. Also
+/// expires the notice that is shown after recovery from a damaged database.
 /// </summary>
 internal sealed partial class DatabaseBackupLoop(
     NodeStore store, SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<DatabaseBackupLoop> log)
@@ -48,7 +48,9 @@ internal sealed partial class DatabaseBackupLoop(
         }
     }
 
-    /// <summary>Clears an expired recovery notice, and returns the maximum time to sleep.</summary>
+    /// <summary>
+    /// Clears the notice of a past database recovery if it has expired. Returns the maximum time until the next check.
+    /// </summary>
     private async Task<TimeSpan> ExpireRecoveryNoticeAsync(CancellationToken stopping)
     {
         if (store.Rescue is not { } rescue) return _maxInterval;

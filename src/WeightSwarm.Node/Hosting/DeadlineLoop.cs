@@ -6,7 +6,10 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>Reports to the <see cref="DeadlineClock"/> whether peers confirm the wall clock.</summary>
+/// <summary>
+/// Periodically tells the <see cref="DeadlineClock"/> whether peers agree with this node's system time, so that a wrong
+/// clock cannot cause early deletions.
+/// </summary>
 internal sealed partial class DeadlineLoop(
     NodeStore store, SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<DeadlineLoop> log)
     : BackgroundLoop(failure)
@@ -31,6 +34,6 @@ internal sealed partial class DeadlineLoop(
         }
     }
 
-    [LoggerMessage(2103, LogLevel.Warning, "The time left on deadlines could not be saved: {Problem}")]
+    [LoggerMessage(2103, LogLevel.Warning, "Could not save the time remaining until scheduled deletions: {Problem}")]
     private partial void LogNotSaved(string problem);
 }

@@ -7,7 +7,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>
-/// Starts last: prints the daemon's ports, notifies systemd that it is ready, and pings the watchdog.
+/// Prints the daemon's ports, tells systemd that the daemon is ready, and pings the systemd watchdog. This is the last
+/// service to start.
 /// </summary>
 internal sealed class ReadinessNotifier(
     DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, EngineHost engine, LocalWebPort web,

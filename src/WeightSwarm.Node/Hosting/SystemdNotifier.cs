@@ -4,7 +4,7 @@ using System.Text;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>The result of a notification.</summary>
+/// <summary>The result of sending a notification to systemd.</summary>
 internal enum NotifyOutcome
 {
     /// <summary>The datagram was sent to the service manager.</summary>

@@ -29,8 +29,8 @@ public sealed record RestoreProgress(
     string Phase, long Bytes, long TotalBytes, int Sources, long BytesPerSecond, string File);
 
 /// <summary>
-/// A request to restore a model into an absolute folder. Empty <c>Files</c> selects all files. <c>SwarmOnly</c> forbids
-/// using the model's origin, even if the model has too few holders.
+/// A request to restore a model into a folder, given as an absolute path. Empty <c>Files</c> selects all files.
+/// <c>SwarmOnly</c> forbids downloading from the model's original URL, even if too few nodes hold it.
 /// </summary>
 internal sealed record RestoreJob(
     Entry Entry, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false);
@@ -44,15 +44,17 @@ internal sealed record RestoreJob(
 internal sealed record RestoreOutcome(
     int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Created)
 {
-    /// <summary>Whether the files match the model's commit; null if no commit proof was kept.</summary>
+    /// <summary>
+    /// The result of checking the files against the model's Git commit; null if the model has no commit proof.
+    /// </summary>
     public CommitProofResult? Proof { get; init; }
 }
 
 /// <summary>
-/// Restores a model. A separate engine fetches into a staging folder inside the target, treating this node like any
-/// other holder, so local replicas are never touched. Every file is then re-read and checked against its SHA-256 before
-/// it is moved to its final name. The staging folder is kept after a failure so that the next attempt resumes. Intact
-/// files already in the target are kept.
+/// Restores a model as plain files. A separate BitTorrent engine downloads into a staging folder inside the target,
+/// treating this node like any other peer, so local replicas are never touched. Every file is then re-read and checked
+/// against its SHA-256 before it is moved to its final name. The staging folder is kept after a failure so that the
+/// next attempt resumes. Intact files already in the target are kept.
 /// </summary>
 internal sealed class ModelRestorer(
     SwarmInbox inbox, ModelContentProvider contents, EngineHost engine, IEngineFactory engines,
@@ -123,7 +125,10 @@ internal sealed class ModelRestorer(
         };
     }
 
-    /// <summary>Checks already hashed files against the commit proof; returns null if none was kept.</summary>
+    /// <summary>
+    /// Checks files that have already been hashed against the model's Git commit; returns null if it has no commit
+    /// proof.
+    /// </summary>
     private async Task<CommitProofResult?> CheckCommitProofAsync(
         ModelContent content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
@@ -152,7 +157,8 @@ internal sealed class ModelRestorer(
             if (clock.Now.MonotonicMs >= until)
                 throw new ControlException(
                     ControlExit.Incomplete, "no-metainfo",
-                    $"{entry.Model}: {problem}; see `weightswarm why {ShellText.Quote(entry.Model)}` for who holds it");
+                    $"{entry.Model}: {problem}; `weightswarm why {ShellText.Quote(entry.Model)}` shows which nodes " +
+                    $"hold it");
             await timer.WaitForNextTickAsync(cancellation);
         }
     }
@@ -188,7 +194,7 @@ internal sealed class ModelRestorer(
         throw new ControlException(
             ControlExit.VerificationFailed, "verification-failed",
             $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece matches its hash in the .torrent; " +
-            $"nothing was published, and the downloaded data is in {staging.Folder}");
+            $"no files were restored, and the downloaded data is in {staging.Folder}");
     }
 
     private async Task<long> FetchAsync(
@@ -221,7 +227,7 @@ internal sealed class ModelRestorer(
         engines.Create(EngineHost.CreateOptions(options, port: 0));
 
     /// <summary>
-    /// Lists the sources, including this daemon's own engine, which serves locally held data over loopback.
+    /// Lists the peers to download from, including this daemon itself, which serves its own data over loopback.
     /// </summary>
     private async Task<RestoreSources> GetSourcesAsync(
         RestoreSelection selection, ITorrentEngine fetcher, CancellationToken cancellation)
@@ -258,8 +264,8 @@ internal sealed class ModelRestorer(
     {
         { ReceivedCorruptPiece: true } =>
             "a copy is damaged: its owner can find and repair it with `weightswarm verify`",
-        { Peers: 0 } => "none responds on its BitTorrent port: check that the port is open there",
-        _ => $"none is sending data ({fetch.Peers} connected); see the holders' logs",
+        { Peers: 0 } => "no holder responds on its BitTorrent port: check that the port is open on those nodes",
+        _ => $"no holder is sending data ({fetch.Peers} connected); see the holders' logs",
     };
 
     private static async Task<FileVerdict?> FindFirstFaultAsync(
@@ -307,7 +313,7 @@ internal sealed class ModelRestorer(
         staging.Delete();
     }
 
-    /// <summary>Reports on the caller's thread, in order.</summary>
+    /// <summary>Reports progress synchronously on the caller's thread, so that updates arrive in order.</summary>
     private sealed class SynchronousProgress(Action<WeightProgress> report) : IProgress<WeightProgress>
     {
         public void Report(WeightProgress value) => report(value);

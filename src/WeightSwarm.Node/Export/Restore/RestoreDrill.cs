@@ -18,7 +18,8 @@ internal sealed class RestoreDrill(
     private readonly SemaphoreSlim _running = new(1, 1);
 
     /// <summary>
-    /// Picks a model uniformly at random from those that fit. <paramref name="into"/> is as for <see cref="RunAsync"/>.
+    /// Picks a model uniformly at random from those that fit in the free space of <paramref name="into"/> (the state
+    /// folder if empty).
     /// </summary>
     /// <exception cref="ControlException">There are no models, or none fits.</exception>
     public Entry PickRandom(IReadOnlyList<Entry> entries, string into)
@@ -46,7 +47,8 @@ internal sealed class RestoreDrill(
         Entry entry, string into, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (!_running.Wait(0, CancellationToken.None))
-            throw new ControlException(ControlExit.Refused, "busy", "another drill is running; wait for it to finish");
+            throw new ControlException(
+                ControlExit.Refused, "busy", "another test restore is running; wait for it to finish");
         try
         {
             RemoveLeftovers();
@@ -58,7 +60,7 @@ internal sealed class RestoreDrill(
         }
     }
 
-    /// <summary>Removes the files left by a drill whose daemon was killed.</summary>
+    /// <summary>Removes the files left behind if the daemon was killed during a test restore.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         try

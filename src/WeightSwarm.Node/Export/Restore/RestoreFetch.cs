@@ -7,14 +7,14 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>The current sources for a selection's pieces.</summary>
+/// <summary>The peers from which a restore can download, and whether it also needs the model's original URL.</summary>
 /// <param name="Peers">BitTorrent addresses.</param>
 /// <param name="NeedsOrigin">Whether some slices have so few online holders that the origin should be used too.</param>
 internal sealed record RestoreSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
 
 /// <summary>
-/// Fetches a selection's pieces into a staging folder with a separate engine, until it completes, the disk fails or it
-/// stalls. Periodically saves which pieces are verified.
+/// Downloads the files selected for a restore into a staging folder, using a separate BitTorrent engine, until it
+/// completes, the disk fails or it stalls. Periodically saves which pieces are verified.
 /// </summary>
 internal sealed class RestoreFetch(
     ITorrentEngine engine, RestoreSelection selection, RestoreStaging staging, Clock clock,
@@ -31,13 +31,15 @@ internal sealed class RestoreFetch(
 
     private enum RoundEnd { Done, Stalled, LiftBans }
 
-    /// <summary>The model's origin in this engine; null if it must not be used.</summary>
+    /// <summary>
+    /// Connects this download to the model's origin (the URL it came from); null if the origin must not be used.
+    /// </summary>
     public OriginLink? Origin { get; init; }
 
     /// <summary>Whether the network is private.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>Payload received, including discarded data.</summary>
+    /// <summary>Payload bytes received, including data that was discarded.</summary>
     public long FetchedBytes { get; private set; }
 
     /// <summary>The number of connected peers at the last poll.</summary>
@@ -62,7 +64,9 @@ internal sealed class RestoreFetch(
         return end == RoundEnd.Done;
     }
 
-    /// <summary>Runs one round, from adding the torrent to the engine until removing it.</summary>
+    /// <summary>
+    /// Runs one download attempt, from adding the torrent to the BitTorrent engine until removing it.
+    /// </summary>
     private async Task<RoundEnd> RunRoundAsync(
         TorrentPoller poller, Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
         CancellationToken cancellation)
@@ -124,7 +128,7 @@ internal sealed class RestoreFetch(
     }
 
     /// <summary>
-    /// Saves progress at intervals that grow to 20 seconds, which bounds what is fetched again after a kill.
+    /// Saves progress at intervals that grow to 20 seconds, which limits how much is downloaded again after a crash.
     /// </summary>
     private async Task SaveIfDueAsync(CancellationToken cancellation)
     {

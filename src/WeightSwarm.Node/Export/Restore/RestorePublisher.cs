@@ -4,12 +4,14 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>The outcome of publishing restored files.</summary>
+/// <summary>The outcome of moving restored files from the staging folder to the target folder.</summary>
 internal enum PublishOutcome
 {
     /// <summary>Every file is in the target folder under its final name, and flushed to disk.</summary>
     Complete,
-    /// <summary>A file's name is already taken, or a file is in place of a folder. Nothing was changed.</summary>
+    /// <summary>
+    /// A destination path already exists, or a file is where a folder is needed. Nothing was changed.
+    /// </summary>
     Collision,
     /// <summary>A staged file is missing, has the wrong size or is not a regular file. Nothing was changed.</summary>
     NotStaged,
@@ -22,7 +24,8 @@ internal enum PublishOutcome
 }
 
 /// <summary>
-/// The result of publishing. <c>Reason</c> gives the path, the problem and the remedy; it is empty on success.
+/// The result of moving restored files into the target folder. <c>Reason</c> gives the path, the problem and the
+/// remedy; it is empty on success.
 /// </summary>
 internal sealed record PublishResult(PublishOutcome Outcome, string Reason);
 
@@ -48,8 +51,9 @@ internal sealed class RestorePublisher
     }
 
     /// <summary>
-    /// Publishes a manifest's files, which the caller has verified in <paramref name="stagingFolder"/>. Empty files
-    /// need not be staged. <paramref name="targetFolder"/> is created if missing, and must be on the same volume.
+    /// Moves a manifest's files, which the caller has verified, from <paramref name="stagingFolder"/> to
+    /// <paramref name="targetFolder"/>. The target is created if missing, and must be on the same volume. Empty files
+    /// need not be staged.
     /// </summary>
     public static PublishResult Publish(
         string stagingFolder, string targetFolder, ImmutableArray<ManifestFile> files) =>

@@ -17,7 +17,7 @@ internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int
     /// <summary>The selected files.</summary>
     public ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
 
-    /// <summary>Their total size.</summary>
+    /// <summary>Total size of the selected files.</summary>
     public long Bytes => Files.Sum(f => f.Bytes);
 
     /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
@@ -32,7 +32,7 @@ internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int
         throw new ControlException(
             ControlExit.NotFound, "no-such-file",
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
-            $"`weightswarm show {ShellText.Quote(content.Entry.Model)}` lists them");
+            $"`weightswarm show {ShellText.Quote(content.Entry.Model)}` lists its files");
     }
 
     /// <summary>Returns the selection without the given files.</summary>
@@ -44,7 +44,9 @@ internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int
         .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces))
         .Select(Content.Entry.GetSliceIndex).Distinct();
 
-    /// <summary>Returns the engine's priority for each piece: 1 for the selected files, otherwise 0.</summary>
+    /// <summary>
+    /// Returns the BitTorrent download priority of each piece: 1 if it belongs to a selected file, otherwise 0.
+    /// </summary>
     public byte[] GetPriorities()
     {
         var priorities = new byte[Content.Metainfo.Pieces];

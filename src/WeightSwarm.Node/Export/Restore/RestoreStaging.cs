@@ -27,12 +27,12 @@ internal sealed class RestoreStaging : IDisposable
     /// <summary>The path of the staging folder.</summary>
     public string Folder => GetFolder(_entry, _target);
 
-    /// <summary>The engine's save folder.</summary>
+    /// <summary>The subfolder into which the BitTorrent engine writes the downloaded files.</summary>
     public string Files => Path.Combine(Folder, "files");
 
     private string PiecesPath => Path.Combine(Folder, "pieces");
 
-    /// <summary>Returns the path of a model's staging folder in a target.</summary>
+    /// <summary>Returns the path of a model's staging folder inside the restore's target folder.</summary>
     public static string GetFolder(Entry entry, string target) =>
         Path.Combine(target, $".weightswarm-{entry.ModelId.ToString()[..16]}");
 
@@ -121,11 +121,12 @@ internal sealed class RestoreStaging : IDisposable
     /// <summary>Deletes the record of verified pieces, which forces the files to be rehashed.</summary>
     public void ForgetVerified() => File.Delete(PiecesPath);
 
-    /// <summary>Deletes the folder once its contents are published.</summary>
+    /// <summary>Deletes the staging folder after its files have been moved to the target folder.</summary>
     public void Delete() => Directory.Delete(Folder, recursive: true);
 
     /// <summary>
-    /// Removes the staging folder, and a target that it created, if they are empty. Releases the lock.
+    /// Releases the lock. Removes the staging folder if it is empty, and the target folder if it is empty and this
+    /// restore created it.
     /// </summary>
     public void Dispose()
     {

@@ -9,7 +9,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Export.ToolCaches;
 
-/// <summary>Builds the cache layouts of other tools; the inverse of what <c>adopt</c> reads.</summary>
+/// <summary>
+/// Builds the folder layouts that Hugging Face clients, LM Studio and Ollama expect in their model caches. The
+/// <c>adopt</c> command reads the same layouts.
+/// </summary>
 public static class ToolCacheLayouts
 {
     private const string Gguf = ".gguf";

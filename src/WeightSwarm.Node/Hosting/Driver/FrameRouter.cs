@@ -9,14 +9,16 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Routes the frames that the core does not handle: requests for manifests and .torrents, challenges and answers, and
-/// calls from nodes that hold slices which this node is fetching.
+/// Routes the gossip frames that the swarm core does not handle: requests for manifests and .torrents, audit challenges
+/// and their responses, and BitTorrent addresses from peers that hold slices this node is fetching.
 /// </summary>
 internal sealed class FrameRouter(
     SessionTable sessions, ContentServer content, ChallengeExchange exchange, PossessionProofServer possessionProofs,
     TimedChallengeServer timed, ProgressServer progress, FetchQueue fetches)
 {
-    /// <summary>Routes one frame. An unsolicited answer counts as a protocol violation.</summary>
+    /// <summary>
+    /// Passes a frame to its handler. A response that was not requested counts as a protocol violation.
+    /// </summary>
     public void Route(SessionId session, Frame frame)
     {
         var stream = sessions.Find(session);

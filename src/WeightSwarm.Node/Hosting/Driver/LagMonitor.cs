@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Detects local lag: a timer that fires late or a queue that is processed late. The core needs to know, so that it
-/// does not blame peers for answers that it reads late itself.
+/// Detects when this node's timers or input queue run late, and tells the swarm core, so that peers are not penalised
+/// for responses that this node was slow to read.
 /// </summary>
 internal sealed class LagMonitor(Clock clock, SwarmInbox inbox)
 {

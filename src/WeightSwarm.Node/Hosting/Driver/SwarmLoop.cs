@@ -12,8 +12,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// The single thread that drives the core. It passes inputs to the core in order, persists the records that the core
-/// accepted, and only then performs the outputs. Nothing else accesses the core.
+/// The single-threaded event loop that drives the swarm core (the protocol state machine). It passes inputs to the core
+/// in order, persists the records that the core accepted, and only then executes its outputs. Nothing else accesses the
+/// core.
 /// </summary>
 internal sealed class SwarmLoop(
     Clock clock, SwarmInbox inbox, NodeStore store, SessionTable sessions, FrameRouter router, FetchQueue fetches,
@@ -53,7 +54,8 @@ internal sealed class SwarmLoop(
     }
 
     /// <summary>
-    /// Returns the minimum interval between ticks. Until the charter is known, assumes the fastest profile.
+    /// Returns the minimum interval between timer ticks. Uses the fastest timing profile until the network's charter,
+    /// which sets the profile, is known.
     /// </summary>
     private static long GetTickMs(SwarmCore core) => (core.Charter?.Policy.Timings ?? Timings.Drill).TickMs;
 
@@ -129,8 +131,8 @@ internal sealed class SwarmLoop(
     }
 
     /// <summary>
-    /// Ticks the core before a query if its state is stale. It knows only the time of its last input, and a newly added
-    /// model has no replica in the view until a tick has published the holding.
+    /// Sends the swarm core a timer tick before a query if its state is stale. The core's time advances only with
+    /// inputs, and a newly added replica is not visible until a tick has published it.
     /// </summary>
     private IReadOnlyList<CoreOutput> CatchUp(SwarmCore core)
     {
@@ -180,7 +182,8 @@ internal sealed class SwarmLoop(
     }
 
     /// <summary>
-    /// Extracts a peer's address, which is kept beyond the lease so that this node can rejoin after a long absence.
+    /// Extracts a peer's address from its node record. The address is stored even after the record expires, so that
+    /// this node can rejoin after a long absence.
     /// </summary>
     private IEnumerable<KnownPeer> ToKnownPeers(Record node) =>
         NodeAddresses.GetGossip(RecordBodies.ReadNode(node))

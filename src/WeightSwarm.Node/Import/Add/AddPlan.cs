@@ -6,7 +6,9 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>The inputs of one <c>add</c>: the request, completed with the folder's own metadata.</summary>
+/// <summary>
+/// The resolved inputs of one <c>add</c> command: the user's options, with defaults from the model folder's metadata.
+/// </summary>
 /// <param name="Name">ORG/MODEL. Null if neither the owner nor the folder gives one; the folder can then only join a
 /// catalogued model.</param>
 /// <param name="Revision">Empty if it is to be derived from the content.</param>
@@ -22,10 +24,15 @@ internal sealed record AddPlan(
     /// <summary>The include and exclude patterns.</summary>
     public required ModelFileFilter Choice { get; init; }
 
-    /// <summary>How much of its commit the folder has, if the folder supplied the revision.</summary>
+    /// <summary>
+    /// Whether the folder has all or only some of its Git commit's files. Set only if the revision was detected from
+    /// the folder.
+    /// </summary>
     public Extent Extent { get; init; }
 
-    /// <summary>The name implied by the location, even if it lacks an organisation; may be empty.</summary>
+    /// <summary>
+    /// The model name inferred from the folder's path, which may lack the organisation; empty if there is none.
+    /// </summary>
     public string PartialName { get; init; } = "";
 
     /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
@@ -98,8 +105,8 @@ internal sealed record AddPlan(
     }
 
     /// <summary>
-    /// Chooses the revision. An explicit one takes precedence. One derived from the location applies only with the
-    /// location's own name and unchanged files.
+    /// Chooses the model's revision. One given by the user takes precedence. One detected from the folder is used only
+    /// if the name was detected too and the files are unchanged.
     /// </summary>
     private static (string Revision, Extent Extent) ChooseRevision(
         AddModelRequest request, ModelSource source, FolderScanResult scan)
@@ -150,8 +157,8 @@ internal sealed record AddPlan(
         CreateUsageError(
         "several-models",
         $"'{path}' contains {sources.Count} models: " +
-        $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; add one of their folders, or all of " +
-        "them without --name");
+        $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or omit " +
+        $"--name to add them all");
 
     private static ControlException CreateUsageError(string code, string message) =>
         new(ControlExit.Usage, code, message);

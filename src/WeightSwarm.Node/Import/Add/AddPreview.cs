@@ -12,6 +12,8 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Problem">Why the model cannot be added; null if it can.</param>
 internal sealed record AddPreview(string Path, AddPlan? Plan, bool IsHeld, Entry? Match, ControlException? Problem)
 {
-    /// <summary>Other models named in the card and configuration; null if the model cannot be added.</summary>
+    /// <summary>
+    /// Other models named in this model's card and configuration files; null if this model cannot be added.
+    /// </summary>
     public RelatedModels? Related { get; init; }
 }

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="SameSize">Entries of any name with the same number of files and bytes.</param>
 internal sealed record CatalogueCandidates(ImmutableArray<Entry> Named, ImmutableArray<Entry> SameSize);
 
-/// <summary>Matches an owner's folder against the catalogue and describes any differences.</summary>
+/// <summary>Matches a user's model folder against the catalogue and describes any differences.</summary>
 internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelContentProvider contents)
 {
     // Each comparison may have to fetch a manifest from other nodes.
@@ -37,8 +37,8 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
         cancellation);
 
     /// <summary>
-    /// Drops named entries that are other selections from the same commit: they lack one of the folder's files and
-    /// agree on the rest. The folder is not a damaged copy of those, and may be added alongside them.
+    /// Removes candidates that are a different subset of the same commit's files: they lack one of the folder's files,
+    /// and the sizes of the rest match. The folder is not a damaged copy of those, and may be added alongside them.
     /// </summary>
     public async Task<CatalogueCandidates> ExcludeSelectionsAsync(
         CatalogueCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
@@ -56,8 +56,8 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
     }
 
     /// <summary>
-    /// Returns the entry and the served files if this node serves the complete folder and no file changed since it was
-    /// hashed; otherwise null. Files that are excluded now may have been catalogued earlier.
+    /// Returns the catalogue entry and its files if this node already seeds the whole folder and no file has changed
+    /// since it was hashed; otherwise null. The entry may include files that the current scan excluded.
     /// </summary>
     public async Task<(Entry Entry, FolderScanResult Scan)?> FindServedAsync(
         FolderScanResult scan, CancellationToken cancellation)
@@ -77,8 +77,8 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
     }
 
     /// <summary>
-    /// Extends the scan with the spare files that a catalogued model includes, matched by name and size; null if no
-    /// model includes any.
+    /// Adds files that the scan skipped back to it if a catalogued model includes them, matching by path and size.
+    /// Returns null if no model includes any.
     /// </summary>
     public async Task<FolderScanResult?> IncludeSpareFilesAsync(
         ModelName name, FolderScanResult scan, CancellationToken cancellation)
@@ -100,7 +100,9 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
         return null;
     }
 
-    /// <summary>Finds the entry with the same info hash (layout and name) or the same manifest (files).</summary>
+    /// <summary>
+    /// Finds the catalogue entry that has the same info hash or the same manifest hash as a local model.
+    /// </summary>
     public Task<Entry?> FindExactAsync(HashedModel model, CancellationToken cancellation) => inbox.QueryAsync(
         core => GetEntries(core).FirstOrDefault(
             e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
@@ -135,7 +137,9 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
             : null;
     }
 
-    /// <summary>Creates the error that explains why a folder cannot join a model's holders.</summary>
+    /// <summary>
+    /// Creates the error that explains why a folder cannot be shared as a copy of a catalogued model.
+    /// </summary>
     public async Task<ControlException> CreateMismatchErrorAsync(
         AddModelRequest request, string cardProblem, ImmutableArray<Entry> named,
         Func<Manifest, IReadOnlyList<string>> differences, CancellationToken cancellation)
@@ -145,9 +149,8 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
             ?? $"{request.Name}, whose file list is not available from any reachable node";
         return new ControlException(
             ControlExit.VerificationFailed, "differs",
-            $"'{request.Path}' is not the catalogued {difference}; fix that to join its holders (or add it as " +
-            "another " +
-            "--revision, with its --licence)");
+            $"'{request.Path}' does not match the catalogued {difference}; fix the files to share them as a copy of " +
+            $"that model (or add them as another --revision, with its --licence)");
     }
 
     /// <summary>Creates the error for a new model with no known licence.</summary>

@@ -15,8 +15,8 @@ internal sealed class CommitProofMaker(ContentStore store, Clock clock)
     private readonly CommitSource _source = new(clock);
 
     /// <summary>
-    /// Builds and stores the proof for the files in <paramref name="root"/>. Returns neither a proof nor a note if the
-    /// revision is not a commit.
+    /// Builds and stores the commit proof for the files in <paramref name="root"/>. Returns an empty result if the
+    /// revision is not a Git commit.
     /// </summary>
     public async Task<CommitProofCreation> MakeAsync(
         AddModelRequest request, string root, string revision, HashedModel model, CancellationToken cancellation)

@@ -10,12 +10,15 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Keeps the files of a donation from being added as a model. They can have the right names, sizes and headers while
-/// most of their bytes are zeros, and whole files can be absent.
+/// Prevents files in donated storage from being added as a model. They may be partial replicas: names, sizes and
+/// headers look right, but most bytes are zeros, and whole files can be absent.
 /// </summary>
 internal static class DonatedFilesCheck
 {
-    /// <summary>Returns a warning if a file has holes but shows no other sign of a donation.</summary>
+    /// <summary>
+    /// Throws if the scanned files are, or appear to be, from donated storage. Only returns a warning if a file is
+    /// sparse but otherwise looks normal.
+    /// </summary>
     /// <param name="scan">A complete scan.</param>
     /// <param name="force">Accept files that only resemble a copy of donated ones.</param>
     /// <exception cref="ControlException">The files are, or resemble, those of a donation.</exception>
@@ -39,8 +42,8 @@ internal static class DonatedFilesCheck
     }
 
     /// <summary>
-    /// Finds missing pieces in a copy whose holes were filled with zeros, as by <c>rsync -a</c> or <c>scp</c>. They
-    /// show in the piece hashes, so the files are not read again.
+    /// Throws if the piece hashes show zero-filled gaps, as when a partial replica is copied with <c>rsync -a</c> or
+    /// <c>scp</c>. The files are not read again.
     /// </summary>
     /// <exception cref="ControlException">The files resemble those of a donation.</exception>
     public static void CheckHashes(string root, HashedModel model)
@@ -71,7 +74,7 @@ internal static class DonatedFilesCheck
 
     private static string FormatCommand(string disk) => $"`weightswarm restore MODEL DIR --from {disk}`";
 
-    /// <summary>Every folder above the files, once, the innermost first.</summary>
+    /// <summary>Lists each ancestor folder of the files once, innermost first.</summary>
     private static IEnumerable<string> ListFolders(IEnumerable<string> files)
     {
         HashSet<string> seen = [];

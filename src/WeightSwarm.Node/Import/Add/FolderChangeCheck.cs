@@ -22,8 +22,8 @@ internal sealed class FolderChangeCheck(Clock clock)
     }
 
     /// <summary>
-    /// Rejects a folder in which a file was added, removed or changed since the scan. Waits briefly first if a file was
-    /// just modified and its writers cannot be detected.
+    /// Rejects a folder in which a file was added, removed or changed since the scan. If a file was just modified and
+    /// open writers cannot be detected, waits briefly first.
     /// </summary>
     /// <exception cref="ControlException">The folder changed.</exception>
     public async Task CheckAsync(FolderScanResult scan, Func<FolderScanResult> rescan, CancellationToken cancellation)

@@ -38,7 +38,7 @@ internal static class FolderDifference
                 differences.Add($"'{file.Path}' has SHA-256 {sha256}, not {file.Sha256}");
         }
         differences.AddRange(
-            remaining.Keys.Order(StringComparer.Ordinal).Select(path => $"'{path}' is not part of it"));
+            remaining.Keys.Order(StringComparer.Ordinal).Select(path => $"'{path}' is not part of the model"));
         return differences;
     }
 }

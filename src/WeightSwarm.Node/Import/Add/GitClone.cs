@@ -5,8 +5,8 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Reads a clone's origin, and whether its files still match the commit, from git's files without running git. See
-/// gitformat-index(5) and gitrepository-layout(5).
+/// Reads a Git clone's remote URL, and checks whether its files still match the commit, by parsing the .git folder
+/// instead of running git. See gitformat-index(5) and gitrepository-layout(5).
 /// </summary>
 internal static class GitClone
 {
@@ -37,7 +37,9 @@ internal static class GitClone
             : null;
     }
 
-    /// <summary>Lists the paths in the index, checked out or not; null if the folder is not a clone.</summary>
+    /// <summary>
+    /// Lists the paths in the Git index, whether checked out or not; null if the folder is not a clone.
+    /// </summary>
     public static IEnumerable<string>? ListFiles(string folder) =>
         FindGitFolder(folder) is { } git ? ReadIndex(Path.Combine(git, "index"))?.Keys : null;
 

@@ -26,7 +26,9 @@ internal static class HubCache
     /// <summary>Relative path of the file that contains the commit of the main branch.</summary>
     public static string MainRef => "refs/main";
 
-    /// <summary>Lists the repositories of a cache, given the <c>hub</c> folder or its parent.</summary>
+    /// <summary>
+    /// Lists the model repositories in a Hugging Face cache, given its <c>hub</c> folder or that folder's parent.
+    /// </summary>
     public static ImmutableArray<string> ListRepositories(string folder)
     {
         foreach (var cache in new[] { folder, Path.Combine(folder, "hub") })
@@ -38,7 +40,8 @@ internal static class HubCache
     }
 
     /// <summary>
-    /// Resolves a path in the cache to a snapshot or something inside one, choosing a snapshot if necessary.
+    /// Resolves a path in a Hugging Face cache to a snapshot (one commit's files) or to a file or folder inside one.
+    /// Chooses the snapshot if the path does not name one.
     /// </summary>
     /// <param name="path">Absolute, with links resolved.</param>
     /// <param name="revision">A branch, tag or commit prefix; empty means main.</param>
@@ -71,8 +74,8 @@ internal static class HubCache
     }
 
     /// <summary>
-    /// Rejects a snapshot while a file of its commit is only partly downloaded, which is the only sign that a snapshot
-    /// lacks a file. Files from later downloads are ignored.
+    /// Throws if the Hugging Face cache has an unfinished download that may belong to the snapshot, which is the only
+    /// sign that the snapshot lacks a file. Files from later downloads are ignored.
     /// </summary>
     /// <param name="path">A snapshot folder. Any other path, including a single file, always passes.</param>
     /// <exception cref="ControlException">A download is unfinished.</exception>

@@ -24,7 +24,8 @@ internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
     private static readonly string[] _locations = ["../../trees", ".cache/huggingface/trees"];
 
     /// <summary>
-    /// Loads the list for a snapshot, a download folder or a file in either; null if none was stored.
+    /// Loads a commit's file list, given a cache snapshot, a download folder or a file in either; null if the Hugging
+    /// Face client stored none.
     /// </summary>
     public static HubTree? Load(string path, string commit)
     {
@@ -38,8 +39,8 @@ internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
     public string? FindPath(string blob) => Files.FirstOrDefault(file => file.Blob == blob)?.Path;
 
     /// <summary>
-    /// Returns the commit if the scan has every file of it that `add` would include, otherwise the revision name of the
-    /// selection.
+    /// Returns the commit id if the scan has all of the commit's files that <c>add</c> would include; otherwise a
+    /// revision name that identifies this subset of files.
     /// </summary>
     public string GetRevision(FolderScanResult scan) => scan.HasAll(Files.Select(file => file.Path))
         ? Commit : PartialCommit.GetRevision(Commit, scan.Files.Select(file => file.Path));

@@ -23,7 +23,9 @@ internal static class LeftOutNotes
             yield return $"left out: {FormatNames(junk, MaxListed)}; use --include GLOB to add them";
     }
 
-    /// <summary>Warns if a catalogued model has files that would now be left out as secrets.</summary>
+    /// <summary>
+    /// Warns if a catalogued model contains files that look like keys or access tokens, which <c>add</c> now excludes.
+    /// </summary>
     public static IEnumerable<string> WarnOfPublishedSecrets(Entry entry, IEnumerable<string> paths)
     {
         var secrets = paths.Where(ModelFileFilter.IsSecret).Select(path => new LeftOut(path, FileSkipReason.Secret))

@@ -45,16 +45,20 @@ internal sealed record AddModelRequest(
     public LocalUser? Caller { get; init; }
 
     /// <summary>
-    /// How much of its commit the model has, if a hub reported it; otherwise derived from the folder.
+    /// Whether the model has all or only some of its commit's files, as reported by the server it was downloaded from.
+    /// If unknown, it is detected from the folder.
     /// </summary>
     public Extent Extent { get; init; }
 
-    /// <summary>Description of where a new model came from; empty means a hub, under the model's name.</summary>
+    /// <summary>
+    /// Description of where a new model came from; empty means Hugging Face or a compatible server, under the model's
+    /// name.
+    /// </summary>
     public string Source { get; init; } = "";
 
     /// <summary>
-    /// The donation that contains the folder, which is then moved among that donation's models. Null if the files
-    /// belong to the owner and are served in place.
+    /// Id of the donated storage that the folder was downloaded into; the folder is then moved to its model directory.
+    /// Null if the files belong to the user and are seeded in place.
     /// </summary>
     public Guid? Donation { get; init; }
 
@@ -72,7 +76,7 @@ internal sealed record AddModelRequest(
 /// <param name="Paths">The model's files.</param>
 internal sealed record AddOutcome(Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
 {
-    /// <summary>Facts from the file headers; null if nothing was read.</summary>
+    /// <summary>The result of inspecting the file headers; null if no file was read.</summary>
     public ModelInspection? Facts { get; init; }
 
     /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
@@ -83,8 +87,8 @@ internal sealed record AddOutcome(Entry Entry, bool Existing, IReadOnlyList<stri
 }
 
 /// <summary>
-/// Hashes an owner's files and serves them in place: as a new catalogue entry, as another holder of an existing entry,
-/// or as a proposal if this node is not a curator. The engine does not hash them again.
+/// Hashes a user's model files and seeds them in place. The model joins a matching catalogue entry, becomes a new
+/// entry, or is proposed if this node is not a curator. The BitTorrent engine does not hash the files again.
 /// </summary>
 internal sealed class ModelAdder(
     NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue replica, ModelContentProvider contents,
@@ -147,7 +151,10 @@ internal sealed class ModelAdder(
             ? candidates : await _matcher.ExcludeSelectionsAsync(candidates, plan.Scan, cancellation);
     }
 
-    /// <summary>Joins an entry that also contains files which the scan skipped; null if there is none.</summary>
+    /// <summary>
+    /// Shares the folder as a copy of a catalogued model that also includes files which the scan skipped. Returns null
+    /// if there is no such model.
+    /// </summary>
     private async Task<AddOutcome?> TryJoinWithSpareFilesAsync(PendingAdd add, CancellationToken cancellation)
     {
         if (!add.Candidates.SameSize.IsEmpty
@@ -160,7 +167,9 @@ internal sealed class ModelAdder(
         return CreateExistingOutcome(entry, scan, add.Charter, add.Request, add.Origin, add.Plan);
     }
 
-    /// <summary>Rejects, before any hashing, a folder that matches no entry and cannot become one.</summary>
+    /// <summary>
+    /// Rejects, before any hashing, a folder that matches no catalogue entry and cannot be added as a new model.
+    /// </summary>
     private async Task CheckNewModelAsync(
         PendingAdd add, bool mayAdd, CatalogueKey? key, CancellationToken cancellation)
     {
@@ -227,7 +236,7 @@ internal sealed class ModelAdder(
         if (await _matcher.DescribeClosestAsync(
             add.Candidates.Named, manifest => FolderDifference.Compare(manifest, model.Manifest),
             cancellation) is { } other)
-            notes.Add($"a new revision: it differs from {other}");
+            notes.Add($"added as a new revision, because it differs from {other}");
         return new AddOutcome(entry, false, notes, GetPaths(scan)) { Facts = facts, Proposed = key is null };
     }
 
@@ -341,7 +350,7 @@ internal sealed class ModelAdder(
         return await inbox.QueryAsync(core => core?.Charter, cancellation) ?? throw NetworkService.NoCharter();
     }
 
-    /// <summary>Becomes another holder of an entry whose .torrent matches the hashed files.</summary>
+    /// <summary>Starts seeding the hashed files as a replica of the existing catalogue entry that they match.</summary>
     private async Task JoinAsync(
         Entry entry, AddModelRequest request, string root, HashedModel model, CancellationToken cancellation)
     {
@@ -359,7 +368,10 @@ internal sealed class ModelAdder(
             ? replica.IngestAsync(content, donation, root)
             : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
 
-    /// <summary>Serves the model before announcing it, so that no node looks for data that nobody has.</summary>
+    /// <summary>
+    /// Starts seeding a new model, then catalogues or proposes it, so that no node looks for data that is not yet
+    /// available.
+    /// </summary>
     private async Task CatalogueAsync(
         CatalogueKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,
         CancellationToken cancellation)
@@ -413,7 +425,9 @@ internal sealed class ModelAdder(
         _ => new ControlException(ControlExit.Usage, "unsuitable", hashed.Reason),
     };
 
-    /// <summary>An add whose folder has been scanned and whose name is known.</summary>
+    /// <summary>
+    /// The state of an <c>add</c> command in progress, after the folder is scanned and the model's name is known.
+    /// </summary>
     private sealed record PendingAdd(
         AddModelRequest Request, AddPlan Plan, ModelName Name, CatalogueCandidates Candidates, Charter Charter,
         NetworkId? StartedIn, string Origin, IProgress<WeightProgress> Progress, Action<string> Phase)

@@ -25,13 +25,13 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
         var tail = (int)Math.Min(ZipEndRecord.TailBytes, bytes.Length);
         if (ZipEndRecord.Find(bytes.Read(bytes.Length - tail, tail), bytes.Length) is not { } end)
             return CreateFinding(new FormatError(path, bytes.Length,
-                "the file is truncated: a zip archive ends with its directory, and this one has none"));
+                "the file is truncated: the zip archive's central directory is missing"));
         var directory = new ZipDirectoryParser(path, end);
         HeaderReader.Run(bytes, directory, end.Offset + end.Bytes, cancellation);
         if (directory.Error is not null) return CreateFinding(directory.Error);
         if (directory.HasCode) _hazards.Add(new Hazard(HazardLabels.ContainsCode, path, "has TorchScript code"));
         if (directory.HasMore)
-            AddDangerousPickle($"has more than {ZipDirectoryParser.MaxMembers} pickles, and not all were read");
+            AddDangerousPickle($"contains more than {ZipDirectoryParser.MaxMembers} pickles; not all were inspected");
         FormatError? fault = null;
         foreach (var member in directory.Members) fault ??= InspectMember(member);
         if (directory.Members.IsEmpty) _hazards.Add(UnknownHazard.Create(path, "is an archive of unrecognised files"));
@@ -42,7 +42,8 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
     {
         var local = bytes.Read(member.Offset, LocalHeaderBytes);
         if (local.Length < LocalHeaderBytes || !FileSignature.IsZip(local))
-            return new FormatError(path, member.Offset, $"the member '{member.Name}' does not start here");
+            return new FormatError(
+                path, member.Offset, $"the archive member '{member.Name}' does not start at its recorded offset");
         var names = BinaryPrimitives.ReadUInt16LittleEndian(local.AsSpan(26))
             + BinaryPrimitives.ReadUInt16LittleEndian(local.AsSpan(28));
         var start = member.Offset + LocalHeaderBytes + names;
@@ -84,7 +85,10 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
         return fault with { Offset = start + within, Message = $"in '{member.Name}', {fault.Message}" };
     }
 
-    /// <summary>Feeds a member to a parser. Returns null, or the reason it could not be read in full.</summary>
+    /// <summary>
+    /// Passes the content of an archive member to a parser. Returns null on success, otherwise the reason it could not
+    /// be read in full.
+    /// </summary>
     private string? Read(ZipMember member, long start, ChunkParser parser, out bool broken)
     {
         broken = false;

@@ -107,7 +107,8 @@ internal sealed class FileInspector(
         Run(parser);
         if (parser.HasAutoMap)
             _hazards.Add(new Hazard(
-                HazardLabels.ContainsCode, path, "has an auto_map: loaders run the Python that it names"));
+                HazardLabels.ContainsCode, path,
+                "has an auto_map setting, which makes loaders run the Python code that it names"));
         return CreateFinding() with
         {
             Architecture = parser.Architecture,
@@ -172,7 +173,8 @@ internal sealed class FileInspector(
     }
 
     /// <summary>
-    /// Describes the placeholder (such as a pointer or an error page) found instead of the file, or null.
+    /// Describes the placeholder (such as a Git LFS pointer or a server's error page) that was saved instead of the
+    /// real file; null if the file is not a placeholder.
     /// </summary>
     private string? DescribePlaceholder(ModelFileKind form, ReadOnlySpan<byte> head)
     {

@@ -2,10 +2,10 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Describes the hazards of pickles.</summary>
+/// <summary>Describes the security risks of loading a Python pickle file.</summary>
 internal static class PickleHazards
 {
-    /// <summary>Lists the hazards of a parsed pickle.</summary>
+    /// <summary>Lists the security risks found in a parsed Python pickle.</summary>
     public static IEnumerable<Hazard> List(string path, PickleParser parser)
     {
         yield return new Hazard(HazardLabels.ContainsPickle, path, "is a pickle");
@@ -13,11 +13,12 @@ internal static class PickleHazards
         if (danger is not null)
             yield return new Hazard(HazardLabels.DangerousPickle, path, $"is a pickle, and {danger}");
         else if (parser.EndsAtArray)
-            yield return UnknownHazard.Create(path, "is a pickle with embedded arrays, and was not read past them");
+            yield return UnknownHazard.Create(
+                path, "is a pickle with embedded arrays; the data after them was not inspected");
     }
 }
 
-/// <summary>Describes the hazards of Keras files.</summary>
+/// <summary>Describes the security risks of loading a Keras model file.</summary>
 internal static class KerasHazards
 {
     /// <summary>Lists the layers that run code when loaded.</summary>
@@ -33,7 +34,7 @@ internal static class KerasHazards
     }
 }
 
-/// <summary>Creates hazards for unrecognised content.</summary>
+/// <summary>Creates the security warning for a file whose content could not be identified.</summary>
 internal static class UnknownHazard
 {
     public static Hazard Create(string path, string reason) => new(HazardLabels.Unknown, path, reason);

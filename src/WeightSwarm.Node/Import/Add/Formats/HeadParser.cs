@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 /// <summary>Captures the first bytes of its input, enough to identify the format.</summary>
 internal sealed class HeadParser(string file) : ChunkParser(file, FileSignature.HeadBytes)
 {
-    /// <summary>Up to <see cref="FileSignature.HeadBytes"/> bytes.</summary>
+    /// <summary>The first bytes of the input, up to <see cref="FileSignature.HeadBytes"/>.</summary>
     public byte[] Bytes { get; private set; } = [];
 
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)

@@ -3,15 +3,15 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Feeds parsers from files, reading only the ranges they need.</summary>
+/// <summary>Runs an incremental parser over a file, reading only the byte ranges that the parser needs.</summary>
 internal static class HeaderReader
 {
     // Headers are usually read in full, so a few extra pages are free; large ones should not take many reads.
     private const int FirstBytes = 16 << 10, ChunkBytes = 256 << 10;
 
     /// <summary>
-    /// Feeds a parser, from its own offset, until it is done or reaches the offset <paramref name="end"/> or the end of
-    /// the file. Cancellation is checked after each chunk.
+    /// Passes file data to a parser, starting at the parser's current offset, until it is done or reaches
+    /// <paramref name="end"/> or the end of the file. Cancellation is checked after each chunk.
     /// </summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public static void Run(FileBytes bytes, ChunkParser parser, long end, CancellationToken cancellation)

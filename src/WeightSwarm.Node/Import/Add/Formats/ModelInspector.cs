@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 internal static class ModelInspector
 {
     /// <summary>
-    /// Inspects the files of a complete scan. An unreadable file is not a fault here: hashing, which comes next,
-    /// reports it.
+    /// Inspects the files found by a folder scan. An unreadable file is not an error here, because the hashing step
+    /// that follows reports it.
     /// </summary>
     /// <exception cref="OperationCanceledException">The inspection was cancelled.</exception>
     public static ModelInspection Inspect(FolderScanResult scan, CancellationToken cancellation = default)
@@ -30,8 +30,8 @@ internal static class ModelInspector
     }
 
     /// <summary>
-    /// Lists names outside the model that may indicate an incomplete download. aria2 keeps a folder's control file
-    /// beside the folder, and the scan of a single file lists no other names.
+    /// Lists nearby files that are not part of the model but may indicate an unfinished download. Also looks beside the
+    /// scanned file or folder, where tools such as aria2 keep their control files.
     /// </summary>
     private static IEnumerable<string> ListSiblingNames(FolderScanResult scan)
     {
@@ -53,8 +53,8 @@ internal static class ModelInspector
     }
 
     /// <summary>
-    /// Inspects the parts of a split file as one file, and reports the results on the first part. If a part is missing,
-    /// the others are only counted.
+    /// Inspects the parts of a split file as one file, and attaches the results to the first part. If a part is
+    /// missing, the content is not inspected.
     /// </summary>
     private static IEnumerable<FileFinding> InspectSplitFile(
         SplitFile split, Dictionary<string, ScannedFile> files, CancellationToken cancellation)

@@ -9,7 +9,9 @@ internal static class WeightCheck
 {
     private const int MaxListed = 5;
 
-    /// <summary>Inspects the files of a complete scan. With <paramref name="force"/>, accepts broken files.</summary>
+    /// <summary>
+    /// Inspects the files found by a folder scan, and throws if any is broken unless <paramref name="force"/> is set.
+    /// </summary>
     /// <exception cref="ControlException">A weight file is broken and force is off.</exception>
     /// <exception cref="OperationCanceledException">The check was cancelled.</exception>
     public static ModelInspection Run(FolderScanResult scan, bool force, CancellationToken cancellation = default)
@@ -25,7 +27,7 @@ internal static class WeightCheck
     {
         if (facts.Errors.IsEmpty || force) return;
         var listed = string.Join("; ", facts.Errors.Take(MaxListed));
-        var more = facts.Errors.Length > MaxListed ? $"; and {facts.Errors.Length - MaxListed} more files" : "";
+        var more = facts.Errors.Length > MaxListed ? $"; and {facts.Errors.Length - MaxListed} more" : "";
         throw new ControlException(
             ControlExit.VerificationFailed, "broken-weights",
             $"{listed}{more}; download it again, or preserve it as is with --force");

@@ -28,7 +28,7 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
     public int NextPiece { get; set; }
     /// <summary>Whether the file was read to its end without changing.</summary>
     public bool IsRead { get; private set; }
-    /// <summary>Open while the file is being read.</summary>
+    /// <summary>The file's handle, which is open only while the file is being read.</summary>
     public SafeFileHandle? Handle { get; set; }
     /// <summary>SHA-256 of the file; valid once it has been read.</summary>
     public Hash256 Sha256 { get; private set; }
@@ -54,7 +54,10 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         return Interlocked.Decrement(ref _pendingHashes) == 0;
     }
 
-    /// <summary>Stores the v1 and v2 hashes of the piece in the hasher; true if all hashes are now known.</summary>
+    /// <summary>
+    /// Stores the BitTorrent v1 and v2 hashes of a finished piece. Returns true if all of the file's hashes are now
+    /// known.
+    /// </summary>
     public bool FinishPiece(int index, PieceHasher hasher)
     {
         var leaves = hasher.Finish(padded, v1.Span.Slice(index * Sha1.Size, Sha1.Size));
@@ -63,7 +66,9 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         return Interlocked.Decrement(ref _pendingHashes) == 0;
     }
 
-    /// <summary>Creates the journal entry for a later run. Requires all hashes to be known.</summary>
+    /// <summary>
+    /// Creates the journal entry that lets a later run reuse this file's hashes. Requires all hashes to be known.
+    /// </summary>
     public IngestedFile ToJournalEntry() => new(
         file.FullPath, file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode, Sha256, _root,
         v1.ToArray(), _layer);
@@ -80,7 +85,7 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         return true;
     }
 
-    /// <summary>Returns the file's torrent data. Requires all hashes to be known.</summary>
+    /// <summary>Returns the file's data for building the .torrent. Requires all hashes to be known.</summary>
     public HashedFile ToHashedFile()
     {
         var root = _pieces > 1 ? MerkleTree.ComputeLargeFileRoot(_layer, pieceLength) : _root;

@@ -9,10 +9,10 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// Hashes a model's files on a set of identical worker threads. A worker takes a file for one piece, reads it block by
-/// block, and computes all three hashes of each block while it is in the CPU cache. If there are fewer files than
-/// workers, it passes the piece to other workers in a buffer, so that a single large file also keeps them all busy. (A
-/// file's SHA-256 is sequential, so only one thread can compute it at a time.)
+/// Hashes a model's files on a pool of worker threads. A worker reads one piece of a file, block by block, and computes
+/// the file's SHA-256 and the BitTorrent v1 and v2 piece hashes while each block is in the CPU cache. A file's SHA-256
+/// must be computed sequentially, so if there are fewer files than workers, the reader hands the piece to another
+/// worker for the piece hashes. That way a single large file also keeps all workers busy.
 /// </summary>
 internal sealed class HashPipeline
 {
@@ -74,13 +74,13 @@ internal sealed class HashPipeline
     /// <summary>Number of bytes already hashed by an earlier run.</summary>
     public long ReusedBytes { get; private set; }
 
-    /// <summary>Returns the torrent data of each file.</summary>
+    /// <summary>Returns each file's data for building the .torrent.</summary>
     public IReadOnlyList<HashedFile> GetHashedFiles() => [.. _files.Select(file => file.ToHashedFile())];
 
     /// <summary>Returns the SHA-256 of each file.</summary>
     public IReadOnlyList<Hash256> GetSha256Hashes() => [.. _files.Select(file => file.Sha256)];
 
-    /// <summary>Returns the journal entry of each file, for use by a later run.</summary>
+    /// <summary>Returns a journal entry for each file, which lets a later run reuse its hashes.</summary>
     public IEnumerable<IngestedFile> GetJournalEntries() => _files.Select(file => file.ToJournalEntry());
 
     /// <summary>Hashes all files. Returns null on success, otherwise the failure.</summary>
@@ -136,8 +136,9 @@ internal sealed class HashPipeline
     }
 
     /// <summary>
-    /// Waits for work; returns false when there is none left. With only a file, the worker reads and hashes its next
-    /// piece; with both, it reads that piece into the buffer; with only a buffer, it hashes it.
+    /// Waits for the next task; returns false when none is left. If only <paramref name="file"/> is set, the worker
+    /// reads and hashes that file's next piece. If only <paramref name="piece"/> is set, it hashes that buffer. If both
+    /// are set, it reads the next piece into the buffer for another worker to hash.
     /// </summary>
     private bool WaitForWork(out FileHashState? file, out PieceBuffer? piece)
     {
@@ -168,7 +169,10 @@ internal sealed class HashPipeline
         return true;
     }
 
-    /// <summary>Returns a buffer if other workers have no file and too few pieces to hash, otherwise null.</summary>
+    /// <summary>
+    /// Returns a buffer for handing a piece to another worker, or null if the other workers have enough to do or no
+    /// buffer is available.
+    /// </summary>
     private PieceBuffer? TakeBuffer()
     {
         var idle = _workers - _reading - _idle.Count - Math.Min(_unopened.Count, MaxOpenFiles - _open);
@@ -193,7 +197,7 @@ internal sealed class HashPipeline
         }
         catch (FileNotFoundException)
         {
-            return FailAsChanged(file, "since it was listed: it no longer exists");
+            return FailAsChanged(file, "after the folder was scanned (it no longer exists)");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -207,7 +211,7 @@ internal sealed class HashPipeline
     {
         var handle = FileHasher.Open(file.File.FullPath);
         file.Start(handle);
-        if (FileStamp.Read(handle) != file.File.Stamp) return FailAsChanged(file, "since it was listed");
+        if (FileStamp.Read(handle) != file.File.Stamp) return FailAsChanged(file, "after the folder was scanned");
         if (_diskReadsAhead) LinuxFiles.AdviseSequential(handle);
         else LinuxFiles.ReadAhead(handle, 0, Math.Max(ReadAheadBytes, _pieceLength));
         return true;
@@ -228,7 +232,7 @@ internal sealed class HashPipeline
             for (var filled = 0; filled < wanted;)
             {
                 var read = RandomAccess.Read(file.Handle!, target[filled..], offset + done + filled);
-                if (read == 0) return FailAsChanged(file, "while it was being read: it became shorter");
+                if (read == 0) return FailAsChanged(file, "while it was being read (it became shorter)");
                 filled += read;
             }
             file.AppendToFileHash(target);

@@ -19,7 +19,7 @@ internal sealed record HashedModel(
     /// <summary>Number of bytes already hashed by an earlier run.</summary>
     public long ReusedBytes { get; init; }
 
-    /// <summary>The torrent data of each file.</summary>
+    /// <summary>Each file's data for building the .torrent.</summary>
     internal IReadOnlyList<HashedFile> HashedFiles { get; init; } = [];
 
     /// <summary>SHA-1 of every piece.</summary>

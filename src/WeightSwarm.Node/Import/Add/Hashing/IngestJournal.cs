@@ -4,8 +4,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// Records which files of an <c>add</c> are already hashed: those saved by an earlier run whose stamp is unchanged, and
-/// those finished by this run. Entries for small files are batched, because every write waits for the disk.
+/// Records the hashes of finished files so that an interrupted <c>add</c> can resume. Hashes from an earlier run are
+/// reused only if the file's metadata is unchanged. Entries for small files are batched, because every write waits for
+/// the disk.
 /// </summary>
 internal sealed class IngestJournal
 {

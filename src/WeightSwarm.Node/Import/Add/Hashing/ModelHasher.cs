@@ -9,9 +9,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// Computes the SHA-1 of v1 pieces, the BEP 52 trees and each file's SHA-256, reading every file once. See
-/// <see cref="HashPipeline"/> for the threading. With a journal, an interrupted run resumes after the finished files; a
-/// partly read file is read again, because .NET cannot save the state of a SHA-256.
+/// Computes a model's BitTorrent v1 piece hashes (SHA-1), v2 Merkle trees (BEP 52) and per-file SHA-256, reading every
+/// file once. See <see cref="HashPipeline"/> for the threading. With a journal, an interrupted run resumes after the
+/// finished files; a partly read file is read again, because .NET cannot save the state of a SHA-256.
 /// </summary>
 internal sealed class ModelHasher
 {
@@ -24,7 +24,7 @@ internal sealed class ModelHasher
         _workers = Math.Clamp(workers == 0 ? Environment.ProcessorCount : workers, 1, 64);
     }
 
-    /// <summary>Hashes the files of a complete scan, using at most 64 MiB of buffers per thread.</summary>
+    /// <summary>Hashes the files found by a folder scan, using at most 64 MiB of buffers per thread.</summary>
     /// <param name="scan">A complete scan.</param>
     /// <param name="torrentName">See <see cref="ModelName.GetTorrentName"/>.</param>
     /// <param name="progress">Called by one thread at a time; the byte count never decreases.</param>
@@ -91,7 +91,7 @@ internal sealed class ModelHasher
 
     /// <summary>
     /// Estimates the size of the .torrent, which lists each file twice with its path and once as padding. The manifest
-    /// has the same limit and is always smaller.
+    /// needs no separate check: it has the same size limit and is always smaller.
     /// </summary>
     private static long EstimateMetainfoBytes(FolderScanResult scan, long pieceLength) => scan.Files.Sum(file =>
     {

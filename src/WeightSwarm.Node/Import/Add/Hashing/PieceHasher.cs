@@ -18,7 +18,9 @@ internal sealed class PieceHasher(long pieceLength) : IDisposable
     private int _bytes;
     private int _leafBytes;
 
-    /// <summary>Adds the next block, which must consist of whole leaves except at the end of the file.</summary>
+    /// <summary>
+    /// Hashes the next block, which must be a whole number of 16 KiB Merkle leaves except at the end of the file.
+    /// </summary>
     public void Add(ReadOnlySpan<byte> block)
     {
         _v1.AppendData(block);
