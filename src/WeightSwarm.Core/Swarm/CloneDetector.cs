@@ -17,22 +17,23 @@ internal sealed class CloneDetector(NodeId self, RecordSet records, CoreTime tim
     private long? _seenMs;
 
     /// <summary>
-    /// Whether two different records of this node share a sequence number, so that one is not its own.
+    /// Whether two different records signed with this node's key share a sequence number, which suggests that another
+    /// node is using the key.
     /// </summary>
     public bool MayBeCloned => _seenMs is null && records.Equivocators.Contains(self);
 
     /// <summary>
-    /// Minimum interval between refutations of a report that this node is down. Clones that displace each other's
-    /// streams are reported down repeatedly, and would otherwise refute it each time.
+    /// Minimum interval between refutations of a report that this node is down. Two nodes that share a key keep
+    /// breaking each other's connections, so they are reported down repeatedly and would otherwise refute each report.
     /// </summary>
     public long RefuteGapMs => IsCloned(time.Now) ? Timings.ReconcileFarMs : Timings.HoldingGapMs;
 
     private Timings Timings => records.Timings;
 
-    /// <summary>Whether a clone was detected within the last lease period.</summary>
+    /// <summary>Whether another node was seen using this node's key within the last lease period.</summary>
     public bool IsCloned(Instant now) => _seenMs is { } at && now.MonotonicMs - at < Timings.LeaseTtlMs;
 
-    /// <summary>Returns a message that explains the clone problem, or null if there is no clone.</summary>
+    /// <summary>Returns a message explaining that another node is using this node's key, or null if none is.</summary>
     public string? DescribeClone(Instant now) => IsCloned(now)
         ? "another node is using this node's key: stop one of the two and give it its own state folder; until then, " +
             "neither accepts new parts"
@@ -45,8 +46,8 @@ internal sealed class CloneDetector(NodeId self, RecordSet records, CoreTime tim
     }
 
     /// <summary>
-    /// Handles a record signed with this node's key that this run did not create. A record from an earlier run, as
-    /// after restoring a backup, predates this run's start. Any other comes from a clone.
+    /// Handles a record signed with this node's key that this process did not create. If it predates startup, it is
+    /// this node's own, as after restoring a backup. Otherwise another node is using the key.
     /// </summary>
     public void OnUnknownOwnRecord(Record own, Instant now)
     {
@@ -54,12 +55,13 @@ internal sealed class CloneDetector(NodeId self, RecordSet records, CoreTime tim
     }
 
     /// <summary>
-    /// Accepts records dated up to the given time as this node's own, since peers may send them back.
+    /// Accepts records with this node's key dated up to the given time as its own, since peers may send them back.
     /// </summary>
     public void AllowUntil(long unixMs) => _ownUntilMs = Math.Max(_ownUntilMs, unixMs);
 
     /// <summary>
-    /// Lowers that limit once peers confirm the clock, since none of them then holds a much later record.
+    /// Lowers the limit set by <see cref="AllowUntil"/> once peers agree with this node's clock, since none of them
+    /// then holds a much later record.
     /// </summary>
     public void OnClockConfirmed(Instant now) =>
         _ownUntilMs = Math.Min(_ownUntilMs, now.UnixMs + 2 * Timings.ClockSkewMs);

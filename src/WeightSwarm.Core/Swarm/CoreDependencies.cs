@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>The dependencies of a core.</summary>
+/// <summary>The services and settings needed to create a <see cref="SwarmCore"/>.</summary>
 /// <param name="Network">The network id.</param>
 /// <param name="Signer">The node's key.</param>
 /// <param name="Verifier">Verifies the signatures of all records.</param>
@@ -15,7 +15,7 @@ public sealed record CoreDependencies(
     ReadOnlyMemory<byte> Secret)
 {
     /// <summary>
-    /// Records already parsed and verified by other cores in this process, or null if there are none.
+    /// Cache of records already parsed and verified by other nodes in this process, or null if there is none.
     /// </summary>
     public IKnownRecords? Known { get; init; }
 
@@ -25,6 +25,8 @@ public sealed record CoreDependencies(
     /// </summary>
     public bool TrustsPeers { get; init; }
 
-    /// <summary>The size at which the network becomes sharded. Must be the same on all nodes.</summary>
+    /// <summary>
+    /// The network size at which the catalogue is split into shards (buckets). Must be the same on all nodes.
+    /// </summary>
     public BucketRules Buckets { get; init; } = BucketRules.Default;
 }

@@ -6,14 +6,15 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Builds the current view on demand rather than for every record, since the planner reads it once a minute.
+/// Builds this node's view of the network on demand rather than for every record received, since the planner reads it
+/// only once a minute.
 /// </summary>
 internal sealed class CurrentView(SwarmViewBuilder views, LivenessState liveness, FailureDetector watch)
 {
     private SwarmView? _view;
     private long _liveness = -1;
 
-    /// <summary>Returns the view. The charter must be known.</summary>
+    /// <summary>Returns the current view of the network. The charter (network rules) must have been received.</summary>
     public SwarmView Get()
     {
         if (_view?.Version == views.Version && _liveness == liveness.Version) return _view;
@@ -21,7 +22,7 @@ internal sealed class CurrentView(SwarmViewBuilder views, LivenessState liveness
         return _view = views.Build(GetAbsentSinceMs, liveness.Suspects)!;
     }
 
-    /// <summary>Returns when (monotonic) a node became absent, or null if it is present.</summary>
+    /// <summary>Returns the monotonic time at which a node became unreachable, or null if it is reachable.</summary>
     public long? GetAbsentSinceMs(NodeId node) =>
         liveness.Suspects.Contains(node) ? liveness.GetAbsentSinceMs(node, watch.GetMonitors(node)) : null;
 }

@@ -13,8 +13,9 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Manages bucket subscriptions. A network with more than <see cref="BucketRules.Above"/> nodes is sharded: each node
-/// follows only the buckets of the models relevant to it, plus one assigned bucket. Smaller networks are unaffected.
+/// Manages this node's subscriptions to catalogue shards (buckets). In a network of more than
+/// <see cref="BucketRules.Above"/> nodes, each node follows only the buckets of the models relevant to it, plus one
+/// assigned bucket. Smaller networks are not sharded.
 /// </summary>
 internal sealed class ModelBuckets(
     NodeId self, Subscriptions subscriptions, RecordSet records, SwarmViewBuilder views, ViewUpdater updater,
@@ -27,12 +28,12 @@ internal sealed class ModelBuckets(
     /// <summary>Time (monotonic) of the next update, or <see cref="long.MaxValue"/> for never.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
-    /// <summary>The buckets that this node subscribes to, ascending, or null for all.</summary>
+    /// <summary>The catalogue shards (buckets) that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Own => subscriptions.IsSharded ? [.. subscriptions.Own] : null;
 
     private Timings Timings => records.Timings;
 
-    /// <summary>Returns a model's bucket in this network.</summary>
+    /// <summary>Returns the catalogue shard (bucket) that a model belongs to.</summary>
     public int GetBucket(Hash256 model) => Bucket.Compute(model, subscriptions.Rules.Bits);
 
     /// <summary>Sets the models that this node must keep regardless of other replicas.</summary>
@@ -59,7 +60,9 @@ internal sealed class ModelBuckets(
             $"model is in bucket {bucket}, which {Plural.Format(others, "node tracks", "nodes track")}";
     }
 
-    /// <summary>Subscribes to the buckets that are needed and connects to their other subscribers.</summary>
+    /// <summary>
+    /// Subscribes to the catalogue shards (buckets) that this node needs and connects to their other subscribers.
+    /// </summary>
     public void Update(Instant now)
     {
         // Creating thousands of keys in a few subnets must not be enough to shard the network.
@@ -78,13 +81,15 @@ internal sealed class ModelBuckets(
     }
 
     /// <summary>
-    /// Returns buckets by priority: those of held models, of wanted models, then those short of candidates.
+    /// Returns the catalogue shards (buckets) to subscribe to, by priority: those of models that this node holds, those
+    /// of models that it must keep, then those with too few nodes able to store replicas.
     /// </summary>
     private IEnumerable<int> GetWantedBuckets() =>
         replication.RelevantModels.Concat(_wanted).Select(GetBucket).Concat(_underserved);
 
     /// <summary>
-    /// Finds buckets that lack candidates, once other nodes have had time to publish their subscriptions.
+    /// Finds the catalogue shards (buckets) with too few nodes able to store replicas, once other nodes have had time
+    /// to publish their subscriptions.
     /// </summary>
     private void FindUnderservedBuckets(Instant now)
     {

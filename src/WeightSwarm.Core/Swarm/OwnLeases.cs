@@ -7,8 +7,8 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Renews the leases of this node's node record and holdings. Unchanged records are not rewritten, but listed in one
-/// renewal, or in several if there are more than 1,024.
+/// Renews the leases of the records that describe this node and the slices it holds. Unchanged records are not
+/// republished, but listed in one renewal record, or in several if there are more than 1,024.
 /// </summary>
 internal sealed class OwnLeases(
     NodeId self, RecordSet records, Publisher publisher, OwnNode node, ReplicationState replication,
@@ -18,7 +18,7 @@ internal sealed class OwnLeases(
     private bool _forceRenewal;
 
     /// <summary>
-    /// Returns the time (monotonic) at which the oldest lease, and with it all others, is due for renewal.
+    /// Returns the monotonic time at which the oldest lease is due for renewal. All leases are renewed together.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -27,7 +27,9 @@ internal sealed class OwnLeases(
         return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Timings.LeaseRenewMs;
     }
 
-    /// <summary>Schedules a renewal for the next tick if other nodes may hold renewals from this node.</summary>
+    /// <summary>
+    /// Schedules a lease renewal for the next tick if other nodes may still hold an earlier one from this node.
+    /// </summary>
     public void Republish() =>
         _forceRenewal |= Enumerable.Range(0, Renewals.MaxPages).Any(page => Find(page) is not null);
 

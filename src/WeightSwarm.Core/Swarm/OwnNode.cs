@@ -10,7 +10,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Builds and publishes this node's node record.</summary>
+/// <summary>Builds and publishes the node record, which describes this node to the network.</summary>
 internal sealed class OwnNode(
     RecordSet records, Publisher publisher, Reachability reachability, Subscriptions subscriptions,
     CloneDetector clones)
@@ -29,7 +29,8 @@ internal sealed class OwnNode(
     private long _latestStartMs = long.MaxValue;
 
     /// <summary>
-    /// Time (monotonic) of the last publication, or <see cref="long.MaxValue"/> if one is pending anyway.
+    /// Monotonic time at which the node record was last published, or <see cref="long.MaxValue"/> if it is about to be
+    /// republished.
     /// </summary>
     public long PublishedMs => _published is null ? long.MaxValue : _publishedMs;
 
@@ -38,10 +39,12 @@ internal sealed class OwnNode(
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) =>
         (_freeBytes, _donatedBytes, _body) = (space.FreeBytes, space.DonatedBytes, null);
 
-    /// <summary>Keeps a start time that was read from a wrong clock from staying in the future.</summary>
+    /// <summary>
+    /// Corrects this node's recorded start time if a wall clock adjustment has left it in the future.
+    /// </summary>
     public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);
 
-    /// <summary>Invalidates the record after a change of subscriptions.</summary>
+    /// <summary>Marks the node record as outdated after this node's catalogue shard subscriptions change.</summary>
     public void OnBucketsChanged() => _body = null;
 
     /// <summary>Refutes a report that this node is down. A newer record proves to all nodes that it is alive.</summary>
@@ -72,8 +75,8 @@ internal sealed class OwnNode(
     }
 
     /// <summary>
-    /// Returns the node record if this run published it or, before this run has a description, an earlier run did.
-    /// Otherwise returns null and schedules a republication.
+    /// Returns this node's record if it was published since startup, or an older one while the node has no
+    /// self-description yet. Otherwise returns null and schedules a republication.
     /// </summary>
     public Record? GetCurrentRecord()
     {

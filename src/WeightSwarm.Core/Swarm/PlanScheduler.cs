@@ -9,8 +9,8 @@ using WeightSwarm.Core.Replication.Planning;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Decides when to run the planner and the release logic. A plan depends only on the view, the local situation and the
-/// time, so it is not recomputed until one of them could change it.
+/// Decides when to run the planner and the logic that deletes replicas. A plan depends only on the network view, the
+/// local state and the time, so it is not recomputed until one of them could change it.
 /// </summary>
 internal sealed class PlanScheduler(SwarmComponents parts)
 {
@@ -29,7 +29,7 @@ internal sealed class PlanScheduler(SwarmComponents parts)
     private Timings Timings => parts.Records.Timings;
 
     /// <summary>
-    /// Marks the local situation as changed by any input that can affect holdings, fetches or free space.
+    /// Flags the planner's local input as changed if the event can affect stored slices, fetches or free space.
     /// </summary>
     public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
@@ -37,7 +37,9 @@ internal sealed class PlanScheduler(SwarmComponents parts)
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.ModelsWanted
         or CoreInput.TimedEnded or CoreInput.ProgressEnded or CoreInput.OriginSeen);
 
-    /// <summary>Runs the planner if a pass is due and could give a different plan, and advances releases.</summary>
+    /// <summary>
+    /// Runs the planner if a pass is due and could give a different plan, and advances pending replica deletions.
+    /// </summary>
     /// <returns>Whether there is a new plan.</returns>
     public bool Update(Instant now)
     {
@@ -54,7 +56,7 @@ internal sealed class PlanScheduler(SwarmComponents parts)
     public long GetNextDueMs(Instant now) =>
         Math.Max(parts.Replication.PlanDueMs, MayDiffer(now) ? long.MinValue : _validUntilMs);
 
-    /// <summary>Returns the local conditions that affect releases.</summary>
+    /// <summary>Returns the local conditions that determine whether this node may release (delete) replicas.</summary>
     public ReleaseConditions GetReleaseConditions(Instant now)
     {
         var clock = parts.Trust.ExplainClockSuspect(now);

@@ -35,7 +35,7 @@ internal sealed class RecordIntake(SwarmComponents parts, ClockRecovery clock)
         return !knewOfClone;
     }
 
-    /// <summary>Loads the records stored by an earlier run.</summary>
+    /// <summary>Loads the records that were stored before the last restart.</summary>
     public void Restore(IReadOnlyList<ReadOnlyMemory<byte>> envelopes, Instant now)
     {
         // Load the charter first, since it authorises the rest, then the renewals that keep other records alive. Within
@@ -80,7 +80,9 @@ internal sealed class RecordIntake(SwarmComponents parts, ClockRecovery clock)
         if (record.Author == parts.Self) RestoreOwn(record);
     }
 
-    /// <summary>Treats a renewal that lists its author's node record as a fresh copy of that record.</summary>
+    /// <summary>
+    /// Handles a lease renewal that covers its author's node record as if that record had just been received again.
+    /// </summary>
     private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
     {
         if (parts.Records.Find(RecordKey.Create(renewal.Author, RecordKind.Node, [])) is not { } node) return;
@@ -89,7 +91,9 @@ internal sealed class RecordIntake(SwarmComponents parts, ClockRecovery clock)
         parts.Gossip.Addresses.Learn(node, source, now);
     }
 
-    /// <summary>Handles this node's record from an earlier run, which must be either maintained or retracted.</summary>
+    /// <summary>
+    /// Handles a record that this node published before its restart, which must be either renewed or retracted.
+    /// </summary>
     private void RestoreOwn(Record record)
     {
         if (record.Kind == RecordKind.Claim && !RecordBodies.ReadClaim(record).Cancelled)
@@ -118,8 +122,8 @@ internal sealed class RecordIntake(SwarmComponents parts, ClockRecovery clock)
     }
 
     /// <summary>
-    /// Whether the subject's refutation overtook an observation in transit. If they are more than half a probe period
-    /// apart, a clock is wrong instead, and the observation stands.
+    /// Whether a node's newer record has already refuted a delayed report that it is down. If their timestamps are more
+    /// than half a probe period apart, a clock is presumed wrong and the report remains valid.
     /// </summary>
     private bool IsRefuted(Record observation, NodeId subject) =>
         parts.Records.Find(RecordKey.Create(subject, RecordKind.Node, [])) is { } node &&

@@ -7,23 +7,24 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Decides whether this node can trust its own view. It cannot just after a start or a sleep, or when degraded.
+/// Decides whether this node can trust its view of the network. The view is unreliable just after startup or system
+/// sleep, and while the node's own health is degraded.
 /// </summary>
 internal sealed class SelfTrust(RecordSet records, ClockMonitor clocks, FailureDetector watch, Instant start)
 {
     private readonly LocalHealth _health = new();
 
     /// <summary>
-    /// Whether startup recovery has finished: every replica from earlier runs was found or abandoned.
+    /// Whether startup recovery has finished: every replica stored before the restart was found or written off.
     /// </summary>
     public bool HasRecovered { get; set; }
 
-    /// <summary>Whether too few peers are heard. Any incoming frame may change this.</summary>
+    /// <summary>Whether too few of the monitored peers are responding. Any incoming frame may change this.</summary>
     public bool HearsTooFew => _health.IsIsolated;
 
     /// <summary>
-    /// End (monotonic) of the quiet period, during which this node reports no peer as down. One follows the start and
-    /// each jump of the wall clock, as after a sleep.
+    /// Monotonic end time of the quiet period, during which this node reports no peer as down. A quiet period follows
+    /// startup and each jump of the wall clock, as after system sleep.
     /// </summary>
     public long QuietUntilMs =>
         Math.Max(start.MonotonicMs, clocks.JumpedMs ?? start.MonotonicMs) + Timings.StartupQuietMs;
@@ -33,7 +34,8 @@ internal sealed class SelfTrust(RecordSet records, ClockMonitor clocks, FailureD
     public bool IsQuiet(Instant now) => now.MonotonicMs < QuietUntilMs;
 
     /// <summary>
-    /// Whether startup recovery or the quiet period is still running. Earlier holdings are not retracted yet.
+    /// Whether startup recovery or the quiet period after startup is still running. Until both end, this node does not
+    /// retract the holding records that it published before the restart.
     /// </summary>
     public bool IsRecovering(Instant now) => !HasRecovered || IsQuiet(now);
 
@@ -47,13 +49,13 @@ internal sealed class SelfTrust(RecordSet records, ClockMonitor clocks, FailureD
         : $"this node is degraded (local health score {GetHealth(now)} of 8) because {_health.Reason}: it reports no " +
             "peer as offline, accepts no new parts and releases none";
 
-    /// <summary>Explains why the wall clock is suspect, or returns null if it is not.</summary>
+    /// <summary>Explains why the wall clock may be wrong, or returns null if there is no sign of that.</summary>
     public string? ExplainClockSuspect(Instant now) => clocks.GetSuspectReason(now, Timings);
 
     /// <summary>Records that the node's event loop ran late.</summary>
     public void OnLagged(long byMs, Instant now) => _health.OnLag(byMs, now, Timings);
 
-    /// <summary>Updates local health from the share of monitored nodes that are heard.</summary>
+    /// <summary>Updates the local health score from the share of monitored nodes that are responding.</summary>
     public void UpdateReach(Instant now)
     {
         var (reached, watched) = watch.CountResponding(now, Timings);

@@ -15,7 +15,7 @@ using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Creates the components of a core and wires them together.</summary>
+/// <summary>Creates the components of a <see cref="SwarmCore"/> and wires them together.</summary>
 internal sealed class SwarmComponents
 {
     public SwarmComponents(CoreDependencies dependencies, Instant now)
@@ -70,7 +70,7 @@ internal sealed class SwarmComponents
     public CoreTime Time { get; }
     public Outbox Outbox { get; } = new();
 
-    /// <summary>Every live record.</summary>
+    /// <summary>All unexpired records known to this node.</summary>
     public RecordSet Records { get; }
     /// <summary>Builds the planner's view from the records.</summary>
     public SwarmViewBuilder Views { get; }
@@ -78,13 +78,13 @@ internal sealed class SwarmComponents
     /// <summary>Keeps the view in sync with the records.</summary>
     public ViewUpdater Updater { get; }
 
-    /// <summary>Tracks which nodes are present.</summary>
+    /// <summary>Tracks which nodes are reachable.</summary>
     public LivenessState Liveness { get; }
-    /// <summary>The nodes that this node monitors, and its own monitors.</summary>
+    /// <summary>Tracks the nodes that this node monitors for failure, and those that monitor it.</summary>
     public FailureDetector Watch { get; }
     /// <summary>Tracks the wall clock and compares it with the peers' clocks.</summary>
     public ClockMonitor Clocks { get; } = new();
-    /// <summary>Decides whether this node can trust its own view.</summary>
+    /// <summary>Decides whether this node can trust its view of the network.</summary>
     public SelfTrust Trust { get; }
     /// <summary>Detects another node running with this node's key.</summary>
     public CloneDetector Clones { get; }
@@ -93,21 +93,21 @@ internal sealed class SwarmComponents
     public GossipState Gossip { get; }
     /// <summary>Signs and broadcasts this node's records.</summary>
     public Publisher Publisher { get; }
-    /// <summary>Publishes this node's node record.</summary>
+    /// <summary>Publishes the record that describes this node.</summary>
     public OwnNode Node { get; }
-    /// <summary>Renews the leases of the node record and the holdings.</summary>
+    /// <summary>Renews the leases of the records that describe this node and the slices it holds.</summary>
     public OwnLeases Leases { get; }
-    /// <summary>Bucket subscriptions.</summary>
+    /// <summary>Manages this node's subscriptions to catalogue shards (buckets).</summary>
     public ModelBuckets Buckets { get; }
 
     /// <summary>Held slices and running fetches.</summary>
     public ReplicationState Replication { get; }
-    /// <summary>Pending releases.</summary>
+    /// <summary>Manages the pending releases (deletions) of this node's replicas.</summary>
     public ReleaseState Releases { get; }
     /// <summary>Audits of other nodes' replicas.</summary>
     public AuditState Audits { get; }
-    /// <summary>Timed challenges to other holders.</summary>
+    /// <summary>Sends timed proof-of-possession challenges to other nodes that hold replicas.</summary>
     public TimedChallengeState Timed { get; }
-    /// <summary>Progress challenges to claimants.</summary>
+    /// <summary>Asks nodes that claim to be fetching a slice to prove their progress.</summary>
     public ProgressState Progress { get; }
 }

@@ -15,10 +15,10 @@ using WeightSwarm.Core.Replication.Planning;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// One node's logic, without I/O. Frames carry records, records build the view, the view yields a plan, the plan starts
-/// fetches, and their results become records again. The daemon and the simulator drive it in the same way: one thread
-/// calls <see cref="Handle"/>, performs the returned outputs and reports the results as new inputs. This class only
-/// routes inputs and ticks to the components.
+/// The replication logic of one node, as a state machine without I/O. It builds a view of the network from gossiped
+/// records, plans which slices to fetch, and publishes the results as new records. The daemon and the simulator drive
+/// it in the same way: one thread calls <see cref="Handle"/>, performs the returned outputs and reports the results as
+/// new inputs. This class only routes inputs and ticks to the components.
 /// </summary>
 public sealed class SwarmCore
 {
@@ -177,11 +177,11 @@ public sealed class SwarmCore
     public NetworkId Network => _parts.Records.Network;
     /// <summary>The time of the input being handled.</summary>
     public Instant Now => _parts.Time.Now;
-    /// <summary>The charter, or null until it is known.</summary>
+    /// <summary>The network's charter (its signed rules), or null until it has been received.</summary>
     public Charter? Charter => _parts.Records.Charter;
-    /// <summary>The current view, or null until the charter is known.</summary>
+    /// <summary>This node's current view of the network, or null until the network rules have been received.</summary>
     public SwarmView? View => Charter is null ? null : _parts.View.Get();
-    /// <summary>The latest plan.</summary>
+    /// <summary>The planner's latest decisions about which slices to fetch and keep.</summary>
     public Plan Plan => _parts.Replication.Plan;
 
     /// <summary>
@@ -200,9 +200,8 @@ public sealed class SwarmCore
     public long NextBroadcastMs => _parts.Gossip.NextBroadcastMs;
 
     /// <summary>
-    /// Whether a tick would do anything now. Frames may have postponed the work behind <see cref="NextWakeMs"/>, as a
-    /// peer's probe postpones this node's, in which case <see cref="NextWakeMs"/> moves later. Calling this is
-    /// optional.
+    /// Whether a tick would do anything now. If incoming frames have postponed the pending work (a peer's probe
+    /// postpones this node's, for example), also moves <see cref="NextWakeMs"/> later. Calling this is optional.
     /// </summary>
     /// <param name="now">The current time, not earlier than that of the last input.</param>
     public bool IsDue(Instant now) => _wake.IsDue(now);
@@ -211,39 +210,46 @@ public sealed class SwarmCore
     public ImmutableSortedDictionary<Hash256, SliceSet> Held => _parts.Replication.HeldSlices;
     /// <summary>The slices that this node is fetching.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
-    /// <summary>The slices that this node has released but not yet deleted.</summary>
+    /// <summary>The slices that this node has moved to its trash but not yet deleted.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
-    /// <summary>The status of each of this node's releases.</summary>
+    /// <summary>The status of each pending release (deletion) of a local replica.</summary>
     public ImmutableArray<SliceReleaseStatus> Releases => _parts.Releases.GetStatuses(View, Now);
-    /// <summary>Returns the issue time of this node's pending intent for a slice in Unix milliseconds, or 0.</summary>
+    /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>
     public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
 
-    /// <summary>Every live record.</summary>
+    /// <summary>All unexpired records known to this node.</summary>
     public IEnumerable<Record> Records => _parts.Records.Records;
     /// <summary>Returns the live record whose id starts with the given eight bytes (big-endian), or null.</summary>
     public Record? FindRecordByShortId(ulong shortId) => _parts.Records.FindShort(shortId);
     /// <summary>The owner's rules for models that this node must not store.</summary>
     public DeclineRuleSet Declines => _parts.Replication.Declines;
-    /// <summary>Returns the live record in a register, or null.</summary>
+    /// <summary>Returns the current unexpired record with the given key, or null.</summary>
     public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
     /// <summary>Returns all live records of an author.</summary>
     public IReadOnlyList<Record> ListRecords(NodeId author) => _parts.Records.ListByAuthor(author);
-    /// <summary>Returns every author's entry for a model, including withdrawals.</summary>
+    /// <summary>Returns every author's catalogue entry for a model, including those that withdraw it.</summary>
     public IReadOnlyList<CuratedEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
-    /// <summary>Returns the signed entry that catalogues or withdraws a model, or null.</summary>
+    /// <summary>Returns the signed record that adds a model to the catalogue or withdraws it, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
-    /// <summary>Returns a model's withdrawal, or null if it is catalogued or was never withdrawn.</summary>
+    /// <summary>
+    /// Returns a model's withdrawal from the catalogue, or null if it is listed or was never withdrawn.
+    /// </summary>
     public Withdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
             ? new Withdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited) : null;
-    /// <summary>Live proposals whose model is not catalogued and has not been withdrawn since, oldest first.</summary>
+    /// <summary>
+    /// Pending proposals to add a model to the catalogue, oldest first. Excludes models that are already listed or were
+    /// withdrawn after being proposed.
+    /// </summary>
     public IReadOnlyList<Proposal> Proposals =>
     [
         .. ProposalList.Build(Records, View).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
-    /// <summary>Each curator's additions and remaining budget.</summary>
+    /// <summary>
+    /// The models that each curator has added to the catalogue, and each curator's remaining size budget.
+    /// </summary>
     public Curation Curation => _parts.Views.Curation;
     /// <summary>The node records by author.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
@@ -252,7 +258,7 @@ public sealed class SwarmCore
     /// </summary>
     public ImmutableArray<byte> GetPublicKey(NodeId node) =>
         _parts.Records.FindByAuthor(node) is { } record ? [.. record.PublicKey] : [];
-    /// <summary>Returns when (monotonic) a node became absent, or null if it is present.</summary>
+    /// <summary>Returns the monotonic time at which a node became unreachable, or null if it is reachable.</summary>
     public long? GetAbsentSinceMs(NodeId node) => _parts.View.GetAbsentSinceMs(node);
 
     /// <summary>Returns the time (monotonic) since which there has been no evidence that a node is alive.</summary>
@@ -268,16 +274,16 @@ public sealed class SwarmCore
     public IPAddress? PublicIPv4 => _parts.Gossip.Reachability.IPv4.ObservedAddress;
     /// <summary>Currently banned peers.</summary>
     public IEnumerable<Ban> Bans => _parts.Gossip.Admission.GetActiveBans(Now);
-    /// <summary>Peers with a negative score, and their scores.</summary>
+    /// <summary>Peers with a negative reputation score, and their scores.</summary>
     public IEnumerable<(NodeId Peer, int Points)> BadScores => _parts.Gossip.Admission.GetNegativeScores(Now);
-    /// <summary>Returns a peer's score: 0 is neutral, and -40 causes a ban.</summary>
+    /// <summary>Returns a peer's reputation score: 0 is neutral, and -40 causes a ban.</summary>
     public int GetPeerScore(NodeId peer) => _parts.Gossip.Admission.GetScore(peer, Now);
     /// <summary>Number of protocol violations by all peers since startup, by kind.</summary>
     public IReadOnlyDictionary<Violation, long> Violations => _parts.Gossip.Admission.Violations;
 
-    /// <summary>The buckets that this node subscribes to, ascending, or null for all.</summary>
+    /// <summary>The catalogue shards (buckets) that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Buckets => _parts.Buckets.Own;
-    /// <summary>Returns a model's bucket in this network.</summary>
+    /// <summary>Returns the catalogue shard (bucket) that a model belongs to.</summary>
     public int GetBucket(Hash256 model) => _parts.Buckets.GetBucket(model);
     /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
     public string? ExplainUntracked(Hash256 model) => _parts.Buckets.ExplainUntracked(model);
@@ -286,22 +292,24 @@ public sealed class SwarmCore
     public bool CircuitBreakerOpen => _parts.Replication.CircuitBreakerOpen;
     /// <summary>Explains why this node is degraded; null if it is not.</summary>
     public string? DegradedReason => _parts.Trust.ExplainDegraded(Now);
-    /// <summary>Explains why the wall clock is suspect; null if it is not.</summary>
+    /// <summary>Explains why the wall clock may be wrong; null if there is no sign of that.</summary>
     public string? ClockSuspectReason => _parts.Trust.ExplainClockSuspect(Now);
     /// <summary>
     /// How far most peers' clocks are ahead of this node's; negative if they are behind. It is 0 within the accepted
     /// skew, and just after the local clock was set.
     /// </summary>
     public long PeersAheadMs => _parts.Clocks.GetPeersAheadMs(Now, _parts.Records.Timings);
-    /// <summary>How far the clock is behind the stored records while no peer confirms it; otherwise 0.</summary>
+    /// <summary>
+    /// How far the wall clock is behind the timestamps of stored records; 0 if it is not, or if peers agree with it.
+    /// </summary>
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
-    /// <summary>Whether this node has reconciled with a peer, and so knows about as much as that peer.</summary>
+    /// <summary>Whether this node has synchronised its records with at least one peer.</summary>
     public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Timings.TickMs);
-    /// <summary>Whether the peers heard since the clock was last set agree with it.</summary>
+    /// <summary>Whether the peers heard from since the wall clock was last set agree with this node's time.</summary>
     public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>
-    /// Whether this node may sign on its own initiative: peers confirm its clock, it has reconciled with one of them,
-    /// and the others have had two probe periods to contradict the clock and to deliver what it missed.
+    /// Whether this node is up to date enough to sign records automatically: peers agree with its clock, it has
+    /// synchronised with one of them, and the others have had two probe periods to disagree or send missed records.
     /// </summary>
     public bool IsCaughtUp
     {
@@ -318,17 +326,19 @@ public sealed class SwarmCore
     /// </summary>
     public string? CloneReason => _parts.Clones.DescribeClone(Now);
 
-    /// <summary>This node's own audit verdicts.</summary>
+    /// <summary>The results of this node's audits of other nodes' replicas.</summary>
     public AuditTracker Audits => _parts.Audits.Tracker;
     /// <summary>Results of timed challenges since startup.</summary>
     public TimedChallengeTracker TimedHashes => _parts.Timed.Tracker;
-    /// <summary>Number of audit challenges and leaves requested since startup.</summary>
+    /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
     public (long Challenges, long Leaves) AuditsIssued => _parts.Audits.Issued;
     /// <summary>
-    /// Number of progress challenges since startup, and how many were answered with the correct leaf.
+    /// Number of challenges to prove fetch progress since startup, and how many were answered correctly.
     /// </summary>
     public (long Challenges, long Shown) ProgressChallenges => _parts.Progress.Count;
-    /// <summary>Determines which replicas were audited recently; null until the charter is known.</summary>
+    /// <summary>
+    /// Determines which replicas were audited recently; null until the network rules have been received.
+    /// </summary>
     public AuditFreshness? AuditFreshness => View is not { } view ? null
         : new AuditFreshness(view, Audits, auditor => AuditReports.Find(_parts.Records, auditor), Now);
 }

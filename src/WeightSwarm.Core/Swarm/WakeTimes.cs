@@ -4,15 +4,15 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Computes when a core next needs a tick, so that idle ticks can be skipped.</summary>
+/// <summary>Computes when the <see cref="SwarmCore"/> next needs a tick, so that idle ticks can be skipped.</summary>
 internal sealed class WakeTimes(SwarmComponents parts, PlanScheduler plan, AuditCoordinator audits)
 {
-    /// <summary>The work required by the inputs since the last tick.</summary>
+    /// <summary>How the inputs since the last tick affect the time of the next tick.</summary>
     private enum WakeNeed
     {
-        /// <summary>Nothing has become due earlier.</summary>
+        /// <summary>The next tick is not needed any earlier.</summary>
         None,
-        /// <summary>Something may be due earlier, and the components can report whether it is.</summary>
+        /// <summary>A tick may be needed earlier; the components' due times must be checked again.</summary>
         Recheck,
         /// <summary>Only a tick can determine what is due.</summary>
         Tick,
@@ -36,8 +36,8 @@ internal sealed class WakeTimes(SwarmComponents parts, PlanScheduler plan, Audit
     }
 
     /// <summary>
-    /// Notes a new record. Another node's holding, claim or audit report may change the plan, but whether a pass is due
-    /// can be checked without a tick.
+    /// Updates the wake time for a new record. Another node's holding, fetch claim or audit report may change the plan,
+    /// but whether a planner pass is due can be checked without a tick.
     /// </summary>
     public void OnRecord(Record record)
     {
@@ -48,8 +48,8 @@ internal sealed class WakeTimes(SwarmComponents parts, PlanScheduler plan, Audit
     }
 
     /// <summary>
-    /// Updates the wake time after an input. A tick leaves only future work. Any other input may make work due, except
-    /// frames that only postpone it, provided they close no stream and revive no peer.
+    /// Updates the time of the next tick after an input. Any input other than a tick may bring it forward, except
+    /// frames that only postpone work, close no stream and bring no peer back online.
     /// </summary>
     public void OnInputHandled(CoreInput input, Instant now)
     {
@@ -82,8 +82,9 @@ internal sealed class WakeTimes(SwarmComponents parts, PlanScheduler plan, Audit
         : WakeNeed.Tick;
 
     /// <summary>
-    /// Whether a reconciliation message may cause another round soon: it may be deferred while this node is busy, end a
-    /// long exchange with differences left, or compare everything with a sharded node.
+    /// Whether a set reconciliation message may trigger another round soon: because it is deferred while this node is
+    /// busy, ends a long exchange with differences left, or compares all records with a node that follows only some
+    /// shards.
     /// </summary>
     private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
         (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);

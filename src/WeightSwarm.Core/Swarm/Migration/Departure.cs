@@ -19,7 +19,9 @@ public static class Departure
             .Select(model => model.Entry)];
     }
 
-    /// <summary>Drafts the records that retract this node's holdings, claims, proposals and addresses.</summary>
+    /// <summary>
+    /// Creates the unsigned records that retract this node's holdings, fetch claims, model proposals and addresses.
+    /// </summary>
     public static IEnumerable<RecordDraft> DraftRetractions(SwarmCore core)
     {
         if (core.Charter?.Policy.Timings.LeaseTtlMs is not { } leaseMs) return [];

@@ -4,7 +4,10 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm.Migration;
 
-/// <summary>The steps that bring the catalogue and this node's proposals in line with its queue of offers.</summary>
+/// <summary>
+/// The steps needed to get the models that this node offers to the network into the catalogue, either directly or by
+/// proposing them to the curators.
+/// </summary>
 public sealed class OfferPlan
 {
     private readonly List<Hash256> _finished = [];
@@ -13,18 +16,22 @@ public sealed class OfferPlan
 
     private OfferPlan() { }
 
-    /// <summary>Offers to remove, because the model is catalogued, withdrawn or no longer shared.</summary>
+    /// <summary>
+    /// Models to remove from the queue of offers, because they are catalogued, withdrawn or no longer shared.
+    /// </summary>
     public IReadOnlyList<Hash256> Finished => _finished;
-    /// <summary>Offers with a rejection that is not stored yet.</summary>
+    /// <summary>Offered models that a curator has rejected, where the rejection is not yet stored locally.</summary>
     public IReadOnlyList<Offer> Refused => _refused;
-    /// <summary>Entries that this node may sign itself.</summary>
+    /// <summary>Catalogue entries that this node may sign itself, as founder or curator.</summary>
     public IReadOnlyList<Entry> Catalogue => _catalogue;
-    /// <summary>Proposals to sign, in this order.</summary>
+    /// <summary>Catalogue entries to propose to the curators, in this order.</summary>
     public IReadOnlyList<Entry> Propose => _propose;
-    /// <summary>Live proposals to retract, after those of <see cref="Propose"/> are signed.</summary>
+    /// <summary>This node's catalogue proposals to retract once those in <see cref="Propose"/> are signed.</summary>
     public IReadOnlyList<Entry> Retract => _retract;
 
-    /// <summary>Computes the plan. Nothing is signed while the clock is suspect.</summary>
+    /// <summary>
+    /// Computes the steps for the queued model offers. The plan is empty while the wall clock may be wrong.
+    /// </summary>
     /// <param name="core">A core that knows its charter.</param>
     /// <param name="offers">The queue, oldest first.</param>
     /// <param name="shared">The models that this node holds and that the owner has not unshared.</param>
@@ -69,11 +76,13 @@ public sealed class OfferPlan
         return plan;
     }
 
-    /// <summary>Whether an offered model has been catalogued or withdrawn.</summary>
+    /// <summary>Whether a model that this node offered has been added to the catalogue or withdrawn from it.</summary>
     public static bool IsDecided(SwarmCore core, Offer offer) => core.View?.Find(offer.Entry.ModelId) is not null
         || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
 
-    /// <summary>Creates offers that override the currently known rejections and withdrawals.</summary>
+    /// <summary>
+    /// Creates offers of models for the catalogue that disregard any rejection or withdrawal known so far.
+    /// </summary>
     public static IReadOnlyList<Offer> CreateOverriding(SwarmCore core, IEnumerable<Entry> entries, long nowMs)
     {
         var refusedMs = core.Records.Where(r => IsRefusalForSelf(core, r))

@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Swarm.Migration;
 public sealed record RecordDraft(RecordKind Kind, ReadOnlyMemory<byte> Subject, IMessage Body, long TtlMs)
 {
     /// <summary>
-    /// Signs drafts for distinct registers. They share one sequence number: thousands of consecutive numbers would run
-    /// ahead of the clock, and the records would be rejected.
+    /// Signs the drafts, which must differ in kind or subject. They share one sequence number, because sequence numbers
+    /// follow the clock: thousands of consecutive ones would run ahead of it, and peers would reject the records.
     /// </summary>
     public static IReadOnlyList<Record> SignAll(
         IEnumerable<RecordDraft> drafts, ISigner key, NetworkId network, ulong seq, long nowMs) =>

@@ -4,12 +4,12 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm.Migration;
 
-/// <summary>Copies a catalogue for the founder of a successor network.</summary>
+/// <summary>Copies this network's catalogue into a new network that replaces it, for the new founder to sign.</summary>
 public static class SuccessorCatalogue
 {
     /// <summary>
-    /// Drafts one entry, with its dates, for each catalogued or withdrawn model. Entries over their curator's budget
-    /// are omitted, and a curator's withdrawal keeps only a curator's authority.
+    /// Creates an unsigned catalogue entry, with its original dates, for each listed or withdrawn model. Entries over
+    /// their curator's size budget are omitted. A curator's withdrawal does not gain the founder's authority.
     /// </summary>
     public static IReadOnlyList<RecordDraft> Draft(SwarmCore core)
     {

@@ -8,13 +8,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Streams the progress and result of an add to a client.</summary>
+/// <summary>Streams the progress and result of an <c>add</c> command to a control client.</summary>
 internal static class AddStream
 {
     /// <summary>Adds a model, reporting its progress and current phase.</summary>
     public delegate Task<AddOutcome> Work(IProgress<WeightProgress> progress, Action<string> phase);
 
-    /// <summary>Runs the work and returns once the result has been sent.</summary>
+    /// <summary>
+    /// Runs the operation that adds a model, and returns once its result has been sent to the client.
+    /// </summary>
     public static async Task RunAsync(
         IServerStreamWriter<AddEvent> client, SwarmInbox inbox, DownloadJobs jobs, Clock clock, Work work,
         CancellationToken cancellation)

@@ -9,7 +9,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>adopt</c>: reports the network's status for this machine's models, and shares them.</summary>
+/// <summary>
+/// Handles <c>adopt</c>: reports whether the network has the models found on this machine, and shares them.
+/// </summary>
 internal sealed class AdoptHandler(
     CatalogueSurvey survey, ModelAdopter adopter, PrivacyCheck privacy, SwarmInbox inbox, DownloadJobs jobs,
     Clock clock)
@@ -44,8 +46,8 @@ internal sealed class AdoptHandler(
     }
 
     /// <summary>
-    /// Explains why the service cannot read a model. The remedy covers the whole store, because later models will be
-    /// stored there too.
+    /// Explains why the service cannot read a model. The suggested fix covers the whole cache folder that contains it,
+    /// because later models will be stored there too.
     /// </summary>
     private static string? ExplainUnreadable(ServiceSandbox sandbox, FoundModelInfo model) =>
         sandbox.ExplainNotReadable(model.Files.FirstOrDefault()?.Place ?? model.Path) is null

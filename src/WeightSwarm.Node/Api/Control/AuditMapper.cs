@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Adds audit results to control API replies.</summary>
 internal static class AuditMapper
 {
-    /// <summary>Adds each holder's number of audited slices.</summary>
+    /// <summary>Adds the number of audited slices of each holder to a <c>show</c> reply.</summary>
     public static void AddTo(ShowReply reply, SwarmCore core, ModelView model)
     {
         if (core.AuditFreshness is not { } freshness) return;
@@ -22,7 +22,9 @@ internal static class AuditMapper
                     slice => freshness.IsVerified(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
     }
 
-    /// <summary>Adds whether each replica is audited, and for counted ones the reason.</summary>
+    /// <summary>
+    /// Adds each replica's audit status to a <c>why</c> reply, with an explanation for the replicas that count.
+    /// </summary>
     public static void AddTo(WhyReply reply, SwarmCore core, ModelView model)
     {
         if (core.AuditFreshness is not { } freshness) return;
@@ -41,7 +43,7 @@ internal static class AuditMapper
         copy.Verified = evidence <= CopyEvidence.Audited;
         if (!copy.Counted) return;
         copy.Reason += DescribeEvidence(evidence);
-        if (core.TimedHashes.Get(key).WasSlow) copy.Reason += "; its last timed hash was slow";
+        if (core.TimedHashes.Get(key).WasSlow) copy.Reason += "; it was slow to answer its last timed challenge";
     }
 
     /// <summary>Adds the results of this node's own audits.</summary>
@@ -62,7 +64,9 @@ internal static class AuditMapper
         };
     }
 
-    /// <summary>Omits times, because slices with identical text are grouped in the output.</summary>
+    /// <summary>
+    /// Describes a replica's audit status. Omits times, because the output groups slices with identical text.
+    /// </summary>
     private static string DescribeEvidence(CopyEvidence evidence) => evidence switch
     {
         CopyEvidence.Own => "; this node's own",

@@ -15,7 +15,7 @@ internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, Origi
     // One reachable peer is enough, and a link must stay short enough to share.
     private const int MaxPeers = 4, MaxDhtNodes = 16;
 
-    /// <summary>Returns hints based on the current holders.</summary>
+    /// <summary>Returns hints that help a BitTorrent client find the nodes that currently hold the model.</summary>
     public async Task<TorrentHints> GetHintsAsync(ModelContent content, CancellationToken cancellation)
     {
         var holders = await inbox.QueryAsync(
@@ -56,7 +56,7 @@ internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, Origi
     }
 
     /// <summary>
-    /// Returns the origin as a web seed; null if there is none or this daemon would not use it itself.
+    /// Returns the model's origin URL as a web seed; null if there is none or this daemon would not use it itself.
     /// </summary>
     private Uri? GetWebSeed(ModelContent content) =>
         origins.IsUsable(content.Entry) && Origin.Parse(content.Entry.Origin, out _) is { } origin

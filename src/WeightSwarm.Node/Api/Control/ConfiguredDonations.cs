@@ -10,8 +10,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Applies the donations in the configuration. A command's change overrides the configuration until the two agree
-/// again. A donation removed from the configuration stays: only a command takes space back.
+/// Applies the storage donations listed in the configuration. A change made by a command overrides the configuration
+/// until the two agree again. Removing a donation from the configuration does not end it: only a command does.
 /// </summary>
 internal sealed partial class ConfiguredDonations(
     LiveSettings settings, DonationHandler donations, DonationLedger ledger, NodeStore store, HostFailure failure,
@@ -29,7 +29,7 @@ internal sealed partial class ConfiguredDonations(
         _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
     /// <summary>
-    /// Returns the quota at a path if a command set it (0 if a command took it back), otherwise null.
+    /// Returns the donated size at a path if a command set it (0 if a command ended the donation), otherwise null.
     /// </summary>
     public long? GetCommandOverride(string path)
     {
@@ -39,7 +39,7 @@ internal sealed partial class ConfiguredDonations(
         return made?.Id == known.Id && made.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
     }
 
-    /// <summary>Returns a section's folder; empty for the default folder.</summary>
+    /// <summary>Returns the folder named in a donation's configuration section; empty for the default folder.</summary>
     public static string GetPath(IEnumerable<SettingValue> section) =>
         section.FirstOrDefault(value => value.Setting == SettingTable.DonationPath)?.Values[0] as string ?? "";
 

@@ -11,7 +11,7 @@ internal static class CurationMapper
 {
     private static readonly CuratorAccount _emptyAccount = new(0, 0, 0);
 
-    /// <summary>Lists the founder, then the curators in the charter's order.</summary>
+    /// <summary>Lists the founder, then the curators in the order in which the network rules list them.</summary>
     public static IEnumerable<CuratorInfo> ListCurators(SwarmCore core, bool isFounder, Instant now)
     {
         var founder = new Core.Common.Identity.NodeId(core.Network.Hash);
@@ -42,7 +42,9 @@ internal static class CurationMapper
         }
     }
 
-    /// <summary>Lists the live proposals of all nodes, then this node's offers that have no proposal.</summary>
+    /// <summary>
+    /// Lists all nodes' current catalogue proposals, then the models that this node has queued but not yet proposed.
+    /// </summary>
     public static IEnumerable<ProposalInfo> ListProposals(SwarmCore core, IReadOnlyList<Offer> offers)
     {
         var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);

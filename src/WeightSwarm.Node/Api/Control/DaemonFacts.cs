@@ -14,7 +14,9 @@ internal sealed class DaemonFacts(
     /// <summary>Start time in Unix milliseconds.</summary>
     public long StartedMs { get; } = clock.Now.UnixMs;
 
-    /// <summary>Creates a status reply with only these fields set.</summary>
+    /// <summary>
+    /// Creates a status reply that contains only the daemon's identity, start time and listening addresses.
+    /// </summary>
     public StatusReply Describe() => new()
     {
         NodeId = key.Id.ToString(),

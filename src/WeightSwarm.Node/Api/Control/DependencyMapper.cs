@@ -36,7 +36,10 @@ internal sealed class DependencyMapper
                 Set(health.Entry.Model, IsPartial(health) ? "partial" : HealthReport.FormatRisk(health.Risk));
     }
 
-    /// <summary>Maps each required model; empty if <paramref name="related"/> is null (never inspected).</summary>
+    /// <summary>
+    /// Maps the models that a model depends on; empty if <paramref name="related"/> is null because the model's files
+    /// were never inspected.
+    /// </summary>
     public IEnumerable<NeededInfo> Map(RelatedModels? related) => GetNeeded(related).Select(needed => new NeededInfo
     {
         Model = needed.Model,
@@ -53,12 +56,14 @@ internal sealed class DependencyMapper
     }
 
     /// <summary>
-    /// Ranks entries so that, in descending order, complete models follow partial ones and the safest comes last.
+    /// Ranks a model revision by health; lower is better. Complete revisions beat partial ones, which beat lost ones.
     /// </summary>
     private static int GetRank(ModelHealth health) =>
         (int)health.Risk + (health.Risk == Risk.Lost ? 100 : IsPartial(health) ? 10 : 0);
 
-    /// <summary>A selection of a repository's files has a suffix after its commit.</summary>
+    /// <summary>
+    /// Whether the entry covers only some of a repository's files, shown by a "+" suffix on its revision.
+    /// </summary>
     private static bool IsPartial(ModelHealth health) => health.Risk != Risk.Lost
         && health.Entry.Revision.Contains('+', StringComparison.Ordinal);
 }

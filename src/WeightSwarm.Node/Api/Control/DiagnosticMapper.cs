@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Maps diagnostics to control API replies.</summary>
 public static class DiagnosticMapper
 {
-    /// <summary>Maps one diagnostic.</summary>
+    /// <summary>Converts a diagnostic to its control API message.</summary>
     public static TroubleInfo Map(Diagnostic diagnostic) => new()
     {
         Name = diagnostic.Kind.Name,

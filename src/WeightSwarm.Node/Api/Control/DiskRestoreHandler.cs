@@ -11,7 +11,10 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>restore --from</c> in the caller's process, with the same result type as the daemon.</summary>
 public static class DiskRestoreHandler
 {
-    /// <summary>Restores or verifies a folder. If any range is missing, the result only names the model.</summary>
+    /// <summary>
+    /// Restores a model from the given disks into a folder, or verifies that folder. If some data is on none of the
+    /// disks, returns the missing ranges and a result without the restore's details.
+    /// </summary>
     /// <exception cref="ControlException">The request cannot be carried out.</exception>
     /// <exception cref="IOException">The target's disk fails.</exception>
     public static async Task<(RestoreResult Result, IReadOnlyList<MissingRange> Missing)> RunAsync(

@@ -28,7 +28,8 @@ internal sealed class DonationHandler(
             throw ControlException.NotWritable(notPersistent);
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
             throw ControlException.Usage(
-                "bad-take-over", "--take-over keeps all models in the folder: give a size above 0, and no --deadline");
+                "bad-take-over", "--take-over keeps all models in the folder, so it requires a size above 0 and " +
+                "cannot be used with --deadline");
         // The replica manager must know which withdrawals preceded this request.
         if (bytes == 0) await replica.ReconcileAsync().WaitAsync(cancellation);
         List<string> warnings = [];
@@ -85,7 +86,7 @@ internal sealed class DonationHandler(
     {
         if (request.Share > FullShare)
             throw ControlException.Usage(
-                "bad-share", $"a share of {request.Share} ten-thousandths is more than all the free space");
+                "bad-share", $"a share of {request.Share}/10000 is more than 100 % of the free space");
         var free = ledger.GetMaxQuota(request.Path);
         var bytes = (long)((Int128)free * request.Share / FullShare) / Megabyte * Megabyte;
         // The contents of a folder that is taken over come on top of the share, since they are not free space.

@@ -10,7 +10,9 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>add</c> from a hub or a torrent, and <c>jobs</c>.</summary>
+/// <summary>
+/// Handles <c>add</c> for models downloaded from Hugging Face or a torrent, and the <c>jobs</c> command.
+/// </summary>
 internal sealed class DownloadHandler(
     DownloadJobs jobs, CommitEntryMatcher entries, CommitProofBackfill proofs, LocalWebPort web, SwarmInbox inbox,
     Clock clock)

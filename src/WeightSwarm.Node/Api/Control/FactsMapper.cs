@@ -3,14 +3,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps facts about a model's weights to control API replies.</summary>
+/// <summary>Maps the metadata read from a model's weight files to control API replies.</summary>
 internal static class FactsMapper
 {
-    /// <summary>Maps the facts from a fresh inspection.</summary>
+    /// <summary>Maps the result of inspecting a model's files.</summary>
     public static ModelFactsInfo Map(ModelInspection facts) => Map(facts.Facts, facts.MissingShards);
 
     /// <summary>
-    /// Maps an entry's facts; null if it was never inspected. Missing shards are inferred from the other file names.
+    /// Maps the model metadata in a catalogue entry; null if the model was never inspected. Missing weight shards are
+    /// inferred from the other file names.
     /// </summary>
     public static ModelFactsInfo? Map(Core.Content.Models.Entry entry, IEnumerable<string> paths) =>
         entry.Facts is { } facts
@@ -19,7 +20,7 @@ internal static class FactsMapper
             .Concat(facts.Missing).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
         : null;
 
-    /// <summary>Maps the weight files that an entry reports as missing; null if there are none.</summary>
+    /// <summary>Maps the weight files that a catalogue entry reports as missing; null if there are none.</summary>
     public static MissingFiles? MapMissingFiles(Core.Content.Models.Entry entry)
     {
         if (entry.Facts is not { } facts || facts.ShardsPresent == facts.ShardsExpected) return null;

@@ -56,7 +56,8 @@ internal sealed class FindHandler(SwarmInbox inbox, FileFinder files, Clock cloc
     private static ControlException CreateNotFoundError(FindRequest request, List<Entry> entries, int unread)
     {
         var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
-        var more = unread == 0 ? "" : $"the file lists of {unread} models are currently unavailable; ";
+        var more = unread == 0
+            ? "" : $"the file lists of {unread} {(unread == 1 ? "model" : "models")} are currently unavailable; ";
         return new ControlException(
             ControlExit.NotFound, "not-found",
             $"no node in this network has {what}, as far as this node knows; {more}"

@@ -10,7 +10,8 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class LastCopyMapper
 {
     /// <summary>
-    /// Counts the models with a local slice that has no other replica, and those with at most one other.
+    /// Adds to the status reply how many models have a slice stored only on this node, and how many have one with at
+    /// most one other replica.
     /// </summary>
     public static void AddTo(
         StatusReply reply, SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, Instant now)

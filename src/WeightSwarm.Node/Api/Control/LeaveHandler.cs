@@ -12,7 +12,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>network leave</c>, and the preview that precedes every way of leaving a network.</summary>
+/// <summary>
+/// Handles <c>network leave</c>, and previews the consequences for any command that leaves a network.
+/// </summary>
 internal sealed class LeaveHandler(
     NetworkService network, NetworkSwitch membership, SwarmInbox inbox, NodeStore store, DownloadJobs jobs)
 {

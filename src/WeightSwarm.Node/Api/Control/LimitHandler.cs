@@ -67,7 +67,7 @@ internal sealed class LimitHandler(Clock clock, BandwidthLimiter bandwidth)
         return reply;
     }
 
-    /// <summary>Returns the limits currently in force.</summary>
+    /// <summary>Returns the bandwidth limits currently in force.</summary>
     public LimitsInForce GetLimitsInForce()
     {
         var decision = bandwidth.GetCurrentDecision();

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Finds the model that a command names.</summary>
 internal static class ModelLookup
 {
-    /// <summary>Returns the known catalogued models; empty until the charter is known.</summary>
+    /// <summary>Returns the models in the catalogue; empty until the network rules have been received.</summary>
     public static ImmutableArray<ModelView> GetModels(SwarmCore core) => core.View?.Models ?? [];
 
     /// <summary>Finds the single catalogued model that matches a name; see <see cref="ModelSearch"/>.</summary>
@@ -25,7 +25,9 @@ internal static class ModelLookup
         return core!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
-    /// <summary>Finds a model in the catalogue or among the local models, which need no network.</summary>
+    /// <summary>
+    /// Finds a model in the catalogue or among this node's local models, which exist even without a network.
+    /// </summary>
     /// <param name="core">Null without a network.</param>
     /// <param name="store">Provides the entries of local models.</param>
     /// <param name="name">See <see cref="ModelSearch"/>.</param>
@@ -43,7 +45,10 @@ internal static class ModelLookup
             entries);
     }
 
-    /// <summary>Finds a catalogued model, or else one that only a curator withdrew and that is still seeded.</summary>
+    /// <summary>
+    /// Finds a model that can be withdrawn: one in the catalogue or, failing that, one that is still seeded after a
+    /// curator (not the founder) withdrew it.
+    /// </summary>
     public static Entry FindWithdrawable(SwarmCore? core, string name)
     {
         var entries = RequireModels(core).Select(m => m.Entry).ToList();
@@ -73,7 +78,9 @@ internal static class ModelLookup
             ControlExit.Usage, "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
 
-    /// <summary>Returns all catalogued models; throws if the node has no network or no charter yet.</summary>
+    /// <summary>
+    /// Returns all catalogued models; throws if the node is in no network or has not received its rules yet.
+    /// </summary>
     public static ImmutableArray<ModelView> RequireModels(SwarmCore? core)
     {
         if (core is null) throw SwarmInbox.NoNetwork();

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ModelMapper
 {
     /// <summary>
-    /// Describes a model that may be unlisted, in which case the core does not know which slices are held.
+    /// Describes a model that may not be in the catalogue, in which case its stored slices are read from the table.
     /// </summary>
     public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
     {
@@ -28,7 +28,7 @@ internal static class ModelMapper
         return info;
     }
 
-    /// <summary>Returns the value for <see cref="ModelInfo.State"/>.</summary>
+    /// <summary>Formats a model's catalogue listing state for <see cref="ModelInfo.State"/>.</summary>
     public static string FormatState(ListingState state) => state switch
     {
         ListingState.Catalogued => "active",

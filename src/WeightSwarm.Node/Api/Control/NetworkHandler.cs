@@ -64,9 +64,11 @@ internal sealed class NetworkHandler(
         };
         if (after.Entry.Copies != copies)
             reply.Notes.Add("Another curator's entry for this model takes precedence; the founder can overrule it");
-        if (after.Origin.HasChanged) reply.Notes.Add("This includes extra copies, because its origin has changed");
+        if (after.Origin.HasChanged) reply.Notes.Add(
+            "This number includes extra copies, because the model has changed or is unavailable at its origin");
         if (after.IsFounderEntry && !before.IsFounderEntry)
-            reply.Notes.Add("The entry is now the founder's, so its curator can no longer change or withdraw it");
+            reply.Notes.Add("The model's catalogue entry now belongs to the founder, so its curator can no longer " +
+                "change or withdraw it");
         if (after.GetTarget(policy) < before.GetTarget(policy))
             reply.Notes.Add(
                 DescribeTrimming(after.IsFounderEntry ? policy.Timings.EntrySettleMs : policy.Timings.CuratorSettleMs));

@@ -15,12 +15,14 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>network offer</c>.</summary>
+/// <summary>Handles <c>network offer</c>, which offers local models for the network's catalogue.</summary>
 internal sealed class OfferHandler(
     NetworkService network, OfferQueue queue, FetchQueue replica, SwarmInbox inbox, NodeStore store,
     ReplicaTable table, Clock clock)
 {
-    /// <summary>Queues the selected models, and lists them together with those that could still be offered.</summary>
+    /// <summary>
+    /// Queues the selected models to be offered for the catalogue, and lists them with the other eligible models.
+    /// </summary>
     /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
     public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {

@@ -5,10 +5,10 @@ using WeightSwarm.Core.Replication.OriginChecks;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps the state of a model's origin to control API replies.</summary>
+/// <summary>Maps a model's availability at its download origin to control API replies.</summary>
 internal static class OriginMapper
 {
-    /// <summary>Returns null while the state is unknown.</summary>
+    /// <summary>Maps a model's availability at its download origin; null while that is unknown.</summary>
     public static V1.OriginInfo? Map(ModelView model, Policy policy)
     {
         if (model.Origin.Verdict is not { } verdict) return null;

@@ -62,7 +62,9 @@ internal static class PeerMapper
         return session?.Remote.ToString() ?? (addresses.Count > 0 ? addresses[0].ToString() : "");
     }
 
-    /// <summary>Classifies a node's absence using the thresholds of the network's timing profile.</summary>
+    /// <summary>
+    /// Returns a node's liveness state from how long it has been unreachable, using the network's timeouts.
+    /// </summary>
     private static string ClassifyLiveness(SwarmCore core, long absentMs)
     {
         var timings = core.Charter?.Policy.Timings;

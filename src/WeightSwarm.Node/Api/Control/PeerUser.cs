@@ -6,7 +6,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>The caller on the control socket, as reported by the kernel.</summary>
+/// <summary>Identifies the Unix user who is calling on the control socket, as reported by the kernel.</summary>
 internal static class PeerUser
 {
     private const int SocketLevel = 1, PeerCredentials = 17, PeerGroups = 59; // SOL_SOCKET, SO_PEERCRED, SO_PEERGROUPS

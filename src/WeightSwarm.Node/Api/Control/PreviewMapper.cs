@@ -21,7 +21,7 @@ internal static class PreviewMapper
         return reply;
     }
 
-    /// <summary>Maps the preview of a hub download.</summary>
+    /// <summary>Maps the preview of a download from Hugging Face.</summary>
     public static PreviewInfo Map(HubPlan plan)
     {
         var model = plan.Model;

@@ -9,13 +9,13 @@ using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps checked commit proofs to control API replies.</summary>
+/// <summary>Maps the results of checking that a model's files match its Git commit to control API replies.</summary>
 internal static class ProofMapper
 {
     // Small files are included, up to these limits, so that git finds no missing objects.
     private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
 
-    /// <summary>Maps a proof that the client explicitly requested.</summary>
+    /// <summary>Maps a commit proof that the client explicitly requested; throws if it is missing or invalid.</summary>
     /// <param name="entry">The model.</param>
     /// <param name="found">The result of checking the proof.</param>
     /// <param name="getPath">Returns the path of a complete local file; null unless the git objects are wanted
@@ -42,7 +42,9 @@ internal static class ProofMapper
         return info;
     }
 
-    /// <summary>Maps a proof that accompanies another result; a problem is reported instead of thrown.</summary>
+    /// <summary>
+    /// Maps a commit proof that accompanies another result; a failed check is reported instead of thrown.
+    /// </summary>
     public static ProofInfo Map(CommitProofResult found)
     {
         if (found.Proof is not { Chain: var chain }) return new ProofInfo { Problem = found.Problem };
@@ -66,7 +68,9 @@ internal static class ProofMapper
         };
     }
 
-    /// <summary>Lists the objects that git needs to verify the chain itself, including LFS pointers.</summary>
+    /// <summary>
+    /// Lists the Git objects and LFS pointers that a user needs to verify the files against the commit with git.
+    /// </summary>
     private static IEnumerable<StoredObject> ListObjects(VerifiedCommitProof proof) =>
     [
         ToStoredObject("commit", proof.Proof.Commit.Span),

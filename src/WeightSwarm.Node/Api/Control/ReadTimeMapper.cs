@@ -5,10 +5,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps the times at which held models were last read to control API replies.</summary>
+/// <summary>
+/// Reports in control API replies when each stored model was last re-read and checked against its hashes.
+/// </summary>
 internal static class ReadTimeMapper
 {
-    /// <summary>Maps every model with slices that are held, suspect or being repaired.</summary>
+    /// <summary>
+    /// Maps the verification state of every model with slices that are stored, possibly corrupt or being repaired.
+    /// </summary>
     public static IEnumerable<ModelReadInfo> MapAll(IHeldModels models, ScrubProgress scrub)
     {
         var reads = scrub.GetReadTimes().ToLookup(read => read.Key);
@@ -16,7 +20,7 @@ internal static class ReadTimeMapper
             .Select(model => Map(model, reads[model.Key])).OrderBy(info => info.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>Maps one model; null if none of it is held.</summary>
+    /// <summary>Maps when one model was last verified; null if this node stores none of it.</summary>
     public static ModelReadInfo? Map(IHeldModels models, ScrubProgress scrub, Hash256 model) =>
         MapAll(models, scrub).FirstOrDefault(info => info.InfoHashV2 == model.ToString());
 

@@ -8,10 +8,12 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps releases and the trash to control API replies.</summary>
+/// <summary>Maps pending replica releases (deletions) and the contents of the trash to control API replies.</summary>
 internal static class ReleaseMapper
 {
-    /// <summary>Lists the core's releases, merging consecutive slices with the same state into one line.</summary>
+    /// <summary>
+    /// Lists the pending replica deletions, merging consecutive slices with the same state into one line.
+    /// </summary>
     public static IReadOnlyList<ReleaseInfo> Map(SwarmCore? core) => Merge(
         from report in core?.Releases ?? []
         let entry = core!.View?.Find(report.Model)?.Entry
@@ -19,7 +21,9 @@ internal static class ReleaseMapper
         where report.Slice < entry?.Slices
         select Map(report, entry));
 
-    /// <summary>Lists the releases that wait for the owner because the catalogue does not list their model.</summary>
+    /// <summary>
+    /// Lists the replica deletions that need the owner's confirmation because the model is not in the catalogue.
+    /// </summary>
     public static IReadOnlyList<ReleaseInfo> ListUnlisted(ReplicaTable table) => Merge(
         from replica in table.Models.Values.OrderBy(replica => replica.Entry.ModelId)
         let blocked = replica.BlockedRelease

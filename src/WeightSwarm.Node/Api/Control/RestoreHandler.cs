@@ -37,7 +37,7 @@ internal sealed class RestoreHandler(
     {
         if (request.Drill && (request.Verify || request.Files.Count > 0))
             throw ControlException.Usage(
-                "bad-drill", "a drill restores a complete model: it cannot be combined with --verify or --files");
+                "bad-drill", "--drill restores a complete model, so it cannot be combined with --verify or --files");
         if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
             throw ControlException.Usage("bad-path", $"{request.Folder} is not an absolute path");
         if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);

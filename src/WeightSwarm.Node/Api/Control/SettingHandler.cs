@@ -55,7 +55,7 @@ internal sealed class SettingHandler(
         reply.Settings[at] = effective;
     }
 
-    /// <summary>Converts a rule set by a command to the equivalent configuration values.</summary>
+    /// <summary>Converts a bandwidth limit rule set by a command to the equivalent configuration values.</summary>
     private static IEnumerable<SettingValue> ToSettingValues(LimitRule rule, int item)
     {
         var isDefault = rule.Windows.IsEmpty;

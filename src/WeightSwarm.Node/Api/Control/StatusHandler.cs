@@ -46,7 +46,8 @@ internal sealed class StatusHandler(
         inbox.QueryNetworkAsync(core => PeerMapper.Map(core, clock.Now), cancellation);
 
     /// <summary>
-    /// Adds the core's counts to the reply and returns the state they came from; null until the charter is known.
+    /// Adds the network statistics to the status reply, and returns the view and the held slices that they were
+    /// computed from; null until the network rules have been received.
     /// </summary>
     private static (SwarmView View, ImmutableSortedDictionary<Hash256, SliceSet> Held)? AddCounts(
         SwarmCore? core, StatusReply reply)

@@ -5,7 +5,9 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Explains the state of a model that the catalogue does not list.</summary>
 public static class UnlistedModelText
 {
-    /// <summary>Returns a phrase without a full stop; empty for a catalogued model.</summary>
+    /// <summary>
+    /// Describes why a model is not in the catalogue, without a final full stop; empty for a catalogued model.
+    /// </summary>
     public static string Explain(ModelInfo model) => model.State switch
     {
         "withdrawn" when model.Seeded => "withdrawn by its curator: still shared, but no new copies are made",
@@ -15,7 +17,9 @@ public static class UnlistedModelText
         _ => "",
     };
 
-    /// <summary>Returns a warning, with the command to delete the model only if it was withdrawn.</summary>
+    /// <summary>
+    /// Warns that this may be the model's last copy. For a withdrawn model, adds the command that deletes it.
+    /// </summary>
     public static string FormatWarning(ModelInfo model) =>
         "Yours may be the last copy." + (model.State != "withdrawn" ? ""
         : $" To remove it anyway: `weightswarm unshare {model.InfoHashV2[..12]} --now`");

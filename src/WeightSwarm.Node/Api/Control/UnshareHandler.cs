@@ -18,7 +18,7 @@ internal sealed class UnshareHandler(
     SwarmInbox inbox, DeclineService consent, NodeStore store, StateFolder state, FetchQueue replica,
     DonationLedger ledger)
 {
-    /// <summary>The reason recorded in the rules that <c>unshare</c> adds.</summary>
+    /// <summary>The reason recorded in the rule with which <c>unshare</c> declines a model.</summary>
     public const string Reason = "not shared any more";
 
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
@@ -42,7 +42,8 @@ internal sealed class UnshareHandler(
     }
 
     /// <summary>
-    /// Adds the rule that declines the model. Rules by name are published, so an unlisted model gets a local rule.
+    /// Adds the rule that stops this node from storing the model. Rules that name a model are published, so a model
+    /// that is not in the catalogue gets an unpublished rule instead.
     /// </summary>
     private int AddRule(Entry entry, Listing listing)
     {
@@ -82,7 +83,9 @@ internal sealed class UnshareHandler(
         return reply;
     }
 
-    /// <summary>Whether donations may have more of the model than the store lists, as after a take-over.</summary>
+    /// <summary>
+    /// Whether donated folders may contain more of the model than the database lists, as after <c>--take-over</c>.
+    /// </summary>
     private bool HasUnknownSlices(Entry entry, List<LocalModel> donated) =>
         donated.Exists(local =>
             store.Models.Marks.Has(local.Key, FolderMark.Scan) || !store.Models.Marks.GetPartial(local.Key).IsEmpty)
@@ -94,7 +97,9 @@ internal sealed class UnshareHandler(
         local.Verified.Slices.Union(store.Trash.GetRestorable(local.Key).Slices)
             .Union(store.Scrubs.ListSuspect(local.Key));
 
-    /// <summary>Counts the copies on other nodes that are online, staying, and have not failed an audit.</summary>
+    /// <summary>
+    /// Counts a slice's replicas on other nodes that are online, intend to keep it, and have not failed an audit.
+    /// </summary>
     private static int CountOtherCopies(SwarmView view, ModelView model, int slice) => model.Holders.Count(holder =>
         holder.Node != view.Self && holder.Verified.Contains(slice)
         && !holder.Away.Contains(slice) && !holder.Releasing.Contains(slice)

@@ -8,6 +8,6 @@ public static class WhatIfSyntax
     /// <summary>Human-readable list of the supported forms.</summary>
     public const string Forms = WhatIf.Forms;
 
-    /// <summary>Whether the text is a valid question.</summary>
+    /// <summary>Whether the text is a valid argument for <c>plan --what-if</c>.</summary>
     public static bool IsValid(string text) => WhatIf.Parse(text) is not null;
 }

@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps the planner's reasons to control API replies.</summary>
+/// <summary>Builds the reply of the <c>why</c> command, which explains the planner's decisions about a model.</summary>
 internal static class WhyMapper
 {
     public static WhySlice Map(SwarmCore core, ModelView view, int slice, Instant now)
@@ -35,7 +35,7 @@ internal static class WhyMapper
     }
 
     /// <summary>
-    /// Removes the verdict prefix that the core puts before a reason; the reply has a separate field for it.
+    /// Removes the "counted:" or "not counted:" prefix from a reason; the reply has a separate field for it.
     /// </summary>
     private static string StripVerdict(string reason)
     {
