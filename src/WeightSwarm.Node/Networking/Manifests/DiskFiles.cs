@@ -15,14 +15,15 @@ namespace WeightSwarm.Node.Networking.Manifests;
 internal sealed record DiskFile(string Path, long Bytes, int FirstPiece, int Pieces);
 
 /// <summary>
-/// The on-disk layout of a model: whole files, or files cut at slice boundaries. A cut file becomes a folder of the
-/// same name with one file per slice, so that a slice takes only its own size on a volume without sparse files. The
-/// engine cuts files the same way.
+/// The on-disk layout of a model: whole files, or files split ("cut") at slice boundaries. A cut file becomes a folder
+/// of the same name with one file per slice, so that a slice takes only its own size on a volume without sparse files.
+/// The torrent engine cuts files the same way.
 /// </summary>
 internal sealed class DiskFiles
 {
     /// <summary>
-    /// Text file in a save folder that records the pieces per cut, if the entry's slice size differs.
+    /// Name of the file in a torrent's save folder that records the slice size (in pieces) at which its files were
+    /// split, if the catalogue entry now has a different slice size.
     /// </summary>
     public const string CutFileName = ".slice-pieces";
 
@@ -37,21 +38,26 @@ internal sealed class DiskFiles
     /// <summary>Every file, in the torrent's order.</summary>
     public ImmutableArray<DiskFile> All { get; }
 
-    /// <summary>Number of pieces after which files are cut; 0 if they are not cut.</summary>
+    /// <summary>Slice size, in pieces, at which files are split on disk; 0 if they are stored whole.</summary>
     public int SlicePieces { get; }
 
-    /// <summary>Creates the cut or the uncut layout.</summary>
+    /// <summary>Creates a model's disk layout, with its files either split per slice or stored whole.</summary>
     public static DiskFiles Create(ModelContent content, bool perSlice) =>
         perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
 
-    /// <summary>Reads the layout of a save folder. Cut files keep their size when the slice size changes.</summary>
+    /// <summary>
+    /// Reads the layout of a torrent's save folder. Files already split per slice keep their boundaries even if the
+    /// model's slice size has changed.
+    /// </summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
     public static DiskFiles Open(ModelContent content, bool perSlice, string saveFolder) =>
         perSlice && ReadCut(saveFolder) is { } pieces
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);
 
-    /// <summary>Durably records how the files in a save folder are cut, unless that is already recorded.</summary>
+    /// <summary>
+    /// Durably records the slice size at which a save folder's files are split, unless already recorded.
+    /// </summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public static void PinCut(string saveFolder, int pieces)
     {

@@ -19,18 +19,23 @@ internal enum ListingState
     WithdrawnByFounder,
 }
 
-/// <summary>The current network's listing of one model.</summary>
+/// <summary>
+/// A model's status in the current network (catalogued, proposed, withdrawn) and its catalogue entry.
+/// </summary>
 /// <param name="State">The model's status.</param>
 /// <param name="Entry">The network's entry; null for <see cref="ListingState.Local"/>.</param>
 /// <param name="IsPrivate">Whether the network's torrents are private.</param>
 internal readonly record struct Listing(ListingState State, Entry? Entry, bool IsPrivate)
 {
-    /// <summary>Whether holders seed the model. A curator's key alone must not make a model unavailable.</summary>
+    /// <summary>
+    /// Whether holders seed the model. They still do after a curator withdraws it, because a curator's key alone must
+    /// not be able to make a model unavailable.
+    /// </summary>
     public bool IsSeeded => State is not (ListingState.Local or ListingState.WithdrawnByFounder);
 
     public bool IsWithdrawn => State is ListingState.WithdrawnByCurator or ListingState.WithdrawnByFounder;
 
-    /// <summary>Finds the listing. Must be called on the core's thread.</summary>
+    /// <summary>Returns a model's status in the network. Must be called on the swarm core's thread.</summary>
     public static Listing Find(SwarmCore? core, Hash256 model)
     {
         if (core?.View is not { } view) return default;
@@ -44,11 +49,14 @@ internal readonly record struct Listing(ListingState State, Entry? Entry, bool I
             ? new Listing(ListingState.Proposed, RecordBodies.MapProposal(proposal).Entry, isPrivate) : default;
     }
 
-    /// <summary>Whether slices numbered according to <paramref name="local"/> may be seeded and published.</summary>
+    /// <summary>
+    /// Whether the local replica may be seeded and announced: the network seeds the model, and divides it into the same
+    /// slices as the catalogue entry <paramref name="local"/>.
+    /// </summary>
     public bool Shares(Entry local) => IsSeeded && LocalEntryStore.HaveSameSlices(Entry!, local);
 }
 
-/// <summary>Looks up listings from any thread except the core's.</summary>
+/// <summary>Looks up the status of models in the network, from any thread except the swarm core's.</summary>
 internal sealed class Listings(SwarmInbox inbox, Func<SwarmCore?, Hash256, Listing> find)
 {
     public Task<Listing> FindAsync(Hash256 model, CancellationToken cancellation) =>

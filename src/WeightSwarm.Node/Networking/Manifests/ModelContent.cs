@@ -12,12 +12,14 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <param name="Metainfo">The parsed .torrent.</param>
 internal sealed record ModelContent(Entry Entry, Manifest Manifest, Metainfo Metainfo);
 
-/// <summary>Gets an entry's manifest and .torrent, locally or from peers, and checks that all three agree.</summary>
+/// <summary>
+/// Gets a catalogue entry's manifest and .torrent, locally or from peers, and checks that all three agree.
+/// </summary>
 internal sealed class ModelContentProvider(ContentFetcher fetcher)
 {
     private const long MaxManifestBytes = 64L << 20;
 
-    /// <summary>Returns the content, or null and the reason.</summary>
+    /// <summary>Returns a model's validated manifest and .torrent, or null and the reason for the failure.</summary>
     public async Task<(ModelContent? Content, string Problem)> GetAsync(
         Entry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
@@ -28,7 +30,9 @@ internal sealed class ModelContentProvider(ContentFetcher fetcher)
         return Check(entry, manifestBytes, torrentBytes);
     }
 
-    /// <summary>Reads the content from this node's store only; null and the reason on failure.</summary>
+    /// <summary>
+    /// Reads a model's manifest and .torrent from local storage only; returns null and the reason on failure.
+    /// </summary>
     internal static (ModelContent? Content, string Problem) Read(ContentStore store, Entry entry) =>
         store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
             ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");

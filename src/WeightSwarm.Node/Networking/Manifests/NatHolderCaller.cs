@@ -25,8 +25,8 @@ internal sealed class NatHolderCaller(SwarmInbox inbox, SessionTable sessions, C
     private readonly Dictionary<NodeId, long> _lastMs = [];
 
     /// <summary>
-    /// Sends a call to each connected holder of the model that is behind NAT. Rate-limited, so it can be invoked
-    /// repeatedly.
+    /// Asks each connected holder of the model that is behind NAT to open a BitTorrent connection to this node.
+    /// Rate-limited, so it can be called repeatedly.
     /// </summary>
     public async Task CallAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
     {
@@ -42,7 +42,8 @@ internal sealed class NatHolderCaller(SwarmInbox inbox, SessionTable sessions, C
     }
 
     /// <summary>
-    /// Returns the engine's port for a peer: the router's external port for public IPv4, else the local port.
+    /// Returns the BitTorrent port that a peer should dial: the router's external port if the peer has a public IPv4
+    /// address, otherwise the local port.
     /// </summary>
     private static int GetPortForPeer(IPEndPoint peer, ITorrentEngine engine)
     {

@@ -19,9 +19,9 @@ internal static class SourcePeers
         [.. GetSourceNodes(core, model).SelectMany(node => PeerAddresses.GetTorrentAddresses(core, node))];
 
     /// <summary>
-    /// Returns the BitTorrent addresses of online, dialable holders, for use by ordinary clients. This node comes
+    /// Returns the BitTorrent addresses of online, dialable holders, for ordinary torrent clients. This node comes
     /// first, then those that hold the most. Ties are broken differently for each model, so that no single node appears
-    /// in every link.
+    /// in every magnet link.
     /// </summary>
     public static IReadOnlyList<IPEndPoint> GetHolderAddresses(SwarmCore? core, Hash256 model)
     {
@@ -63,7 +63,8 @@ internal static class SourcePeers
     }
 
     /// <summary>
-    /// Returns the slices with too few other online holders to rely on. The model's origin, if any, helps with these.
+    /// Returns the slices that fewer than two other online nodes hold. These may also be fetched from the model's
+    /// download origin, if it has one.
     /// </summary>
     public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model)
     {

@@ -6,8 +6,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// The HTTP client for origins and hubs. Uses no cookies, proxy, automatic redirects or decompression, and connects
-/// only to addresses that the rule allows, checked after DNS resolution.
+/// The HTTP client for download origins such as Hugging Face. Uses no cookies, proxy, automatic redirects or
+/// decompression, and connects only to permitted IP addresses, checked after DNS resolution.
 /// </summary>
 internal sealed class OriginClient : IDisposable
 {
@@ -89,7 +89,7 @@ internal sealed class OriginClient : IDisposable
         }
     }
 
-    /// <summary>Resolves a host to the addresses that a rule allows; returns at least one.</summary>
+    /// <summary>Resolves a host name and returns its permitted IP addresses; throws if there are none.</summary>
     /// <exception cref="OriginAddressException">The rule allows none of the addresses.</exception>
     /// <exception cref="SocketException">The host name does not resolve.</exception>
     public static async Task<IPAddress[]> ResolveAllowedAsync(
@@ -110,7 +110,7 @@ internal sealed class OriginClient : IDisposable
     }
 }
 
-/// <summary>Thrown when a host resolves only to addresses that origins may not use.</summary>
+/// <summary>Thrown when a download origin's host name resolves only to forbidden IP addresses.</summary>
 internal sealed class OriginAddressException : IOException
 {
     public OriginAddressException(string message) : base(message)

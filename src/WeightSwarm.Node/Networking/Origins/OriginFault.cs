@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>The reason a request to an origin failed.</summary>
+/// <summary>The reason an HTTP request to a model's download origin failed.</summary>
 internal enum OriginFault
 {
     /// <summary>The request succeeded.</summary>
@@ -11,9 +11,9 @@ internal enum OriginFault
     Failing,
     /// <summary>No data arrived within the timeout.</summary>
     Stalled,
-    /// <summary>HTTP 401 or 403 from the origin or from a fresh redirect target.</summary>
+    /// <summary>HTTP 401 or 403 from the download origin, or from a URL that it has just redirected to.</summary>
     Refused,
-    /// <summary>HTTP 404 or 410 from the origin or from a fresh redirect target.</summary>
+    /// <summary>HTTP 404 or 410 from the download origin, or from a URL that it has just redirected to.</summary>
     Gone,
     /// <summary>The response is not the requested data: a web page, or the wrong length, encoding or range.</summary>
     WrongContent,
@@ -23,7 +23,7 @@ internal enum OriginFault
     WrongBytes,
 }
 
-/// <summary>A failed request to an origin.</summary>
+/// <summary>A failed HTTP request to a model's download origin.</summary>
 /// <param name="Fault">The kind of failure.</param>
 /// <param name="Detail">A description for users.</param>
 /// <param name="RetryAfterMs">The delay requested by Retry-After or a similar header; 0 if none.</param>

@@ -3,7 +3,9 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>A model's files at its origin, with each file's latest redirect target. Thread-safe.</summary>
+/// <summary>
+/// The URLs of a model's files at its download origin, with their latest redirect targets. Thread-safe.
+/// </summary>
 /// <param name="origin">The location of the files.</param>
 /// <param name="fileAt">Returns a file's path and size in bytes by index.</param>
 /// <param name="token">Sent only to the origin's own server, never to other redirect targets; empty for none.</param>
@@ -14,10 +16,12 @@ internal sealed class OriginFiles(Origin origin, Func<int, (string Path, long By
     /// <summary>A file's path and size in bytes.</summary>
     public (string Path, long Bytes) this[int file] => fileAt(file);
 
-    /// <summary>Returns a file's URL at the origin.</summary>
+    /// <summary>Returns a file's URL at the download origin, before any redirect.</summary>
     public Uri GetOriginUrl(int file) => origin.GetFileUrl(fileAt(file).Path);
 
-    /// <summary>Returns a file's cached redirect target, or else its URL at the origin.</summary>
+    /// <summary>
+    /// Returns a file's cached redirect target if there is one, otherwise its URL at the download origin.
+    /// </summary>
     public Uri GetCurrentUrl(int file, long nowMs) =>
         _targets.TryGetValue(file, out var known) && nowMs < known.UntilMs ? known.Target : GetOriginUrl(file);
 
@@ -27,6 +31,8 @@ internal sealed class OriginFiles(Origin origin, Func<int, (string Path, long By
 
     public void ForgetTarget(int file) => _targets.TryRemove(file, out _);
 
-    /// <summary>Returns the access token for a URL; empty unless it is on the origin's server.</summary>
+    /// <summary>
+    /// Returns the access token to send to a URL; empty unless the URL is on the download origin's server.
+    /// </summary>
     public string GetToken(Uri url) => url.GetLeftPart(UriPartial.Authority) == origin.Server ? token : "";
 }

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// A circuit breaker for a server or for one model on it. The backoff doubles with each fault, and one success resets
-/// it. Thread-safe.
+/// A circuit breaker for a download server, or for one model on it. The backoff doubles with each failure, and one
+/// success resets it. Thread-safe.
 /// </summary>
 internal sealed class OriginHealth
 {
@@ -17,7 +17,7 @@ internal sealed class OriginHealth
     private long _untilMs;
     private OriginError? _diagnostic;
 
-    /// <summary>The current problem, cleared by a success; null if none.</summary>
+    /// <summary>The latest request error; null if there was none or a request has since succeeded.</summary>
     public OriginError? Diagnostic
     {
         get
@@ -32,7 +32,9 @@ internal sealed class OriginHealth
         lock (_lock) return Math.Max(0, _untilMs - nowMs);
     }
 
-    /// <summary>Records a success. Ignored during a backoff, because the request started before it.</summary>
+    /// <summary>
+    /// Records a successful request. Ignored during a backoff, since the request predates the failure.
+    /// </summary>
     public void RecordSuccess(long nowMs)
     {
         lock (_lock)

@@ -4,14 +4,14 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// Attaches a torrent's origin to an engine as a web seed while it is needed. Each attachment uses a new path, because
-/// the engine remembers what it found missing at a path. Not thread-safe.
+/// Adds a model's download origin to its torrent as a web seed while it is needed. Each attachment uses a new URL,
+/// because the torrent engine remembers what it found missing at a URL. Not thread-safe.
 /// </summary>
 internal sealed class OriginLink(OriginTracker origins, WebSeedShim shim, ITorrentEngine engine) : IDisposable
 {
     private string? _token;
 
-    /// <summary>Attaches or detaches the origin, depending on whether its data is currently wanted.</summary>
+    /// <summary>Adds or removes the download origin as a web seed, depending on whether its data is wanted.</summary>
     public async Task UpdateAsync(string key, ModelContent content, bool wanted, CancellationToken cancellation)
     {
         wanted = wanted && origins.IsUsable(content.Entry);
@@ -27,7 +27,7 @@ internal sealed class OriginLink(OriginTracker origins, WebSeedShim shim, ITorre
         await engine.RemoveWebSeedAsync(key, url, cancellation);
     }
 
-    /// <summary>Revokes the path. Call when the engine has removed the torrent or is about to.</summary>
+    /// <summary>Revokes the web seed URL. Call when the engine has removed the torrent or is about to.</summary>
     public void Dispose()
     {
         if (_token is not null) origins.RevokeToken(_token);

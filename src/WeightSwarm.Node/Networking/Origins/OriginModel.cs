@@ -4,7 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>A model at its origin: its files and their health. Thread-safe.</summary>
+/// <summary>The state of one model at its download origin: file URLs and circuit breaker. Thread-safe.</summary>
 internal sealed class OriginModel(ModelContent content, Origin origin, OriginServer server)
 {
     private const int MaxVerifiers = 16;
@@ -18,14 +18,14 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
 
     public OriginServer Server => server;
 
-    /// <summary>The model's files at the origin.</summary>
+    /// <summary>The URLs of the model's files at its download origin.</summary>
     public OriginFiles Files { get; } = new(origin, file =>
     {
         var known = content.Metainfo.Files[file];
         return (known.Path, known.Bytes);
     });
 
-    /// <summary>The health of this model, as opposed to its server.</summary>
+    /// <summary>The circuit breaker for this model alone; the server that hosts it has its own.</summary>
     public OriginHealth Health { get; } = new();
 
     public MetainfoFile GetFile(int file) => content.Metainfo.Files[file];
@@ -43,7 +43,9 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
         return _files.GetValueOrDefault(path, -1);
     }
 
-    /// <summary>Takes the verifier that stopped at this offset, or creates a new one.</summary>
+    /// <summary>
+    /// Returns the piece verifier that an earlier request left at this file offset, or creates a new one.
+    /// </summary>
     public StreamingPieceVerifier TakeVerifier(int file, long offset)
     {
         lock (_verifiers)
@@ -53,8 +55,8 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
     }
 
     /// <summary>
-    /// Keeps a verifier for the request that continues at its offset, since the engine requests runs of blocks rather
-    /// than whole pieces.
+    /// Saves a piece verifier for the request that continues at its offset, since the torrent engine requests runs of
+    /// blocks rather than whole pieces.
     /// </summary>
     public void ReturnVerifier(int file, StreamingPieceVerifier verifier)
     {

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>The health and concurrency limit of a server that hosts origins.</summary>
+/// <summary>The circuit breaker and concurrency limit for one server that models are downloaded from.</summary>
 internal sealed class OriginServer : IDisposable
 {
     /// <summary>Maximum number of concurrent requests from this daemon, across all models.</summary>

@@ -10,14 +10,14 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>A warning about an origin, for the node's owner.</summary>
+/// <summary>A warning to the node's owner about a download origin (the URL that a model came from).</summary>
 /// <param name="Origin">The origin's URL.</param>
 /// <param name="Text">A sentence without a full stop.</param>
 internal sealed record OriginWarning(string Origin, string Text);
 
 /// <summary>
-/// Tracks every origin this daemon has used, its health, and the secret paths through which the engines reach it. An
-/// origin is not contacted until an engine requests data. Thread-safe.
+/// Tracks every download origin that this daemon has used, its health, and the secret web seed paths through which the
+/// torrent engines reach it. An origin is not contacted until an engine requests data. Thread-safe.
 /// </summary>
 internal sealed class OriginTracker : IDisposable
 {
@@ -41,17 +41,17 @@ internal sealed class OriginTracker : IDisposable
 
     internal RangeRelay Relay { get; }
 
-    /// <summary>The addresses that may currently be connected to.</summary>
+    /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
     internal AddressRule Rule => AddressRule.Create(_options.Listen, _timings == Timings.Drill, _options.LocalOrigins);
 
-    /// <summary>The network's timing profile; the real-time profile until set.</summary>
+    /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
     public Timings Timings
     {
         get => _timings;
         set => _timings = value;
     }
 
-    /// <summary>Current warnings for the owner.</summary>
+    /// <summary>Current warnings about download origins, for the node's owner.</summary>
     public IReadOnlyList<OriginWarning> Warnings =>
     [
         .. _models.Values.Select(GetWarning).OfType<OriginWarning>().Distinct()
@@ -59,8 +59,8 @@ internal sealed class OriginTracker : IDisposable
     ];
 
     /// <summary>
-    /// Returns why entries should not use this origin (most nodes would not connect to it), as text that follows the
-    /// URL; null if it is acceptable.
+    /// Returns why a catalogue entry should not name this download origin (most nodes would not connect to it), as a
+    /// phrase to print after the URL; null if the origin is acceptable.
     /// </summary>
     public string? GetRejectionReason(Origin origin)
     {
@@ -72,7 +72,7 @@ internal sealed class OriginTracker : IDisposable
             : "is not on the internet, and nodes do not fetch from local addresses unless started with --local-origins";
     }
 
-    /// <summary>Whether the entry has an origin that is believed to be usable now.</summary>
+    /// <summary>Whether the catalogue entry has a download origin that is believed to be usable now.</summary>
     public bool IsUsable(Entry entry)
     {
         if (entry.Origin.Length == 0 || Origin.Parse(entry.Origin, out _) is not { } origin) return false;
@@ -85,7 +85,7 @@ internal sealed class OriginTracker : IDisposable
             || model.Health.GetRemainingBackoffMs(now) == 0;
     }
 
-    /// <summary>Describes the current status of an entry's origin; empty if it has none.</summary>
+    /// <summary>Describes the status of a catalogue entry's download origin; empty if it has none.</summary>
     public string Describe(Entry entry)
     {
         if (entry.Origin.Length == 0) return "";
@@ -101,7 +101,9 @@ internal sealed class OriginTracker : IDisposable
         return "available: used as a source while too few holders are online; never counts as a copy";
     }
 
-    /// <summary>Creates a secret path token for an engine; null if the entry has no valid origin.</summary>
+    /// <summary>
+    /// Creates the secret token for a model's web seed URL; null if the model has no valid download origin.
+    /// </summary>
     internal string? IssueToken(ModelContent content)
     {
         if (content.Entry.Origin.Length == 0 || Origin.Parse(content.Entry.Origin, out _) is not { } origin)
@@ -113,13 +115,13 @@ internal sealed class OriginTracker : IDisposable
         return token;
     }
 
-    /// <summary>Revokes a token.</summary>
+    /// <summary>Revokes a web seed token, so that its URL stops working.</summary>
     internal void RevokeToken(string token) => _modelsByToken.TryRemove(token, out _);
 
-    /// <summary>Returns the health and concurrency limit of the server that hosts an origin.</summary>
+    /// <summary>Returns the circuit breaker and concurrency limit of the server that hosts a download origin.</summary>
     internal OriginServer GetServer(Origin origin) => _servers.GetOrAdd(origin.Server, _ => new OriginServer());
 
-    /// <summary>Returns the model that a token was issued for; null for an unknown token.</summary>
+    /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
     internal OriginModel? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
 
     /// <inheritdoc/>
@@ -129,7 +131,7 @@ internal sealed class OriginTracker : IDisposable
         foreach (var server in _servers.Values) server.Dispose();
     }
 
-    /// <summary>Warns only about faulty origins; a slow or busy server is not worth the owner's attention.</summary>
+    /// <summary>Returns a warning if a model's download origin is faulty; null if it is only slow or busy.</summary>
     private OriginWarning? GetWarning(OriginModel model)
     {
         var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);

@@ -7,8 +7,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// Relays a range from an origin to the engine. On failure it backs off and resumes, and eventually gives up by sending
-/// nothing more. Uses one buffer per request.
+/// Relays a byte range from a download origin to the torrent engine. After a failure it backs off and resumes, and
+/// eventually gives up by sending nothing more. Uses one buffer per request.
 /// </summary>
 internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timings, Clock clock, ILogger log)
 {
@@ -17,7 +17,7 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timi
 
     private readonly RangeSource _source = new(client, clock);
 
-    /// <summary>Writes a range of a file in order; false if the engine should retry later.</summary>
+    /// <summary>Streams a byte range of a file to the torrent engine; false if the engine should retry later.</summary>
     public async Task<bool> RunAsync(
         OriginModel model, int file, ByteRange range, Func<ReadOnlyMemory<byte>, CancellationToken, Task> write,
         CancellationToken cancellation)
@@ -78,7 +78,9 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timi
         LogDiagnostic(model.Name, model.Origin, error.Detail, health.GetRemainingBackoffMs(now));
     }
 
-    /// <summary>Suspends an origin that sent a bad piece. The engine rejects the piece itself.</summary>
+    /// <summary>
+    /// Suspends a download origin that sent a corrupt piece. The torrent engine rejects the piece itself.
+    /// </summary>
     private bool OnBadPiece(OriginModel model, int piece)
     {
         var error = new OriginError(OriginFault.WrongBytes, $"piece {piece} failed its hash check");

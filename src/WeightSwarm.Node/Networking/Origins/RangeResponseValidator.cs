@@ -15,7 +15,8 @@ internal static class RangeResponseValidator
     private const long MinPartBytes = 64 << 10;
 
     /// <summary>
-    /// Returns null if the body is the range, a prefix of it or the whole file; otherwise the problem.
+    /// Checks that a response holds the requested byte range, a prefix of it or the whole file; returns the error if
+    /// not.
     /// </summary>
     /// <param name="response">The response, with its body still unread.</param>
     /// <param name="range">The requested range.</param>
@@ -43,8 +44,8 @@ internal static class RangeResponseValidator
         response.StatusCode == HttpStatusCode.OK ? range.Last : response.Content.Headers.ContentRange!.To!.Value;
 
     /// <summary>
-    /// Returns the server's problem, if any, after it delivered part of a range. Some servers cap the response size,
-    /// either openly or by disconnecting; reading continues unless each request yields very little.
+    /// Decides whether a server that delivered only part of a range has failed; null if not. Some servers cap the
+    /// response size, openly or by disconnecting, which is tolerated unless each request yields very little.
     /// </summary>
     /// <param name="error">The problem that ended the response; null if it ended normally.</param>
     /// <param name="receivedBytes">Number of bytes of the range received.</param>
@@ -58,7 +59,7 @@ internal static class RangeResponseValidator
             : error;
     }
 
-    /// <summary>Maps an unsuccessful status to a problem.</summary>
+    /// <summary>Converts an unsuccessful HTTP status to a request error.</summary>
     public static OriginError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
     {
         var status = (int)response.StatusCode;
@@ -97,7 +98,7 @@ internal static class RangeResponseValidator
         if (given.Length is { } length && length != fileBytes)
             return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
         return headers.ContentLength is { } body && body != part
-            ? WrongFile($"the server sent {body} bytes for a range of {part}")
+            ? WrongFile($"the server sent {body} bytes for a range of {part} bytes")
             : null;
     }
 

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>An origin's response that contains the requested range or a prefix of it.</summary>
+/// <summary>A download origin's HTTP response that contains the requested byte range or a prefix of it.</summary>
 internal sealed class RangeResponse(HttpResponseMessage response, Stream body, long skip, long last) : IDisposable
 {
     /// <summary>Number of body bytes before the first requested byte.</summary>
@@ -41,16 +41,17 @@ internal sealed class RangeResponse(HttpResponseMessage response, Stream body, l
 }
 
 /// <summary>
-/// Requests a range from an origin once, following redirects. Falls back to the origin itself if a cached redirect
-/// target rejects the request.
+/// Requests a byte range from a download origin once, following redirects. Falls back to the origin's own URL if a
+/// cached redirect target rejects the request.
 /// </summary>
 internal sealed class RangeSource(OriginClient client, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
     /// <summary>
-    /// Makes one request in one of the server's slots, and passes the bytes to <paramref name="write"/> in order with
-    /// their file offset, until it returns false. Returns the bytes delivered, and the error if that is not all.
+    /// Makes one range request, within the server's concurrency limit, and passes the bytes and their file offset to
+    /// <paramref name="write"/> until it returns false. Returns the number of bytes delivered, and the error if the
+    /// range is incomplete.
     /// </summary>
     public async Task<(long Bytes, OriginError? Error)> CopyAsync(
         OriginServer server, OriginFiles files, int file, ByteRange range, Func<Timings> timings,

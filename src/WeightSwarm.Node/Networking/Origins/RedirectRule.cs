@@ -4,7 +4,8 @@ using System.Web;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// The redirect policy. The daemon follows redirects, not the engine, up to a limit and never to a less secure URL.
+/// The policy for HTTP redirects from download origins. The daemon, not the torrent engine, follows them, up to a limit
+/// and never to a less secure URL.
 /// </summary>
 internal static class RedirectRule
 {

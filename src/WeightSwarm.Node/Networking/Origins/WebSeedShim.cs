@@ -8,9 +8,9 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// The web seed that engines use in place of an origin, on 127.0.0.1 behind an unguessable path. An engine treats any
-/// error status as a missing file and follows redirects anywhere, so it gets either exactly the requested range or no
-/// response, which makes it retry.
+/// A local web seed that proxies download origins for the torrent engines, on 127.0.0.1 behind an unguessable path. An
+/// engine treats any error status as a missing file and follows redirects anywhere, so it is given either exactly the
+/// requested range or no response, which makes it retry.
 /// </summary>
 internal sealed class WebSeedShim(OriginTracker origins) : WebServer("web-seed")
 {

@@ -19,7 +19,7 @@ internal sealed class ManualPause : IPauseSource
     public ManualPause(NodeStore store, Clock clock) =>
         (_store, _clock, _request, _sinceMs) = (store.Pause, clock, store.Pause.Get(), clock.Now.MonotonicMs);
 
-    /// <summary>Replaces the pause, or ends it if null. The change is durable on return.</summary>
+    /// <summary>Sets the owner's pause request, or resumes work if null. The change is durable on return.</summary>
     public void Set(NodePauseRequest? request)
     {
         var now = _clock.Now;
@@ -44,7 +44,10 @@ internal sealed class ManualPause : IPauseSource
             "owner", $"until {FormatEnd(end, now)}", "run `weightswarm resume` to continue now", until);
     }
 
-    /// <summary>Returns the pause, limited to its duration if the clock was set back; clears an expired one.</summary>
+    /// <summary>
+    /// Returns the active pause request and clears an expired one. If the clock was set back, the pause still lasts no
+    /// longer than its requested duration.
+    /// </summary>
     private NodePauseRequest? GetCurrentRequest()
     {
         const long toleranceMs = 60_000;
@@ -70,7 +73,7 @@ internal sealed class ManualPause : IPauseSource
         }
     }
 
-    /// <summary>Formats the end in local time: "18:30", "Tuesday 18:30" or "3 May 2027 18:30".</summary>
+    /// <summary>Formats a pause's end in local time: "18:30", "Tuesday 18:30" or "3 May 2027 18:30".</summary>
     private string FormatEnd(DateTimeOffset end, DateTimeOffset now) =>
         TimeZoneInfo.ConvertTime(end, _clock.Time.LocalTimeZone).ToString(
             end - now <= TimeSpan.FromHours(12) ? "HH:mm"

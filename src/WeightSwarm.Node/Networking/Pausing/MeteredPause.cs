@@ -20,7 +20,7 @@ internal sealed class MeteredPause(IMeteredLink link, LiveSettings settings, Clo
             $"use another connection, or set `{SettingTable.WorkOnMetered.Key} = true` in " +
             $"[{SettingTable.WorkOnMetered.Section}] of the configuration");
 
-    /// <summary>Returns the latest result without waiting for a query in progress.</summary>
+    /// <summary>Whether the connection was metered at the last check. Does not wait for a check in progress.</summary>
     private bool IsMetered()
     {
         lock (_lock)

@@ -14,7 +14,7 @@ internal sealed partial class PauseLoop(
     private readonly SemaphoreSlim _applyLock = new(1, 1);
     private bool _isPaused;
 
-    /// <summary>Checks the conditions now; any change is in effect on return.</summary>
+    /// <summary>Checks the pause conditions now; BitTorrent has been paused or resumed on return.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
         await _applyLock.WaitAsync(cancellation);

@@ -12,7 +12,7 @@ internal sealed class WorkGate : IDisposable
     private TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _pauseSource = new();
 
-    /// <summary>Creates the gate and evaluates the sources.</summary>
+    /// <summary>Creates the gate and checks the pause conditions for the first time.</summary>
     public WorkGate(IEnumerable<IPauseSource> sources)
     {
         _sources = [.. sources];
@@ -41,7 +41,7 @@ internal sealed class WorkGate : IDisposable
         lock (_lock) return _open.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Re-evaluates the sources.</summary>
+    /// <summary>Re-checks the pause conditions, and pauses or resumes work accordingly.</summary>
     public void Refresh()
     {
         PauseReason[] reasons = [.. _sources.Select(source => source.Check()).OfType<PauseReason>()];

@@ -3,9 +3,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Decides when to lift a torrent's bans by re-adding it to the engine. The engine bans a peer permanently for one bad
-/// piece, but that peer may be the only source of the other pieces, and it will repair the bad one. Bans therefore stay
-/// while data arrives from elsewhere, and the wait doubles each time that lifting them brings no progress.
+/// Decides when to lift a torrent's peer bans by re-adding it to the torrent engine. The engine bans a peer permanently
+/// for one bad piece, but that peer may be the only source of the other pieces, and it will repair the bad one. Bans
+/// stay while data arrives from other peers, and the wait doubles each time that lifting them brings no progress.
 /// </summary>
 internal sealed class BanMonitor
 {
@@ -15,13 +15,13 @@ internal sealed class BanMonitor
     private volatile bool _mayHaveBans;
     private long _quietMs = MinQuietMs, _quietSinceMs, _received = -1, _doneAtLift = -1;
 
-    /// <summary>Whether a bad piece has arrived since the bans were last lifted.</summary>
+    /// <summary>Whether peers may be banned, because a corrupt piece has arrived since bans were last lifted.</summary>
     public bool MayHaveBans => _mayHaveBans;
 
     /// <summary>Records a piece that failed its hash check. Thread-safe.</summary>
     public void OnPieceFailed() => _mayHaveBans = true;
 
-    /// <summary>Whether to lift the bans now. After returning true, they are considered lifted.</summary>
+    /// <summary>Whether to lift the torrent's peer bans now. A true result also records them as lifted.</summary>
     /// <param name="received">Payload bytes received since the torrent was added, including wasted bytes.</param>
     /// <param name="done">Bytes of wanted pieces that are complete.</param>
     /// <param name="nowMs">Monotonic time.</param>

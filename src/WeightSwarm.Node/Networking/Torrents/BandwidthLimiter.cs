@@ -6,8 +6,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Applies the owner's rate limits across all of the daemon's engines: its own and those of restores. Times of day are
-/// in the machine's time zone. Thread-safe.
+/// Applies the owner's rate limits across all torrent engines: the daemon's own and the temporary ones that restore
+/// models. Times of day are in the machine's time zone. Thread-safe.
 /// </summary>
 internal sealed class BandwidthLimiter : IDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class BandwidthLimiter : IDisposable
     private readonly List<Member> _members;
     private LimitSchedule? _commanded;
 
-    /// <summary>Starts with the daemon's engine; others can join later.</summary>
+    /// <summary>Creates the limiter for the daemon's torrent engine; other engines can be added later.</summary>
     public BandwidthLimiter(EngineHost host, NodeStore store, LiveSettings settings, Clock clock)
     {
         (_store, _settings, _clock) = (store, settings, clock);
@@ -30,7 +30,7 @@ internal sealed class BandwidthLimiter : IDisposable
         settings.Changed += Wake;
     }
 
-    /// <summary>The rules set by commands and stored by the daemon.</summary>
+    /// <summary>The rate limit rules that were set through the CLI and stored by the daemon.</summary>
     public LimitSchedule Commanded
     {
         get
@@ -39,10 +39,10 @@ internal sealed class BandwidthLimiter : IDisposable
         }
     }
 
-    /// <summary>The rules from the configuration file, the environment and the command line.</summary>
+    /// <summary>The rate limit rules from the configuration file, the environment and the daemon's options.</summary>
     public LimitSchedule Configured => new(LimitSettings.ToRules(_settings.Latest));
 
-    /// <summary>All rules. Where two cover the same times, the one set by a command takes precedence.</summary>
+    /// <summary>All rate limit rules. Where two cover the same times, the one set through the CLI wins.</summary>
     public LimitSchedule Schedule => new([.. Commanded.Rules, .. Configured.Rules]);
 
     /// <summary>Returns the limits currently in force and when they next change.</summary>
@@ -60,7 +60,9 @@ internal sealed class BandwidthLimiter : IDisposable
         return ApplyAsync(cancellation);
     }
 
-    /// <summary>Adds an engine to those that share the limits, until the result is disposed of.</summary>
+    /// <summary>
+    /// Makes a torrent engine share the rate limits with the others, until the result is disposed of.
+    /// </summary>
     public async Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation)
     {
         var member = new Member(engine);
@@ -70,7 +72,9 @@ internal sealed class BandwidthLimiter : IDisposable
         return new Membership(this, member);
     }
 
-    /// <summary>Sets each engine's limits, dividing them if there are several engines.</summary>
+    /// <summary>
+    /// Applies the current rate limits, dividing them among the torrent engines if there are several.
+    /// </summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
         await _applyLock.WaitAsync(cancellation);
@@ -97,7 +101,9 @@ internal sealed class BandwidthLimiter : IDisposable
         }
     }
 
-    /// <summary>Waits until the limits need re-evaluating, which is within a second while engines share them.</summary>
+    /// <summary>
+    /// Waits until the rate limits need re-evaluating: at most a second if several engines share them.
+    /// </summary>
     internal async Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
     {
         var wait = maxWait;
@@ -150,7 +156,7 @@ internal sealed class BandwidthLimiter : IDisposable
         public void Dispose() => bandwidth.Leave(member);
     }
 
-    /// <summary>An engine with its assigned limits and its rates since the last measurement.</summary>
+    /// <summary>A torrent engine with its share of the rate limits and its recently measured transfer rates.</summary>
     private sealed class Member(ITorrentEngine engine)
     {
         private (long Up, long Down, long Ms)? _last;

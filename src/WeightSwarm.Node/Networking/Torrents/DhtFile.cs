@@ -9,7 +9,7 @@ internal static class DhtFile
     private const long MaxBytes = 1 << 20;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Loads the state; empty if the file is missing or unreadable, which is harmless.</summary>
+    /// <summary>Loads the saved DHT state; empty if the file is missing or unreadable, which is harmless.</summary>
     public static byte[] Load(string stateFolder)
     {
         var file = new FileInfo(Path.Combine(stateFolder, FileName));

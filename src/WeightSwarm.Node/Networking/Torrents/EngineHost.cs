@@ -6,7 +6,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Creates engines: one for the daemon and one for each restore.</summary>
+/// <summary>Creates torrent engines: one for the daemon, and a temporary one for each model being restored.</summary>
 internal interface IEngineFactory
 {
     /// <summary>Creates an engine that listens on the address in the options.</summary>
@@ -21,14 +21,14 @@ internal sealed class LibtorrentFactory : IEngineFactory
     public ITorrentEngine Create(TorrentEngineOptions options) => LibtorrentEngine.Create(options);
 }
 
-/// <summary>Owns the daemon's engine, which stays open for the daemon's lifetime.</summary>
+/// <summary>Owns the daemon's torrent engine, which stays open for the daemon's lifetime.</summary>
 internal sealed partial class EngineHost : IAsyncDisposable
 {
     private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(8);
 
     private readonly ILogger _log;
 
-    /// <summary>Opens the engine.</summary>
+    /// <summary>Starts the daemon's torrent engine.</summary>
     /// <exception cref="SetupException">The port is unavailable.</exception>
     public EngineHost(DaemonOptions options, IEngineFactory factory, ILogger<EngineHost>? log = null)
     {
@@ -50,8 +50,8 @@ internal sealed partial class EngineHost : IAsyncDisposable
     public ITorrentEngine Engine { get; }
 
     /// <summary>
-    /// Creates the options for one of the daemon's engines; port 0 means any free port. On loopback, no traffic leaves
-    /// the machine.
+    /// Creates the options for a torrent engine; port 0 means any free port. If the daemon listens on loopback only,
+    /// the engine sends no traffic off the machine.
     /// </summary>
     public static TorrentEngineOptions CreateOptions(DaemonOptions options, int port) =>
         CreateOptions(new IPEndPoint(options.BindAddress, port)) with { DhtNodes = options.DhtNodes };

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// <summary>Rate limits in bytes per second; 0 is unlimited.</summary>
 internal readonly record struct RateLimits(int Up, int Down);
 
-/// <summary>The result of evaluating a schedule at one moment.</summary>
+/// <summary>The rate limits in force at one moment, and when they next change.</summary>
 /// <param name="Limits">The rates in force.</param>
 /// <param name="When">The time windows of the first matching rule; empty for the default rule or no rule.</param>
 /// <param name="NextChange">When the rates next change; null if not within eight days.</param>
@@ -31,7 +31,8 @@ internal sealed class LimitSchedule
     public ImmutableArray<LimitRule> Rules { get; }
 
     /// <summary>
-    /// Returns a copy in which a rule replaces the one with the same windows, or is added before the default.
+    /// Returns a copy of the schedule with a rule added before the default rule, or in place of an existing rule with
+    /// the same time windows.
     /// </summary>
     public LimitSchedule With(LimitRule rule)
     {

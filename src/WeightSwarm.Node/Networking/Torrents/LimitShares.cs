@@ -9,12 +9,14 @@ namespace WeightSwarm.Node.Networking.Torrents;
 internal static class LimitShares
 {
     /// <summary>
-    /// Every engine gets at least the limit divided by this. An idle engine signals demand by using it up.
+    /// Each torrent engine's minimum share is the rate limit divided by this number. An idle engine signals demand by
+    /// using up that share.
     /// </summary>
     private const int MinShareDivisor = 100;
 
     /// <summary>
-    /// Computes the new shares. They sum to at most <paramref name="limit"/>, and each is at least 1.
+    /// Computes each engine's share of a rate limit. The shares sum to at most <paramref name="limit"/>, and each is at
+    /// least 1.
     /// </summary>
     /// <param name="limit">Bytes per second; 0 is unlimited, which makes every share unlimited.</param>
     /// <param name="rates">Each engine's rate in the last interval, in bytes per second.</param>

@@ -4,9 +4,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>
-/// Follows a download in a temporary engine that has no other torrent, and reads that engine's events.
-/// </summary>
+/// <summary>Polls the progress of the only download in a temporary torrent engine, and consumes its events.</summary>
 internal sealed class TorrentPoller
 {
     private static readonly TimeSpan _eventTimeout = TimeSpan.FromSeconds(3);

@@ -14,11 +14,11 @@ public readonly record struct FileStamp(
     long Bytes, long ModifiedNs, long ChangedNs, ulong Inode, ulong Device, FileKind Kind)
 {
     /// <summary>
-    /// Reads a path's stamp, following symbolic links. Returns null if it is missing or inaccessible.
+    /// Reads a file's change-detection metadata, following symbolic links; null if missing or inaccessible.
     /// </summary>
     public static FileStamp? Read(string path) => LinuxFiles.Stat(path, followLinks: true, out _);
 
-    /// <summary>Reads the stamp of an open file.</summary>
+    /// <summary>Reads the change-detection metadata of an open file.</summary>
     /// <exception cref="IOException">The metadata cannot be read.</exception>
     public static FileStamp Read(SafeFileHandle file) => LinuxFiles.Stat(file);
 

@@ -56,9 +56,9 @@ public static class HardLink
     }
 
     /// <summary>
-    /// Creates a hard link and its parent folders, and checks that <see cref="FileMetadata"/> reports the link under
-    /// both paths. Returns false if the file is not a regular file of that size, the link path exists, or the volume
-    /// does not support hard links.
+    /// Creates a hard link and its parent folders, then checks through <see cref="FileMetadata"/> that both paths are
+    /// links to one file. Returns false if the source is not a regular file of the given size, the link path exists, or
+    /// the volume does not support hard links.
     /// </summary>
     public static bool TryCreate(string file, string linkPath, long bytes)
     {

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// C library functions that .NET does not expose, documented in sections 2 and 3 of the manual. Read errno with
+/// C library functions that .NET does not expose, documented in man page sections 2 and 3. Read errno with
 /// <see cref="Marshal.GetLastPInvokeError"/>.
 /// </summary>
 internal static class Libc

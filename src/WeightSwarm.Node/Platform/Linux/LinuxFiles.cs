@@ -61,7 +61,10 @@ internal static class LinuxFiles
         return error is NotPermitted or NotImplemented or NotSupported ? RenameOverPlaceholder(from, to) : error;
     }
 
-    /// <summary>Fallback without hard links: reserves the name with an empty file, then renames over it.</summary>
+    /// <summary>
+    /// Renames without overwriting on volumes that lack hard links: reserves the new name with an empty file, then
+    /// renames over it.
+    /// </summary>
     private static int RenameOverPlaceholder(string from, string to)
     {
         var descriptor = Libc.Open(to, CreateNew | OpenFlags.CloseOnExec, OwnerOnly);

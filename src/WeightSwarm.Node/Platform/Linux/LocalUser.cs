@@ -17,7 +17,7 @@ internal sealed record LocalUser(uint Id, ImmutableArray<uint> Groups)
 
     private static readonly Lock _accounts = new();
 
-    /// <summary>The unprivileged user that owns nothing.</summary>
+    /// <summary>The unprivileged Unix user "nobody".</summary>
     public static LocalUser Nobody { get; } = new(NobodyId, [NobodyId]);
 
     /// <summary>Looks up a user's groups. An id without an account gets the group of <see cref="Nobody"/>.</summary>

@@ -9,7 +9,9 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// </summary>
 public sealed class ServiceSandbox
 {
-    /// <summary>Name of the subfolder that the service is given inside another user's folder.</summary>
+    /// <summary>
+    /// Name of the subfolder created for the system service inside a folder that belongs to another user.
+    /// </summary>
     public const string Subfolder = "weightswarm";
 
     private const int CanRead = 4, CanWrite = 2, NoAccess = 13; // R_OK, W_OK, EACCES
@@ -20,7 +22,7 @@ public sealed class ServiceSandbox
     private readonly bool _isService;
     private readonly (string Point, string Type)[] _mounts;
 
-    /// <summary>Creates the sandbox view for a given mount table.</summary>
+    /// <summary>Creates a description of the systemd sandbox from the text of a mount table.</summary>
     /// <param name="mounts">Text of /proc/self/mountinfo.</param>
     /// <param name="stateDirectory">$STATE_DIRECTORY, which systemd sets for a service with a state folder.</param>
     internal ServiceSandbox(string mounts, string? stateDirectory)
@@ -72,7 +74,8 @@ public sealed class ServiceSandbox
         : null;
 
     /// <summary>
-    /// Returns the daemon's own subfolder if the path is not writable and has one; otherwise the path itself.
+    /// Returns the service's own subfolder of a path if the path is not writable and that subfolder exists; otherwise
+    /// the path itself.
     /// </summary>
     /// <param name="path">Absolute.</param>
     public static string ResolveServiceFolder(string path)
@@ -105,7 +108,7 @@ public sealed class ServiceSandbox
     private static bool IsWithin(string path, string folder) =>
         path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 
-    /// <summary>Parses the fifth field and the first one after the dash. See proc_pid_mountinfo(5).</summary>
+    /// <summary>Parses the mount point and file system type from a line of proc_pid_mountinfo(5).</summary>
     private static (string Point, string Type) ParseMount(string line)
     {
         var fields = line.Split(' ');

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>Quotes values for commands that people copy into a shell. Every suggested command uses it.</summary>
+/// <summary>Quotes paths and names for the shell commands that messages suggest to the user.</summary>
 public static class ShellText
 {
     /// <summary>Formats a path or name as one shell word, quoted if necessary.</summary>

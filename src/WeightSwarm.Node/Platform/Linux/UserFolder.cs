@@ -27,16 +27,18 @@ public sealed class UserFolder : IDisposable
     /// <summary>The path by which the folder was reached, for messages.</summary>
     public string Path { get; }
 
-    /// <summary>The id of the user whose permissions apply here.</summary>
+    /// <summary>The id of the user whose permissions are used to access this folder.</summary>
     public uint User => _user.Value.Id;
 
-    /// <summary>Opens <c>/</c>.</summary>
+    /// <summary>Opens the file system's root folder, <c>/</c>.</summary>
     public static UserFolder OpenRoot() => new(OpenHandle("/", out _)!, "/", linkOwner: null);
 
-    /// <summary>The path of an entry, which stays valid if the folder is renamed or replaced.</summary>
+    /// <summary>
+    /// Returns a path to a file in this folder that stays valid if the folder is renamed or replaced.
+    /// </summary>
     public string GetEntryPath(string name) => $"{LinuxFiles.GetProcPath(_handle)}/{name}";
 
-    /// <summary>Runs synchronous work on an entry's path with the permissions that apply here.</summary>
+    /// <summary>Runs synchronous work on a file in this folder, with the permissions of the folder's user.</summary>
     /// <exception cref="UnauthorizedAccessException">The user lacks permission.</exception>
     public T Run<T>(string name, Func<string, T> work)
     {
@@ -68,7 +70,7 @@ public sealed class UserFolder : IDisposable
     public void Create(string name) => RunChecked(name, path =>
         Libc.MakeFolder(path, 0b111_111_111) == 0 ? 0 : Marshal.GetLastPInvokeError());
 
-    /// <summary>Renames an entry without replacing another.</summary>
+    /// <summary>Renames a file or subfolder in this folder without overwriting an existing one.</summary>
     /// <exception cref="IOException">The new name already exists, or the disk failed.</exception>
     public void Rename(string from, string to) =>
         RunChecked(to, path => LinuxFiles.RenameNoReplace(GetEntryPath(from), path));

@@ -3,23 +3,24 @@ using Microsoft.Win32.SafeHandles;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// Controls write permission on donated files that <c>export</c> has hard-linked for another program.
+/// Sets and clears write protection on donated model files that <c>export</c> has hard-linked into another program's
+/// folder.
 /// </summary>
 public static class WriteProtection
 {
     private const UnixFileMode AnyWrite = UnixFileMode.UserWrite | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 
-    /// <summary>Whether nobody has write permission.</summary>
+    /// <summary>Whether a file is read-only for all users.</summary>
     public static bool IsSet(SafeFileHandle file) => (File.GetUnixFileMode(file) & AnyWrite) == 0;
 
-    /// <summary>Removes everybody's write permission.</summary>
+    /// <summary>Makes a file read-only for all users.</summary>
     /// <exception cref="UnauthorizedAccessException">The file belongs to another user.</exception>
     public static void Set(SafeFileHandle file)
     {
         if (!IsSet(file)) File.SetUnixFileMode(file, File.GetUnixFileMode(file) & ~AnyWrite);
     }
 
-    /// <summary>Removes everybody's write permission, if possible.</summary>
+    /// <summary>Makes a file read-only for all users, if possible.</summary>
     internal static void TrySet(string path) => TryChange(path, mode => mode & ~AnyWrite);
 
     /// <summary>Gives the owner write permission. If that fails, the write that follows reports why.</summary>

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// Restricts the addresses that an origin may resolve to. Curators choose origins and every node contacts them, so a
-/// name that resolves into the owner's LAN would allow request forgery (SSRF). Multicast and the special-purpose ranges
-/// of RFC 6890 and RFC 8190 are not public.
+/// Restricts the IP addresses that a model's download origin may resolve to. Curators choose origins and every node
+/// contacts them, so a name that resolves into the owner's LAN would allow request forgery (SSRF). Multicast and the
+/// special-purpose ranges of RFC 6890 and RFC 8190 do not count as public.
 /// </summary>
 /// <param name="Public">Allow internet addresses. False for a daemon that listens on loopback.</param>
 /// <param name="Private">Allow private and link-local addresses, if the owner opts in.</param>
@@ -30,7 +30,7 @@ internal sealed record AddressRule(bool Public, bool Private, bool Loopback)
     private static readonly IPNetwork _nat64 = IPNetwork.Parse("64:ff9b::/96"), _nat64Local = IPNetwork
         .Parse("64:ff9b:1::/48"), _sixToFour = IPNetwork.Parse("2002::/16");
 
-    /// <summary>Creates the rule for a daemon's configuration.</summary>
+    /// <summary>Derives the permitted address ranges from the daemon's listen address and options.</summary>
     /// <param name="listen">The listen address. A daemon on loopback connects only to loopback.</param>
     /// <param name="drill">Whether the network uses the drill timing profile. The founder chooses that, so it allows
     /// loopback only for a daemon whose peers are all on this machine.</param>

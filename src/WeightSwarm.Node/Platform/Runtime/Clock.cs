@@ -2,12 +2,15 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>Reads the monotonic and wall clocks for the core.</summary>
+/// <summary>Provides monotonic and wall-clock time.</summary>
 public sealed class Clock(TimeProvider time)
 {
     private readonly long _start = time.GetTimestamp();
 
-    /// <summary>The current time. The monotonic value starts at one day so that "long ago" can be expressed.</summary>
+    /// <summary>
+    /// The current time. The monotonic clock starts at one day, not zero, so that times well before startup can be
+    /// represented.
+    /// </summary>
     public Instant Now => new(
         86_400_000 + (long)time.GetElapsedTime(_start).TotalMilliseconds, time.GetUtcNow().ToUnixTimeMilliseconds());
 

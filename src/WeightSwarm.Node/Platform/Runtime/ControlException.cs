@@ -19,7 +19,7 @@ public enum ControlExit
     NoSpace = 8,
 }
 
-/// <summary>An expected command failure. The message names the thing, the value and the remedy.</summary>
+/// <summary>An expected command failure, with a CLI exit code, an error code and a message for the user.</summary>
 /// <param name="exit">The CLI's exit code.</param>
 /// <param name="code">A stable error code for scripts.</param>
 /// <param name="message">The human-readable message.</param>

@@ -15,7 +15,9 @@ public sealed record DaemonOptions
     /// <summary>The default of <see cref="HttpPort"/>.</summary>
     public const int DefaultHttpPort = 6892;
 
-    /// <summary>Absolute path of the state folder, which contains the key, the store and the control socket.</summary>
+    /// <summary>
+    /// Absolute path of the state folder, which contains the node's key, database and control socket.
+    /// </summary>
     public required string StateFolder { get; init; }
 
     /// <summary>
@@ -53,14 +55,17 @@ public sealed record DaemonOptions
     public IReadOnlyList<IPAddress> ListenAddresses =>
         BindAddress.Equals(IPAddress.IPv6Any) ? [IPAddress.Any, IPAddress.IPv6Any] : [BindAddress];
 
-    /// <summary>Whether the daemon is confined to this machine: no DHT, port mapping or origin checks.</summary>
+    /// <summary>
+    /// Whether the daemon listens on loopback only, which disables the DHT, port mapping and checks of download
+    /// origins.
+    /// </summary>
     public bool IsLoopbackOnly => IPAddress.IsLoopback(Listen);
 
     /// <summary>DHT bootstrap nodes as HOST:PORT. If empty, the well-known mainline DHT nodes are used.</summary>
     public IReadOnlyList<string> DhtNodes { get; init; } = [];
 
     /// <summary>
-    /// Whether origins may resolve to this machine or to private addresses, even with the real timing profile.
+    /// Whether the owner allows download origins that resolve to this machine or to private addresses.
     /// </summary>
     public bool LocalOrigins { get; init; }
 }

@@ -37,7 +37,7 @@ internal static class NodeLookup
             $"{command}` lists them");
     }
 
-    /// <summary>Lists the ids, shortened as far as they stay distinct.</summary>
+    /// <summary>Formats the node ids that match an ambiguous prefix, shortened as far as they stay distinct.</summary>
     private static string FormatCandidates(List<string> ids)
     {
         var length = BriefLength;

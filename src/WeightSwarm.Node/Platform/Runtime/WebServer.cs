@@ -10,8 +10,8 @@ using Microsoft.Extensions.Hosting;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// A listener with its own services. Gossip, control and the local HTTP server each have one, so a request to one port
-/// can never reach the services of another.
+/// Base class for a Kestrel server with its own service container. Gossip, the control API and the local HTTP server
+/// each have one, so a request to one port can never reach the services of another.
 /// </summary>
 internal abstract class WebServer(string name) : IHostedService, IAsyncDisposable
 {

@@ -5,9 +5,9 @@ namespace WeightSwarm.Node.State.Durability;
 #endif
 
 /// <summary>
-/// Models the replica count of one slice group over time. Each replica is lost at rate 1 / lifetime, replicas are
-/// repaired one at a time, and zero replicas is absorbing. Solved by uniformisation (Jensen 1953), which only adds and
-/// multiplies non-negative numbers, so a probability of 10^-15 is as accurate as one of 1/2.
+/// A Markov chain for the replica count of a group of slices that are stored together. Each replica is lost at rate 1 /
+/// lifetime, replicas are repaired one at a time, and zero replicas is absorbing. Solved by uniformisation (Jensen
+/// 1953), which only adds and multiplies non-negative numbers, so a probability of 10^-15 is as accurate as one of 1/2.
 /// </summary>
 /// <param name="lifetimeDays">Mean replica lifetime in days; greater than 0.</param>
 /// <param name="repairDays">Mean days to add a replica, given the current count; infinity for never.</param>

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace WeightSwarm.Node.State.Durability;
 
-/// <summary>Observations of node lifetimes.</summary>
+/// <summary>Observations of how long nodes stay in the network.</summary>
 /// <param name="Nodes">Number of nodes observed.</param>
 /// <param name="Departed">Number of those that left permanently.</param>
 /// <param name="NodeDays">Total days observed, summed over all nodes.</param>
@@ -23,7 +23,7 @@ internal sealed record LifetimeRecord(int Nodes, int Departed, double NodeDays, 
 /// <param name="Record">The observations.</param>
 internal sealed record LifetimeEstimate(double Days, bool IsMeasured, LifetimeRecord Record)
 {
-    /// <summary>The prior lifetime, which is also its weight in node-days.</summary>
+    /// <summary>The node lifetime assumed without data, in days; also this prior's weight in node-days.</summary>
     public const double AssumedDays = 180;
 
     /// <summary>Upper limit on the estimate, since computers are replaced at least this often.</summary>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Durability;
 /// <summary>
 /// Estimates the probability that a model is lost within a year. Slices in a group are placed together and fail
 /// together, so each group is modelled by its least replicated slice. See docs/internals/durability.md for the
-/// limitations. Valid for one view at one instant; not thread-safe.
+/// limitations. Valid for one snapshot of the network; not thread-safe.
 /// </summary>
 internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeDays)
 {
@@ -19,7 +19,10 @@ internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeD
     private readonly UnplaceableSlices _unwanted = new(view, now);
     private readonly SortedDictionary<(int Target, int MaxCopies, bool Repairs), double[]> _solved = [];
 
-    /// <summary>Returns the loss probability, from 0 to 1. It is 1 if any slice has no replica that counts.</summary>
+    /// <summary>
+    /// Returns the probability, from 0 to 1, that a model is lost within a year; 1 if any slice has a replica count of
+    /// zero.
+    /// </summary>
     public double Compute(ModelView model)
     {
         var target = model.GetTarget(view.Policy);

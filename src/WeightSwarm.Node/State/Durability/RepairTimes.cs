@@ -5,9 +5,9 @@ namespace WeightSwarm.Node.State.Durability;
 #endif
 
 /// <summary>
-/// Mean repair times with the real timing profile; repair is more urgent when fewer replicas remain. Measured in the
-/// simulator with the planner's rules and targets of three to six. See docs/internals/durability.md for the figures and
-/// assumptions.
+/// Mean times to replace a lost replica; repair is faster when fewer replicas remain. Measured in the simulator with
+/// production timings, the planner's rules and targets of three to six replicas. See docs/internals/durability.md for
+/// the figures and assumptions.
 /// </summary>
 internal static class RepairTimes
 {

@@ -2,10 +2,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>Converts the bandwidth settings to the same rules that a command would create.</summary>
+/// <summary>Converts the bandwidth settings from the configuration into rate limit rules.</summary>
 internal static class LimitSettings
 {
-    /// <summary>Returns the schedule's rules in order, followed by the default rule if one is set.</summary>
+    /// <summary>Returns the configured rate limit rules in order, followed by the default rule if one is set.</summary>
     public static IEnumerable<LimitRule> ToRules(NodeSettings settings)
     {
         foreach (var item in settings.GetItems(SettingTable.ScheduleTimes.Section))

@@ -48,7 +48,7 @@ public sealed class NodeSettings
     /// <summary>Whether there is a configuration file.</summary>
     public bool HasFile => _file.Exists;
 
-    /// <summary>The explicitly set values, in table order.</summary>
+    /// <summary>The explicitly set values, in the order in which the settings are defined.</summary>
     public IReadOnlyList<SettingValue> Values => _values;
 
     /// <summary>All errors, with those from the file in line order.</summary>
@@ -66,7 +66,7 @@ public sealed class NodeSettings
     /// <summary>Whether the setting is explicitly set.</summary>
     public bool IsSet(Setting setting) => _values.Any(value => value.Setting == setting);
 
-    /// <summary>Returns the value and origin of a setting that is not in a repeated section.</summary>
+    /// <summary>Returns a setting's value and where it was set. Not for settings in a repeated section.</summary>
     public SettingValue GetValue(Setting setting) => _values.Find(value => value.Setting == setting)
         ?? new SettingValue(setting, -1, setting.Default.Length == 0 ? [] : [setting.Kind.Read(setting.Default)!],
             setting.Default, SettingLocation.Default);
@@ -93,12 +93,13 @@ public sealed class NodeSettings
     private SettingValue? FromFile(Setting setting, SettingEntry entry) => ParseValue(
         setting, entry.Item, entry.Texts, new SettingLocation(SettingSource.File, _file.Path, entry.Line));
 
-    /// <summary>Parses the texts. If one is invalid, records an error and returns null.</summary>
+    /// <summary>Parses a setting's raw text values. If one is invalid, records an error and returns null.</summary>
     private SettingValue? ParseValue(Setting setting, int item, ImmutableArray<string> texts, SettingLocation place)
     {
         var values = texts.Select(setting.Kind.Read).ToList();
-        var problem = texts.Length != 1 && !setting.IsList ? $"it takes one value: write {setting.Kind.Remedy}"
-            : texts.IsEmpty && setting.IsRequired ? $"it is empty: write {setting.Kind.Remedy}"
+        var problem = texts.Length != 1 && !setting.IsList
+            ? $"this setting takes one value: write {setting.Kind.Remedy}"
+            : texts.IsEmpty && setting.IsRequired ? $"the value is empty: write {setting.Kind.Remedy}"
             : values.IndexOf(null) is var bad and >= 0 ? setting.Kind.FormatError(texts[bad]) : null;
         var text = string.Join(", ", texts);
         if (problem is null) return new SettingValue(setting, item, [.. values.OfType<object>()], text, place);
@@ -111,8 +112,8 @@ public sealed class NodeSettings
         var setting = SettingTable.All.FirstOrDefault(setting => setting.Name == entry.Name);
         if (setting is not null && setting.IsRepeated == entry.Item >= 0) return true;
         var problem = setting is null ? $"there is no such setting; {SettingNames.Suggest(entry.Name)}"
-            : setting.IsRepeated ? $"it belongs under [[{setting.Section}]], with double brackets"
-            : $"it belongs under [{setting.Section}], with single brackets";
+            : setting.IsRepeated ? $"this setting belongs under [[{setting.Section}]], with double brackets"
+            : $"this setting belongs under [{setting.Section}], with single brackets";
         _faults.Add(new SettingError(
             new SettingLocation(SettingSource.File, _file.Path, entry.Line), entry.Name, string.Join(", ", entry.Texts),
             problem));
@@ -126,6 +127,6 @@ public sealed class NodeSettings
                 if (!_file.Entries.Any(entry => entry.Name == setting.Name && entry.Item == item))
                     _faults.Add(new SettingError(
                         new SettingLocation(SettingSource.File, _file.Path, line), setting.Name, "",
-                        $"it is missing: write {setting.Key} = \"{setting.Example}\" under [[{name}]]"));
+                        $"this setting is missing: write {setting.Key} = \"{setting.Example}\" under [[{name}]]"));
     }
 }

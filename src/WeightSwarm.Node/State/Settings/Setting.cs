@@ -7,10 +7,10 @@ namespace WeightSwarm.Node.State.Settings;
 /// <param name="Description">The description for the help, the sample file and the documentation.</param>
 public sealed record Setting(string Name, SettingKind Kind, string Default, string Description)
 {
-    /// <summary>The environment variable; empty if there is none.</summary>
+    /// <summary>The environment variable that sets this setting; empty if there is none.</summary>
     public string Variable { get; init; } = "";
 
-    /// <summary>The option of <c>weightswarm daemon</c>; empty if there is none.</summary>
+    /// <summary>The <c>weightswarm daemon</c> option that sets this setting; empty if there is none.</summary>
     public string Flag { get; init; } = "";
 
     /// <summary>Whether an invalid value in the environment variable is ignored, for backward compatibility.</summary>
@@ -22,7 +22,7 @@ public sealed record Setting(string Name, SettingKind Kind, string Default, stri
     /// <summary>Whether changes apply without a restart.</summary>
     public bool IsLive { get; init; }
 
-    /// <summary>Whether the section may appear several times, as <c>[[section]]</c>.</summary>
+    /// <summary>Whether the setting's TOML section may appear several times, as <c>[[section]]</c>.</summary>
     public bool IsRepeated { get; init; }
 
     /// <summary>Whether the setting is required in each instance of its repeated section.</summary>
@@ -31,9 +31,9 @@ public sealed record Setting(string Name, SettingKind Kind, string Default, stri
     /// <summary>An example value, shown when there is no <see cref="Default"/>.</summary>
     public string Example { get; init; } = "";
 
-    /// <summary>The section name, without brackets.</summary>
+    /// <summary>The name of the setting's TOML section, without brackets.</summary>
     public string Section => Name[..Name.LastIndexOf('.')];
 
-    /// <summary>The key before the equals sign.</summary>
+    /// <summary>The setting's key within its TOML section.</summary>
     public string Key => Name[(Name.LastIndexOf('.') + 1)..];
 }

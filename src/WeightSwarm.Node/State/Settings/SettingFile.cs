@@ -24,7 +24,7 @@ internal sealed class SettingFile
 
     private SettingFile(string path) => Path = path;
 
-    /// <summary>The absolute path.</summary>
+    /// <summary>The absolute path of the configuration file.</summary>
     public string Path { get; }
 
     public bool Exists { get; private set; }
@@ -32,7 +32,7 @@ internal sealed class SettingFile
     /// <summary>The values from all valid lines, in order.</summary>
     public IReadOnlyList<SettingEntry> Entries => _entries;
 
-    /// <summary>Every <c>[[section]]</c>, in order.</summary>
+    /// <summary>Every repeated TOML section header (<c>[[section]]</c>) in the file, in order.</summary>
     public IReadOnlyList<(string Name, int Item, int Line)> Items => _items;
 
     /// <summary>Errors in reading the file or parsing its lines.</summary>
@@ -49,7 +49,7 @@ internal sealed class SettingFile
             if (path.Length == 0) return file;
             file.Exists = true;
             if (new FileInfo(path) is { Exists: true, Length: > MaxBytes })
-                file.AddFault(0, "", "it is too large for a configuration file: specify another file");
+                file.AddFault(0, "", "the file is too large for a configuration file: specify another file");
             else file.Parse(File.ReadAllText(path).Replace("\r\n", "\n").Replace('\r', '\n'));
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
@@ -61,7 +61,7 @@ internal sealed class SettingFile
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             file.AddFault(0, "", Directory.Exists(path)
-                ? "it is a folder: specify the file inside it"
+                ? "this path is a folder: specify the file inside it"
                 : $"user '{Environment.UserName}' cannot read it ({e.Message}): 'chmod 644' lets every user read it");
         }
         return file;
@@ -71,7 +71,7 @@ internal sealed class SettingFile
     {
         if (text.Contains('\0', StringComparison.Ordinal))
         {
-            AddFault(0, "", "it is not UTF-8 text: save it with that encoding");
+            AddFault(0, "", "the file is not UTF-8 text: save it with that encoding");
             return;
         }
         // Invalid UTF-8 is harmless in a comment line. Anywhere else it is reported.

@@ -3,7 +3,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>The sources of a daemon's settings, which stay the same across reloads.</summary>
+/// <summary>
+/// The sources of a daemon's settings: configuration file path, environment and command-line options. They stay the
+/// same across reloads.
+/// </summary>
 /// <param name="File">Absolute path of the configuration file; empty for none.</param>
 /// <param name="IsExplicit">Whether the owner specified the file explicitly, in which case it must exist.</param>
 /// <param name="Environment">Reads an environment variable.</param>
@@ -15,7 +18,7 @@ public sealed record SettingInput(
     /// <summary>The system service's configuration file.</summary>
     public const string SystemFile = "/etc/weightswarm/weightswarm.toml";
 
-    /// <summary>The environment variable that overrides the file's path.</summary>
+    /// <summary>The environment variable that overrides the configuration file's path.</summary>
     public const string FileVariable = "WEIGHTSWARM_CONFIG";
 
     /// <summary>No sources, so every setting has its default.</summary>

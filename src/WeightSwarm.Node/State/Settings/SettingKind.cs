@@ -7,7 +7,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>The type of a setting's value, shared by options, variables and the file. Immutable.</summary>
+/// <summary>
+/// The type of a setting's value, with the parser used for command-line options, environment variables and the
+/// configuration file. Immutable.
+/// </summary>
 /// <param name="Name">The type's name with its article, such as "a port".</param>
 /// <param name="Placeholder">The placeholder in the command-line help.</param>
 /// <param name="Remedy">The expected format, with unit and range. Follows the word "write" in messages.</param>
@@ -19,18 +22,18 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
     /// </summary>
     public const int MinRate = 10_000;
 
-    /// <summary>An <see cref="IPAddress"/>.</summary>
+    /// <summary>The setting type for an <see cref="IPAddress"/>.</summary>
     public static SettingKind Address { get; } = new(
         "an IP address", "IP", "an address such as 0.0.0.0, 127.0.0.1 or ::",
         text => IPAddress.TryParse(text, out var address) ? address : null);
 
-    /// <summary>An int from 0 to 65535.</summary>
+    /// <summary>The setting type for a port: an int from 0 to 65535.</summary>
     public static SettingKind Port { get; } = new(
         "a port", "N", "a number from 0 to 65535",
         text => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             ? (int)port : null);
 
-    /// <summary>A bool.</summary>
+    /// <summary>The setting type for a bool.</summary>
     public static SettingKind Boolean { get; } = new(
         "a boolean", "true|false", "true or false", text => text.ToLowerInvariant() switch
         {
@@ -39,37 +42,37 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
             _ => null,
         });
 
-    /// <summary>An int in bytes per second; 0 means unlimited.</summary>
+    /// <summary>The setting type for a transfer rate: an int in bytes per second; 0 means unlimited.</summary>
     public static SettingKind Rate { get; } = new(
         "a rate", "RATE", $"a rate from {ByteSize.Format(MinRate)} to {ByteSize.Format(int.MaxValue)} per second, " +
         "such as 5 MB/s, or unlimited", ParseRate);
 
-    /// <summary>A <see cref="WeekWindow"/>.</summary>
+    /// <summary>The setting type for a weekly time window (<see cref="WeekWindow"/>).</summary>
     public static SettingKind Times { get; } = new(
         "a time window", "TIMES", "a window such as 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'",
         WeekWindow.Parse);
 
-    /// <summary>A long, in bytes.</summary>
+    /// <summary>The setting type for a size: a long, in bytes.</summary>
     public static SettingKind Size { get; } = new(
         "a size", "SIZE", "a number with a unit, such as 500GB or 1.5TB",
         text => ByteSize.TryParse(text, out var bytes) && bytes > 0 && char.IsLetter(text.Trim()[^1]) ? bytes : null);
 
-    /// <summary>An absolute path, as a string.</summary>
+    /// <summary>The setting type for a folder: an absolute path, as a string.</summary>
     public static SettingKind Folder { get; } = new(
         "an absolute path", "PATH", "a path that starts with /, such as /mnt/disk2/weightswarm",
         text => Path.IsPathRooted(text) ? text : null);
 
-    /// <summary>HOST:PORT, as a string.</summary>
+    /// <summary>The setting type for a DHT node address: HOST:PORT, as a string.</summary>
     public static SettingKind DhtNode { get; } = new(
         "a DHT node", "HOST:PORT", "HOST:PORT, such as 10.0.0.1:6891 or [fd00::1]:6891",
         text => IsDhtNode(text) ? text : null);
 
-    /// <summary>A <see cref="Store.Receiver"/>.</summary>
+    /// <summary>The setting type for a notification recipient (<see cref="Store.Receiver"/>).</summary>
     public static SettingKind Receiver { get; } = new(
         "a notification recipient", "ADDRESS", "a mail address, an https:// URL, or the absolute path of a program",
         text => Store.Receiver.Parse(text));
 
-    /// <summary>A <see cref="LogLevel"/>.</summary>
+    /// <summary>The setting type for a <see cref="LogLevel"/>.</summary>
     public static SettingKind Level { get; } = new(
         "a log level", "LEVEL", "trace, debug, information, warning, error, critical or none",
         text => Levels.Known.TryGetValue(text.Trim(), out var level) ? level : null);
@@ -98,7 +101,10 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
             : Uri.CheckHostName(host) is UriHostNameType.Dns or UriHostNameType.IPv4;
     }
 
-    /// <summary>A separate class, so that commands that do not log avoid loading the logging library.</summary>
+    /// <summary>
+    /// The accepted log level names. A separate class, so that commands that do not log avoid loading the logging
+    /// library.
+    /// </summary>
     private static class Levels
     {
         public static ImmutableDictionary<string, LogLevel> Known { get; } = Enum.GetValues<LogLevel>()

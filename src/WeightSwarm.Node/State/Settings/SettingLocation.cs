@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>The source of a value, in ascending order of precedence.</summary>
+/// <summary>Where a setting's value came from, in ascending order of precedence.</summary>
 public enum SettingSource
 {
     /// <summary>The built-in default.</summary>
@@ -26,12 +26,14 @@ public readonly record struct SettingLocation(SettingSource Source, string Name,
     /// <summary>The location of a default value.</summary>
     public static SettingLocation Default { get; } = new(SettingSource.Default, "default");
 
-    /// <summary>"/etc/weightswarm/weightswarm.toml:3", "WEIGHTSWARM_LISTEN", "--listen" or "default".</summary>
+    /// <summary>
+    /// Formats the location: "/etc/weightswarm/weightswarm.toml:3", "WEIGHTSWARM_LISTEN", "--listen" or "default".
+    /// </summary>
     public override string ToString() =>
         Line == 0 ? Name : string.Create(CultureInfo.InvariantCulture, $"{Name}:{Line}");
 }
 
-/// <summary>An error in one value or line.</summary>
+/// <summary>An error in one setting's value or in one line of the configuration file.</summary>
 /// <param name="Place">The error's location.</param>
 /// <param name="Setting">The setting's name; empty if unknown.</param>
 /// <param name="Value">The text as written; may be empty.</param>

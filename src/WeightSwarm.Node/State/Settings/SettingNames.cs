@@ -19,7 +19,10 @@ internal static class SettingNames
         return $"did you mean {near.Key} under {section}?";
     }
 
-    /// <summary>The right key in the wrong section counts as close, as does a substring such as "up".</summary>
+    /// <summary>
+    /// Computes how far a mistyped name is from a setting's name. The right key in the wrong section counts as close,
+    /// as does a substring such as "up".
+    /// </summary>
     private static int ComputeDistance(Setting setting, string wanted, string key)
     {
         var isPart = key.Length > 1 && setting.Key.Contains(key, StringComparison.Ordinal)

@@ -43,7 +43,7 @@ public static class SettingTable
         Example = "6893",
     };
 
-    /// <summary>Whether origins on this machine or at private addresses are allowed.</summary>
+    /// <summary>Whether models may be downloaded from URLs on this machine or at private addresses.</summary>
     public static Setting LocalOrigins { get; } = new(
         "network.local-origins", SettingKind.Boolean, "false",
         "Also allow downloads from model origins on this machine or at private IP addresses")
@@ -52,7 +52,7 @@ public static class SettingTable
         Flag = "--local-origins",
     };
 
-    /// <summary>Whether this node checks the availability of origins.</summary>
+    /// <summary>Whether this node checks that its models are still available from their download origins.</summary>
     public static Setting WatchOrigins { get; } = new(
         "network.watch-origins", SettingKind.Boolean, "true",
         "Check once a week whether the models on this node are still available from their origins")
@@ -92,7 +92,7 @@ public static class SettingTable
         Example = "20 MB/s",
     };
 
-    /// <summary>The time windows in which a schedule section's rates apply.</summary>
+    /// <summary>The time windows in which the rate limits of a schedule section apply.</summary>
     public static Setting ScheduleTimes { get; } = CreateScheduleSetting(
         "when", SettingKind.Times, "mon-fri 08:00-18:00",
         "When this section's rates apply, in this machine's local time; the section may be repeated") with
@@ -111,7 +111,7 @@ public static class SettingTable
         "download", SettingKind.Rate, "2 MB/s",
         "Maximum download rate at these times; if not set, the same as at other times");
 
-    /// <summary>The space donated in <see cref="DonationPath"/>.</summary>
+    /// <summary>The amount of disk space donated to the network in <see cref="DonationPath"/>.</summary>
     public static Setting DonationSize { get; } = new(
         "donations.size", SettingKind.Size, "",
         "Disk space to donate to the network, with one section per folder; 'weightswarm donate 0 PATH' takes it back")
@@ -122,7 +122,7 @@ public static class SettingTable
         IsLive = true,
     };
 
-    /// <summary>The donation folder.</summary>
+    /// <summary>The folder in which disk space is donated to the network.</summary>
     public static Setting DonationPath { get; } = new(
         "donations.path", SettingKind.Folder, "",
         "The donation folder, which must exist; defaults to 'donation' in the state folder")
@@ -163,7 +163,7 @@ public static class SettingTable
         Example = "anna@example.org",
     };
 
-    /// <summary>The recipients of heartbeats.</summary>
+    /// <summary>The webhooks that receive periodic heartbeats while the node is running.</summary>
     public static Setting NotifyAlive { get; } = new(
         "notify.alive", SettingKind.Receiver, "",
         "Webhooks to call every five minutes while the node is running, so that an external monitor can detect when " +

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A signed response that failed an audit, together with its challenge.</summary>
+/// <summary>A peer's signed response that failed a storage audit, together with the challenge it answered.</summary>
 /// <param name="Copy">The audited replica.</param>
 /// <param name="AtMs">Unix milliseconds.</param>
 /// <param name="Fault">A description of the failure.</param>
@@ -11,10 +11,10 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Answer">The Answer message as received, signed by the holder.</param>
 internal sealed record AuditEvidence(CopyKey Copy, long AtMs, string Fault, byte[] Challenge, byte[] Answer);
 
-/// <summary>Persists the results of this node's audits. Thread-safe.</summary>
+/// <summary>Persists the results of the audits that this node runs on peers' replicas. Thread-safe.</summary>
 internal sealed class AuditStore
 {
-    /// <summary>Maximum number of failed responses stored; the newest are kept.</summary>
+    /// <summary>Maximum number of failed audit responses kept as evidence; the newest are kept.</summary>
     public const int MaxEvidence = 64;
 
     private readonly Database _database;
@@ -60,7 +60,7 @@ internal sealed class AuditStore
         });
     }
 
-    /// <summary>Stores a failed response, replacing any earlier one for the same replica.</summary>
+    /// <summary>Stores a failed audit response as evidence, replacing any earlier one for the same replica.</summary>
     public void SaveEvidence(AuditEvidence evidence) => _database.Write(session =>
     {
         session.Execute(

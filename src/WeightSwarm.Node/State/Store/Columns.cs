@@ -5,7 +5,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Converts values to and from their column representation.</summary>
+/// <summary>Converts values to and from their representation in SQLite columns.</summary>
 internal static class Columns
 {
     internal static byte[] ReadBytes(this SqliteDataReader row, int column) => row.GetFieldValue<byte[]>(column);

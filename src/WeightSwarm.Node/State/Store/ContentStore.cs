@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The result of reading content.</summary>
+/// <summary>The outcome of reading a manifest or .torrent file from the content-addressed store.</summary>
 internal enum ContentOutcome
 {
     /// <summary>The content is present and matches its hash.</summary>
@@ -16,7 +16,7 @@ internal enum ContentOutcome
     Unreadable,
 }
 
-/// <summary>The result of a content read.</summary>
+/// <summary>The outcome of reading a manifest or .torrent file by its hash, with the bytes if it was found.</summary>
 /// <param name="Outcome">The kind of result.</param>
 /// <param name="Bytes">The content if found, otherwise null.</param>
 /// <param name="Detail">An error description for the log; empty if there was no error.</param>

@@ -15,10 +15,12 @@ internal sealed record CopyHistoryEntry(Hash256 Model, long SinceMs, int Copies)
 /// </summary>
 internal sealed class CopyHistoryStore
 {
-    /// <summary>Changes within this many milliseconds are merged into one row.</summary>
+    /// <summary>One hour in milliseconds. Replica count changes within this time are merged into one row.</summary>
     public const long HourMs = 3_600_000;
 
-    /// <summary>After this many milliseconds a new row is written even without a change.</summary>
+    /// <summary>
+    /// One month in milliseconds. After this time a new row is written even if the count is unchanged.
+    /// </summary>
     public const long MonthMs = 30 * 24 * HourMs;
 
     private const long RetentionMs = 13 * MonthMs;
@@ -59,7 +61,7 @@ internal sealed class CopyHistoryStore
         "SELECT since_ms, copies FROM copy_count WHERE model = $model ORDER BY since_ms",
         row => new CopyHistoryEntry(model, row.GetInt64(0), row.GetInt32(1)), ("$model", model.ToArray())));
 
-    /// <summary>Returns the row to write, or null if no update is needed.</summary>
+    /// <summary>Returns the history row to write for a model's replica count, or null if none is needed.</summary>
     private CopyHistoryEntry? GetRowToWrite(Hash256 model, int copies, long nowMs)
     {
         if (_latest!.GetValueOrDefault(model) is not { } last) return new CopyHistoryEntry(model, nowMs, copies);

@@ -4,8 +4,8 @@ using SQLitePCL;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The single, lock-protected connection to the database file. Writes are durable (WAL, synchronous=FULL) before they
-/// return. Any corruption raises <see cref="StoreCorruptException"/> and blocks all further writes.
+/// The single, lock-protected connection to the node's SQLite database. Writes are durable (WAL, synchronous=FULL)
+/// before they return. Any corruption raises <see cref="StoreCorruptException"/> and blocks all further writes.
 /// </summary>
 internal sealed class Database : IDisposable
 {

@@ -2,7 +2,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Maintains the backup that replaces a corrupt database.</summary>
+/// <summary>Maintains a backup of the node's database, which is restored if the database becomes corrupt.</summary>
 internal static class DatabaseBackup
 {
     private const long SpareBytes = 64 << 20;
@@ -27,7 +27,7 @@ internal static class DatabaseBackup
         }
         catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
         {
-            throw new StoreException($"the copy of {path} cannot be written: {e.Message}", e);
+            throw new StoreException($"the backup of {path} cannot be written: {e.Message}", e);
         }
         finally
         {
@@ -35,7 +35,7 @@ internal static class DatabaseBackup
         }
     }
 
-    /// <summary>A corrupt page is also corrupt in the backup, so on failure check the source database too.</summary>
+    /// <summary>Verifies a new backup. If it is corrupt, checks the source database too, as the likely cause.</summary>
     private static void CheckCopy(string path, string copy)
     {
         try
@@ -45,11 +45,11 @@ internal static class DatabaseBackup
         catch (StoreCorruptException e)
         {
             DatabaseCheck.CheckAndGetVersion(path);
-            throw new StoreException($"the copy of {path} failed verification: {e.Detail}", e);
+            throw new StoreException($"the backup of {path} failed verification: {e.Detail}", e);
         }
     }
 
-    /// <summary>Leaves the last free space on the volume to the database itself.</summary>
+    /// <summary>Throws unless the backup fits on the volume with 64 MiB to spare for the database itself.</summary>
     private static void EnsureFreeSpace(string path)
     {
         var needed = new FileInfo(path).Length + SpareBytes;

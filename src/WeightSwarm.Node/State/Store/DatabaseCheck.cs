@@ -23,7 +23,7 @@ internal static class DatabaseCheck
         {
             // SQLite would delete the write-ahead log of an empty file, and any recoverable data with it.
             if (File.Exists(path + "-wal") && new FileInfo(path + "-wal").Length > 0)
-                throw new StoreCorruptException(path, "it is empty or missing, but its write-ahead log exists");
+                throw new StoreCorruptException(path, "the file is empty or missing, but its write-ahead log exists");
             return 0;
         }
         try
@@ -61,7 +61,8 @@ internal static class DatabaseCheck
     }
 
     /// <summary>
-    /// After an unclean shutdown a full check is needed, because the quick check misses corrupt indexes.
+    /// Whether the last shutdown was clean. If not, a full integrity check is needed, because SQLite's quick check
+    /// misses corrupt indexes.
     /// </summary>
     private static bool EndedCleanly(SqlSession session) =>
         session.GetMeta(NodeStore.CleanKey) != 0;

@@ -51,7 +51,8 @@ internal static class DatabasePageSalvage
     }
 
     /// <summary>
-    /// Creates a database with only this table and no constraints, which would need pages of their own.
+    /// Creates a database that defines only the given table, without constraints, since their indexes would need pages
+    /// of their own.
     /// </summary>
     private static void WriteHead(string head, SqlSession session, string table)
     {

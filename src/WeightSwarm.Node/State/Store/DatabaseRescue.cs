@@ -21,7 +21,7 @@ internal static class DatabaseRescue
 
     private static readonly string[] _fileSuffixes = ["", "-wal", "-shm"];
 
-    /// <summary>Whether the file is missing or empty although a backup exists.</summary>
+    /// <summary>Whether the database file is missing or empty although a backup exists.</summary>
     internal static bool IsLost(string path) =>
         File.Exists(path + CopySuffix) && (!File.Exists(path) || new FileInfo(path).Length == 0);
 
@@ -54,12 +54,16 @@ internal static class DatabaseRescue
         }
     }
 
-    /// <summary>Returns the details of the last rescue, or null if there was none or it has been cleared.</summary>
+    /// <summary>
+    /// Returns the details of the last recovery from corruption; null if there was none or it was cleared.
+    /// </summary>
     internal static StoreRescue? Read(Database database) =>
         database.Read(session => session.GetMetaText(RescueKey)) is { } json
             ? JsonSerializer.Deserialize(json, RescueJson.Default.StoreRescue) : null;
 
-    /// <summary>Clears the record of the rescue and deletes the corrupt files.</summary>
+    /// <summary>
+    /// Clears the record of the last database recovery and deletes the corrupt files that were set aside.
+    /// </summary>
     internal static void Clear(Database database)
     {
         database.Write(session => session.SetMeta(RescueKey, null));
@@ -88,8 +92,8 @@ internal static class DatabaseRescue
     }
 
     /// <summary>
-    /// Forces re-verification. A donation with an unknown generation is read before its contents are advertised. Slices
-    /// of the owner's own files are marked suspect for the same effect.
+    /// Marks all replicas in a recovered database as unverified: donation folders are read again before their contents
+    /// are advertised, and slices of the owner's own files are marked suspect.
     /// </summary>
     private static void MarkUnverified(string copy, StoreRescue rescue)
     {
@@ -109,7 +113,8 @@ internal static class DatabaseRescue
     }
 
     /// <summary>
-    /// Returns an unused name for the corrupt file. Deletes the oldest such files so as not to fill a failing disk.
+    /// Returns an unused path to move a corrupt database to. Deletes the oldest such files so as not to fill a failing
+    /// disk.
     /// </summary>
     private static string PrepareAsidePath(string path)
     {

@@ -3,8 +3,8 @@ using Microsoft.Data.Sqlite;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Salvages data that neither the disks nor other nodes can restore from a corrupt database: the network membership,
-/// the donations and the owner's settings. Replicas are rediscovered from the disks.
+/// Salvages from a corrupt database the data that neither the disks nor other nodes can restore: the network
+/// membership, the donations and the owner's settings. Replicas are rediscovered from the disks.
 /// </summary>
 internal static class DatabaseSalvage
 {
@@ -63,7 +63,10 @@ internal static class DatabaseSalvage
         return rows;
     }
 
-    /// <summary>Lost bytes mostly read as zeros, which never occur in valid text or make up a whole id.</summary>
+    /// <summary>
+    /// Whether a salvaged value looks intact. Lost bytes mostly read as zeros, which never occur in valid text or make
+    /// up a whole id.
+    /// </summary>
     private static bool IsPlausible(object value) => value switch
     {
         string text => !text.Contains('\0') && !text.Contains('\uFFFD'),

@@ -10,7 +10,9 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal static class DatabaseSchema
 {
-    /// <summary>"WSwm", which distinguishes the file from other SQLite databases.</summary>
+    /// <summary>
+    /// The SQLite application id ("WSwm"), which distinguishes the file from other programs' databases.
+    /// </summary>
     internal const int ApplicationId = 0x5753776D;
 
     private static readonly SortedDictionary<int, string> _migrations = ReadMigrations();

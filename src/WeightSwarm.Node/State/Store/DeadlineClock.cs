@@ -1,9 +1,10 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The clock for times that end in deleting weights: the owner's deadlines and the trash period. It equals the wall
-/// clock until that jumps. A jump, or downtime, which looks the same, counts only once peers confirm the new time, so a
-/// wrong clock can delay a deletion but not bring it forward. All values are milliseconds. Thread-safe.
+/// The clock for deadlines after which weights are deleted: the owner's deadlines and the trash retention period. It
+/// follows the wall clock, but a jump (or downtime, which looks the same) counts only once peers confirm the new time.
+/// A wrong system clock can therefore delay a deletion but not bring it forward. All values are milliseconds.
+/// Thread-safe.
 /// </summary>
 internal sealed class DeadlineClock
 {
@@ -34,7 +35,7 @@ internal sealed class DeadlineClock
 
     private long WallMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Returns the current time, for comparison with stored times.</summary>
+    /// <summary>Returns this clock's current time, for comparison with stored deadlines.</summary>
     public long Read()
     {
         lock (_lock)
@@ -48,7 +49,9 @@ internal sealed class DeadlineClock
         }
     }
 
-    /// <summary>Returns the current time, for storing. Must be called outside a transaction.</summary>
+    /// <summary>
+    /// Saves and returns this clock's time, as the start of a new deadline. Call outside a transaction.
+    /// </summary>
     /// <exception cref="StoreException">The reading cannot be saved.</exception>
     public long StartTimer()
     {
@@ -62,7 +65,7 @@ internal sealed class DeadlineClock
         }
     }
 
-    /// <summary>Converts a stored time to Unix time by the current wall clock; the result is at least 1.</summary>
+    /// <summary>Converts a time on this clock to Unix milliseconds by the current wall clock; at least 1.</summary>
     public long? ToUnixMs(long? storedMs)
     {
         lock (_lock)
@@ -72,7 +75,9 @@ internal sealed class DeadlineClock
         }
     }
 
-    /// <summary>Catches up with a confirmed wall clock, and saves the reading periodically.</summary>
+    /// <summary>
+    /// Catches up with the wall clock if peers agree that it is correct, and periodically saves the time.
+    /// </summary>
     /// <param name="confirmedUnixMs">The wall clock reading that peers agree with; null if they do not.</param>
     /// <exception cref="StoreException">The reading cannot be saved.</exception>
     public void Update(long? confirmedUnixMs)
@@ -91,7 +96,7 @@ internal sealed class DeadlineClock
         }
     }
 
-    /// <summary>Saves the reading if a timer is running; an idle node writes nothing.</summary>
+    /// <summary>Saves this clock's time if a deletion deadline is pending; otherwise writes nothing.</summary>
     /// <exception cref="StoreException">The reading cannot be saved.</exception>
     public void Flush()
     {

@@ -2,13 +2,13 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A stored rule by which the owner declines models.</summary>
+/// <summary>A stored rule that specifies models which the node's owner refuses to host.</summary>
 /// <param name="Number">The number that the owner refers to it by; stable for as long as the rule exists.</param>
 /// <param name="Rule">The criteria for declining a model.</param>
 /// <param name="SinceMs">Creation time, Unix milliseconds.</param>
 internal sealed record StoredDeclineRule(int Number, DeclineRule Rule, long SinceMs);
 
-/// <summary>Stores the rules by which the owner declines models. Thread-safe.</summary>
+/// <summary>Stores the rules that specify which models the node's owner refuses to host. Thread-safe.</summary>
 internal sealed class DeclineStore
 {
     private readonly Database _database;

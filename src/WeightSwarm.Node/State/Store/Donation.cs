@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A folder that its owner lends to the network. Immutable.</summary>
+/// <summary>A folder whose disk space the owner lends to the network for storing replicas. Immutable.</summary>
 /// <param name="Id">Also stored in the folder's marker file, which ties the folder to this node.</param>
 /// <param name="Path">Absolute path, with links resolved.</param>
 /// <param name="QuotaBytes">Maximum size of its contents, counted in allocated blocks.</param>
@@ -13,14 +13,15 @@ internal sealed record Donation(
     Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning, Drain? Drain = null)
 {
     /// <summary>
-    /// The <see cref="DeadlineClock"/> time after which the excess is deleted even without replicas elsewhere; null for
-    /// never.
+    /// The <see cref="DeadlineClock"/> time after which data over the donation's quota is deleted even if it has no
+    /// replicas elsewhere; null for never.
     /// </summary>
     public long? DeadlineMs { get; init; }
 }
 
 /// <summary>
-/// The state of a donation whose disk has failed: it accepts nothing new, and its replicas are handed over.
+/// The state of a donation folder whose disk has failed: it accepts no new data, and its replicas are moved to other
+/// storage.
 /// </summary>
 /// <param name="SinceMs">Unix milliseconds.</param>
 /// <param name="Reason">A description of the disk failure.</param>

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Stores the donations. Thread-safe.</summary>
+/// <summary>Stores the node's donations (folders whose disk space is lent to the network). Thread-safe.</summary>
 internal sealed class DonationStore
 {
     private readonly Database _database;
@@ -43,11 +43,11 @@ internal sealed class DonationStore
         return true;
     });
 
-    /// <summary>Returns the stored generation of a donation; initially 0.</summary>
+    /// <summary>Returns a donation folder's generation counter, which detects a stale database; initially 0.</summary>
     public long GetGeneration(Guid id) => _database.Read(session => session.Scalar(
         "SELECT number FROM donation_generation WHERE donation = $id", ("$id", Columns.ToBlob(id)))) ?? 0;
 
-    /// <summary>Durably saves a donation's generation.</summary>
+    /// <summary>Durably saves a donation folder's generation counter, which detects a stale database.</summary>
     public void SaveGeneration(Guid id, long number) => _database.Write(
         "INSERT INTO donation_generation (donation, number) VALUES ($id, $number) " +
         "ON CONFLICT (donation) DO UPDATE SET number = excluded.number",

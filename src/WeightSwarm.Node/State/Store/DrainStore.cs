@@ -1,24 +1,24 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The owner's request that the node hand over all its replicas.</summary>
+/// <summary>The owner's request to drain the node, that is, to move all its replicas to other nodes.</summary>
 /// <param name="SinceMs">The time of the request, Unix milliseconds.</param>
 /// <param name="DeadlineMs">The <see cref="DeadlineClock"/> time at which to stop waiting for other nodes; null for
 /// never.</param>
 internal sealed record NodeDrainRequest(long SinceMs, long? DeadlineMs);
 
-/// <summary>Stores whether the node is draining. Thread-safe.</summary>
+/// <summary>Stores the owner's request to drain the node (move all its replicas to other nodes). Thread-safe.</summary>
 internal sealed class DrainStore
 {
     private readonly Database _database;
 
     internal DrainStore(Database database) => _database = database;
 
-    /// <summary>Returns the request, or null if the node is not draining.</summary>
+    /// <summary>Returns the owner's drain request, or null if the node is not being drained.</summary>
     public NodeDrainRequest? Get() => _database.Read(session => session.QueryOne(
         "SELECT since_ms, deadline_ms FROM drain",
         row => new NodeDrainRequest(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))));
 
-    /// <summary>Durably replaces the request; null ends the drain.</summary>
+    /// <summary>Durably replaces the owner's drain request; null ends the drain.</summary>
     public void Save(NodeDrainRequest? request) => _database.Write(session =>
     {
         session.Execute("DELETE FROM drain WHERE true");

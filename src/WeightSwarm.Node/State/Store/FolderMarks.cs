@@ -6,19 +6,24 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>A durable flag or value attached to a local model's folder. The names are persisted.</summary>
 internal enum FolderMark
 {
-    /// <summary>The folder may contain complete slices that the store does not list, and must be scanned.</summary>
+    /// <summary>The folder may contain complete slices that the database does not list, and must be scanned.</summary>
     Scan,
     /// <summary>The owner requested the folder's deletion, which has not finished.</summary>
     Delete,
-    /// <summary>The owner asked for the donation back while the model was catalogued.</summary>
+    /// <summary>
+    /// The owner took back the donated space while the model was in the catalogue, so the replica is to be handed over.
+    /// </summary>
     Handover,
-    /// <summary>A bitmap of the slices that a change of the slice size left incomplete.</summary>
+    /// <summary>A bitmap of the slices that became incomplete when the model's slice size changed.</summary>
     Partial,
-    /// <summary>The pieces per slice before the first change of the slice size.</summary>
+    /// <summary>The model's original slice size in pieces, recorded when the slice size first changes.</summary>
     Cut,
 }
 
-/// <summary>Stores <see cref="FolderMark"/>s, which are removed with their folder's row. Thread-safe.</summary>
+/// <summary>
+/// Stores each <see cref="FolderMark"/> of a local model's folder until that folder is removed from the database.
+/// Thread-safe.
+/// </summary>
 internal sealed class FolderMarks(Database database)
 {
     public bool Has(LocalModelKey key, FolderMark mark) => GetNumber(key, mark) is not null;
@@ -35,7 +40,7 @@ internal sealed class FolderMarks(Database database)
     public void SetPartial(LocalModelKey key, SliceSet slices) => database.Write(session => slices.IsEmpty
         ? Clear(session, key, FolderMark.Partial) : Set(session, key, FolderMark.Partial, slices.ToBitmap()));
 
-    /// <summary>Lists the folders that have a mark.</summary>
+    /// <summary>Lists the local model folders that have the given mark.</summary>
     public IReadOnlyList<LocalModelKey> List(FolderMark mark) => database.Read(session => session.Query(
         $"SELECT key FROM meta WHERE key GLOB 'folder:{mark}:*'", row => row.GetString(0).Split(':', 4)))
         .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record IngestKey(string Torrent, long PieceLength, bool Padded);
 
 /// <summary>
-/// The hashes of a fully hashed file from an unfinished <c>add</c>. Valid only while the file is unchanged.
+/// The cached hashes of one file from an unfinished <c>add</c> command. Valid only while the file is unchanged.
 /// </summary>
 /// <param name="Path">Absolute.</param>
 /// <param name="Bytes">Size.</param>
@@ -25,12 +25,12 @@ internal sealed record IngestedFile(
     byte[] PiecesV1, byte[] Layer);
 
 /// <summary>
-/// Caches the hashes of an unfinished <c>add</c>, so that a retry need not read the files again. Entries expire after
-/// <see cref="MaxAge"/>. Thread-safe.
+/// Caches the file hashes of an unfinished <c>add</c> command, so that a retry need not read the files again. Entries
+/// expire after <see cref="MaxAge"/>. Thread-safe.
 /// </summary>
 internal sealed class IngestStore
 {
-    /// <summary>The lifetime of an entry.</summary>
+    /// <summary>How long cached file hashes are kept.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromDays(7);
 
     private const string KeyCondition = "torrent = $torrent AND piece_length = $length AND padded = $padded";
@@ -40,7 +40,7 @@ internal sealed class IngestStore
 
     internal IngestStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
 
-    /// <summary>Deletes all expired entries, then loads the files stored under a key.</summary>
+    /// <summary>Deletes all expired cache entries, then loads the file hashes cached under a key.</summary>
     public IReadOnlyList<IngestedFile> Load(IngestKey key) => _database.Write(session =>
     {
         session.Execute(
@@ -55,7 +55,7 @@ internal sealed class IngestStore
             ToParameters(key));
     });
 
-    /// <summary>Saves the files in one transaction, replacing entries with the same path.</summary>
+    /// <summary>Caches file hashes in one transaction, replacing entries with the same path.</summary>
     public void Save(IngestKey key, IEnumerable<IngestedFile> files) => _database.Write(session =>
     {
         var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -72,7 +72,7 @@ internal sealed class IngestStore
         return true;
     });
 
-    /// <summary>Deletes all entries for a torrent once its <c>add</c> has finished.</summary>
+    /// <summary>Deletes a torrent's cached file hashes once its <c>add</c> command has finished.</summary>
     public void Delete(string torrent) =>
         _database.Write("DELETE FROM ingest WHERE torrent = $torrent", ("$torrent", torrent));
 

@@ -11,20 +11,22 @@ internal sealed record NodeLabels(string Operator, string Site, uint Asn, string
     public static NodeLabels None { get; } = new("", "", 0, "");
 }
 
-/// <summary>Stores the node's labels. Thread-safe.</summary>
+/// <summary>
+/// Stores the node's failure domain labels (operator, site, autonomous system, country). Thread-safe.
+/// </summary>
 internal sealed class LabelStore
 {
     private readonly Database _database;
 
     internal LabelStore(Database database) => _database = database;
 
-    /// <summary>Returns the labels; initially <see cref="NodeLabels.None"/>.</summary>
+    /// <summary>Returns the node's failure domain labels; initially <see cref="NodeLabels.None"/>.</summary>
     public NodeLabels Get() => _database.Read(session => session.QueryOne(
         "SELECT operator, site, asn, country FROM label",
         row => new NodeLabels(row.GetString(0), row.GetString(1), (uint)row.GetInt64(2), row.GetString(3))))
         ?? NodeLabels.None;
 
-    /// <summary>Durably replaces the labels.</summary>
+    /// <summary>Durably replaces the node's failure domain labels.</summary>
     public void Save(NodeLabels labels) => _database.Write(session => session.Execute(
         "INSERT OR REPLACE INTO label (id, operator, site, asn, country) VALUES (1, $operator, $site, $asn, $country)",
         ("$operator", labels.Operator), ("$site", labels.Site), ("$asn", (long)labels.Asn),

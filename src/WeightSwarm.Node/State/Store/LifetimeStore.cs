@@ -5,22 +5,25 @@ using WeightSwarm.Node.State.Durability;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Computes lifetime statistics for the nodes that this node has met. A node counts from its second day, since many
-/// join only briefly, and has departed after the real timing profile's loss timeout. The observation window therefore
-/// ends that long before the last contact with any node, and does not advance while this node is off. Thread-safe.
+/// Computes statistics on how long the nodes that this node has met stay in the network. A node counts from its second
+/// day, since many join only briefly, and has departed once it is absent for the production loss timeout. The
+/// observation window therefore ends that long before the last contact with any node, and does not advance while this
+/// node is off. Thread-safe.
 /// </summary>
 internal sealed class LifetimeStore
 {
     private const long DayMs = 86_400_000;
 
-    /// <summary>The observed time of one row up to $until; zero for a node seen for at most one day.</summary>
+    /// <summary>
+    /// SQL for the time in milliseconds that a node was observed, up to $until and excluding its first day.
+    /// </summary>
     private const string ObservedMsSql = "max(0, min(last_ms, $until) - first_ms - $day)";
 
     private readonly Database _database;
 
     internal LifetimeStore(Database database) => _database = database;
 
-    /// <summary>Loads the lifetime observations.</summary>
+    /// <summary>Loads the observations of how long nodes stay in the network.</summary>
     /// <param name="startedMs">The start of this run, Unix milliseconds.</param>
     /// <param name="nowMs">The current time. For the first two lease renewal intervals of a run, the previous run's
     /// window applies.</param>
@@ -46,7 +49,9 @@ internal sealed class LifetimeStore
         });
     }
 
-    /// <summary>Deletes the nodes not heard from for 30 days, after adding them to the totals.</summary>
+    /// <summary>
+    /// Deletes the rows of nodes not heard from for 30 days, after adding them to the lifetime totals.
+    /// </summary>
     internal static void Prune(Database database, long nowMs) => database.Write(session =>
     {
         var beforeMs = nowMs - Timings.Real.LostMs;

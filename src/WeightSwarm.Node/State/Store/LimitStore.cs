@@ -26,5 +26,6 @@ internal sealed class LimitStore
     });
 
     private static WeekWindow ParseWindow(string text) => WeekWindow.Parse(text)
-        ?? throw new StoreException($"the store has a bandwidth limit for '{text}', which is not a valid time window");
+        ?? throw new StoreException(
+            $"the database has a bandwidth limit for '{text}', which is not a valid time window");
 }

@@ -7,8 +7,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Stores the entry of every model that has files on this node, so that the files stay usable when no catalogue lists
-/// the model. The stored entry defines the slice numbers in all other tables, and is always active. Thread-safe.
+/// Stores the catalogue entry of every model that has files on this node, so that the files stay usable when no
+/// catalogue lists the model. The stored entry defines the slice numbers in all other tables, and is never marked as
+/// withdrawn. Thread-safe.
 /// </summary>
 internal sealed class LocalEntryStore
 {
@@ -18,16 +19,18 @@ internal sealed class LocalEntryStore
 
     internal LocalEntryStore(Database database) => _database = database;
 
-    /// <summary>All entries by model id; the same instance until one changes.</summary>
+    /// <summary>All locally stored catalogue entries by model id; the same instance until one changes.</summary>
     internal ImmutableDictionary<Hash256, Entry> Snapshot => _cache ?? Load();
 
-    /// <summary>The stored entry of a model, or null.</summary>
+    /// <summary>Returns the locally stored catalogue entry of a model, or null.</summary>
     public Entry? Get(Hash256 model) => Snapshot.GetValueOrDefault(model);
 
-    /// <summary>Every stored entry, ordered by model id.</summary>
+    /// <summary>Lists the locally stored catalogue entries, ordered by model id.</summary>
     public IReadOnlyList<Entry> List() => [.. Snapshot.Values.OrderBy(entry => entry.ModelId)];
 
-    /// <summary>Stores or replaces an entry, durably. A stored entry with another slice size is kept.</summary>
+    /// <summary>
+    /// Durably stores a catalogue entry. Does not replace an existing entry that has a different slice size.
+    /// </summary>
     public void Save(Entry entry)
     {
         lock (_lock)
@@ -35,7 +38,7 @@ internal sealed class LocalEntryStore
                 Replace(entry);
     }
 
-    /// <summary>Removes the entry of a model, unless the store still lists a folder of it.</summary>
+    /// <summary>Removes a model's catalogue entry, unless the database still lists a folder for that model.</summary>
     public void Remove(Hash256 model)
     {
         lock (_lock)
@@ -48,8 +51,8 @@ internal sealed class LocalEntryStore
     }
 
     /// <summary>
-    /// Stores an entry and renumbers the model's slices in the same transaction. Only the replica layer may change the
-    /// slice size, and only while the model is not loaded.
+    /// Stores a catalogue entry and, if its slice size differs, renumbers the model's slices in the same transaction.
+    /// Only the replica storage code may change the slice size, and only while the model is not loaded.
     /// </summary>
     internal void Replace(Entry entry)
     {
@@ -70,11 +73,13 @@ internal sealed class LocalEntryStore
         }
     }
 
-    /// <summary>Whether slice numbers mean the same under two entries of one model.</summary>
+    /// <summary>Whether two catalogue entries of one model divide it into the same slices.</summary>
     internal static bool HaveSameSlices(Entry left, Entry right) =>
         left.PiecesPerSlice == right.PiecesPerSlice && left.Pieces == right.Pieces;
 
-    /// <summary>Compares by value; record equality would compare the arrays by reference.</summary>
+    /// <summary>
+    /// Compares two catalogue entries by value; record equality would compare their arrays by reference.
+    /// </summary>
     internal static bool AreEqual(Entry? left, Entry? right) => ReferenceEquals(left, right)
         || left is not null && right is not null && RecordBodies.MapEntry(left).Equals(RecordBodies.MapEntry(right));
 

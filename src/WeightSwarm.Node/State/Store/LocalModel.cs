@@ -12,7 +12,10 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Folder">The torrent's save folder, as an absolute path.</param>
 internal sealed record LocalModelKey(Hash256 Model, string Folder);
 
-/// <summary>The state of an in-place file at the time it was hashed. Any change withdraws the holding.</summary>
+/// <summary>
+/// The size, modification time and inode, when hashed, of an owner's file that is seeded from its original location. If
+/// any of them changes, the node stops advertising that data.
+/// </summary>
 /// <param name="Path">Relative to the folder, with '/' as the separator.</param>
 /// <param name="Bytes">Size.</param>
 /// <param name="ModifiedNs">Modification time, Unix nanoseconds.</param>

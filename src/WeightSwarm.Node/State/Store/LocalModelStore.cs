@@ -84,7 +84,9 @@ internal sealed class LocalModelStore
             "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
     });
 
-    /// <summary>Atomically clears the slices of a model's donated folders and marks the folders for deletion.</summary>
+    /// <summary>
+    /// Atomically forgets the slices in a model's donation folders and marks those folders for deletion.
+    /// </summary>
     internal void MarkForDeletion(Hash256 model) => _database.Write(session =>
     {
         foreach (var row in session.Query(
@@ -119,12 +121,12 @@ internal sealed class LocalModelStore
         if (changed == 0) throw CreateUnknownModelError(key);
     }
 
-    /// <summary>Withdraws a slice. Does nothing if it was not held.</summary>
+    /// <summary>Records that a slice is no longer held. Does nothing if it was not held.</summary>
     public void WithdrawSlice(LocalModelKey key, int slice) => _database.Write(
         $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice",
         [.. ToKeyParameters(key), ("$slice", slice)]);
 
-    /// <summary>Replaces the stamps of the in-place files.</summary>
+    /// <summary>Replaces the recorded size, modification time and inode of the owner's own files of a model.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void SaveFiles(LocalModelKey key, IEnumerable<FileInPlace> files) => _database.Write(session =>
     {

@@ -12,11 +12,11 @@ internal sealed record MembershipChange(NetworkId? Network)
 {
     /// <summary>The first peers to dial.</summary>
     public IReadOnlyList<InvitePeer> Peers { get; init; } = [];
-    /// <summary>The charter and entries of a newly created network.</summary>
+    /// <summary>The charter (network rules) and catalogue entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];
-    /// <summary>The models that the owner offers to the next network.</summary>
+    /// <summary>The local models that the owner offers to the network being joined or created.</summary>
     public IReadOnlyList<Offer> Offers { get; init; } = [];
-    /// <summary>The restrictions of all local models; they replace the stored ones.</summary>
+    /// <summary>The restrictions on offering each local model to a network; they replace the stored ones.</summary>
     public IReadOnlyDictionary<Hash256, OfferRestriction> Restrictions { get; init; } =
         ImmutableDictionary<Hash256, OfferRestriction>.Empty;
 }

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A peer address from an invite.</summary>
+/// <summary>A peer address from an invitation to join a network.</summary>
 /// <param name="EndPoint">The address to dial.</param>
 /// <param name="Node">The expected node id; null if the invite did not include one.</param>
 internal sealed record InvitePeer(IPEndPoint EndPoint, NodeId? Node);
@@ -47,8 +47,8 @@ internal sealed class MembershipStore
     });
 
     /// <summary>
-    /// Durably joins a network. Joining the same one again adds the peers and keeps the known charter unless a new one
-    /// is given.
+    /// Durably joins a network. Joining the same one again adds the peers, and keeps the stored charter (network rules)
+    /// unless a new one is given.
     /// </summary>
     /// <exception cref="InvalidOperationException">The node belongs to another network.</exception>
     public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InvitePeer> peers) => _database.Write(
@@ -62,8 +62,8 @@ internal sealed class MembershipStore
         });
 
     /// <summary>
-    /// Leaves the current network, if any, and enters the next one, in one durable transaction. The old network's
-    /// charter and entries are archived and restored on rejoining, because no other node may have them.
+    /// Leaves the current network, if any, and joins the new one, in one durable transaction. The old network's charter
+    /// and catalogue entries are archived and restored on rejoining, because no other node may have them.
     /// </summary>
     public void Replace(MembershipChange change) => _database.Write(session =>
     {
@@ -80,7 +80,7 @@ internal sealed class MembershipStore
         return true;
     });
 
-    /// <summary>Replaces the charter's envelope with a newer one.</summary>
+    /// <summary>Replaces the stored signed charter (network rules) with a newer one.</summary>
     /// <exception cref="InvalidOperationException">The node belongs to no network.</exception>
     public void SaveCharter(ReadOnlyMemory<byte> envelope)
     {

@@ -9,7 +9,7 @@ internal sealed class NodeStore : IDisposable
     /// <summary>Name of the database file in the state folder.</summary>
     public const string DatabaseName = "weightswarm.db";
 
-    /// <summary>The meta key that records whether the last run shut down cleanly.</summary>
+    /// <summary>The key in the <c>meta</c> table that records whether the last run shut down cleanly.</summary>
     internal const string CleanKey = "closed_cleanly";
 
     /// <summary>Tables whose data cannot be restored from the disks or from other nodes.</summary>
@@ -70,7 +70,7 @@ internal sealed class NodeStore : IDisposable
     /// <exception cref="StoreException">The database cannot be opened, or has a newer version.</exception>
     public static NodeStore Open(string folder, TimeProvider time) => Open(folder, time, PowerCutRecovery.ReadBootId());
 
-    /// <summary>Opens or creates the store with an explicit boot id.</summary>
+    /// <summary>Opens or creates the node's database with an explicit kernel boot id, which detects reboots.</summary>
     internal static NodeStore Open(string folder, TimeProvider time, string bootId)
     {
         var (database, rescued) = OpenOrRescue(Path.Combine(folder, DatabaseName), time);
@@ -89,7 +89,7 @@ internal sealed class NodeStore : IDisposable
     public bool ClosedCleanly { get; }
 
     /// <summary>
-    /// Number of slices withdrawn at startup for re-verification, because power may have failed soon after they were
+    /// Number of slices marked at startup for re-verification, because power may have failed soon after they were
     /// verified.
     /// </summary>
     public int SuspectSliceCount { get; }
@@ -104,53 +104,53 @@ internal sealed class NodeStore : IDisposable
 
     /// <summary>The node's network membership.</summary>
     public MembershipStore Membership { get; }
-    /// <summary>Sequence numbers for this node's records.</summary>
+    /// <summary>Sequence numbers for the signed records that this node publishes.</summary>
     public SequenceStore Sequence { get; }
-    /// <summary>The accepted records.</summary>
+    /// <summary>The signed gossip records that this node has accepted.</summary>
     public RecordStore Records { get; }
-    /// <summary>The donations.</summary>
+    /// <summary>The folders whose disk space is donated to the network.</summary>
     public DonationStore Donations { get; }
     /// <summary>Local model folders and their verified slices.</summary>
     public LocalModelStore Models { get; }
-    /// <summary>The entries of the models on this node.</summary>
+    /// <summary>The catalogue entries of the models on this node.</summary>
     public LocalEntryStore Entries { get; }
     /// <summary>The models that this node offers to its network.</summary>
     public OfferStore Offers { get; }
-    /// <summary>Cached hashes from an unfinished <c>add</c>.</summary>
+    /// <summary>Cached file hashes from an unfinished <c>add</c> command.</summary>
     public IngestStore Ingest { get; }
     /// <summary>The peers to dial at startup.</summary>
     public PeerStore Peers { get; }
     /// <summary>This node's first-hand reputation data on other nodes.</summary>
     public ReputationStore Reputation { get; }
-    /// <summary>The donations created from the configuration.</summary>
+    /// <summary>The disk space donations created from the configuration file.</summary>
     public ConfiguredDonationStore ConfiguredDonations { get; }
     /// <summary>The recipients of problem notifications.</summary>
     public NoticeStore Notices { get; }
     /// <summary>The owner's bandwidth limits.</summary>
     public LimitStore Limits { get; }
-    /// <summary>The node's labels.</summary>
+    /// <summary>The node's failure domain labels.</summary>
     public LabelStore Labels { get; }
     /// <summary>Test restore results.</summary>
     public DrillStore Drills { get; }
     /// <summary>The replica count history of each model.</summary>
     public CopyHistoryStore CopyHistory { get; }
-    /// <summary>Scrub times and results.</summary>
+    /// <summary>The times and results of scrubs (periodic re-verification of local data).</summary>
     public ScrubStore Scrubs { get; }
-    /// <summary>Released slices that are not yet deleted.</summary>
+    /// <summary>Slices that the node has given up but not yet deleted from disk.</summary>
     public TrashStore Trash { get; }
-    /// <summary>The clock for deadlines and the trash.</summary>
+    /// <summary>The clock for deletion deadlines and the trash retention period.</summary>
     internal DeadlineClock Deadlines { get; }
 
-    /// <summary>The node's drain request.</summary>
+    /// <summary>The owner's request to move all replicas off this node.</summary>
     public DrainStore Drain { get; }
     /// <summary>The owner's pause request.</summary>
     public PauseStore Pause { get; }
 
     /// <summary>The node's upload total.</summary>
     public UploadTotalStore UploadTotal { get; }
-    /// <summary>The duration of free space shortages on the owner's volumes.</summary>
+    /// <summary>How long each of the owner's volumes has been short of free space.</summary>
     public ShortageStore Shortages { get; }
-    /// <summary>The owner's rules for declining models.</summary>
+    /// <summary>The owner's rules for which models not to host.</summary>
     public DeclineStore Declines { get; }
     /// <summary>Node lifetime statistics.</summary>
     public LifetimeStore Lifetimes { get; }
@@ -162,8 +162,8 @@ internal sealed class NodeStore : IDisposable
     public ContentStore Content { get; }
 
     /// <summary>
-    /// Waits until irreplaceable data has changed since the last successful wait. Returns false after
-    /// <paramref name="timeout"/>.
+    /// Waits for a change to data that cannot be restored from the disks or from other nodes, counting changes since
+    /// the last successful wait. Returns false after <paramref name="timeout"/>.
     /// </summary>
     public Task<bool> WaitForIrreplaceableChangeAsync(TimeSpan timeout, CancellationToken cancellation) =>
         _irreplaceableChanged.WaitAsync(timeout, cancellation);
@@ -176,7 +176,8 @@ internal sealed class NodeStore : IDisposable
     public void SaveBackup(CancellationToken cancellation) => DatabaseBackup.Save(_database, cancellation);
 
     /// <summary>
-    /// Clears the rescue notice and deletes the corrupt file, once it has been reported for long enough.
+    /// Clears the record of a database recovery and deletes the corrupt file. Called once the recovery has been
+    /// reported to the owner for long enough.
     /// </summary>
     public void ClearRescue()
     {
@@ -209,7 +210,7 @@ internal sealed class NodeStore : IDisposable
     {
         try
         {
-            if (DatabaseRescue.IsLost(path)) throw new StoreCorruptException(path, "it is missing or empty");
+            if (DatabaseRescue.IsLost(path)) throw new StoreCorruptException(path, "the file is missing or empty");
             return (Database.Open(path), false);
         }
         catch (StoreCorruptException damage)

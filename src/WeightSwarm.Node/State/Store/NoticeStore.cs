@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A problem that has been reported to a recipient.</summary>
+/// <summary>A node problem about which a notification has been sent to a recipient.</summary>
 /// <param name="Name">The problem's name.</param>
 /// <param name="About">The affected folder, model or node; empty for this node.</param>
 /// <param name="Text">The description, reused in the message that reports it resolved.</param>
@@ -32,7 +32,7 @@ internal sealed class NoticeStore
 
     internal NoticeStore(Database database) => _database = database;
 
-    /// <summary>Lists the recipients added by command, ordered by address.</summary>
+    /// <summary>Lists the notification recipients that were added through the CLI, ordered by address.</summary>
     public IReadOnlyList<Receiver> ListReceivers() => _database.Read(session => session.Query(
         "SELECT address, is_for_life FROM receiver ORDER BY address",
         row => new Receiver(row.GetString(0), row.GetInt64(1) != 0)));

@@ -5,28 +5,33 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A reason not to offer a model unless the owner selects it explicitly. The values are persisted.</summary>
+/// <summary>
+/// A reason not to offer a local model to a network's catalogue unless the owner selects that model explicitly. The
+/// values are persisted.
+/// </summary>
 internal enum OfferRestriction
 {
-    /// <summary>The model may be offered along with all others.</summary>
+    /// <summary>No restriction: the model is included when the owner offers all local models to a network.</summary>
     None = 0,
     /// <summary>The model comes from a private network.</summary>
     Private = 1,
-    /// <summary>The model was withdrawn in the network that it comes from.</summary>
+    /// <summary>The model was withdrawn from the catalogue of the network that it came from.</summary>
     Withdrawn = 2,
 }
 
-/// <summary>Stores the queue of models that are offered to the current network. Durable and thread-safe.</summary>
+/// <summary>
+/// Stores the queue of local models offered for the current network's catalogue. Durable and thread-safe.
+/// </summary>
 internal sealed class OfferStore
 {
     private readonly Database _database;
 
     internal OfferStore(Database database) => _database = database;
 
-    /// <summary>Whether there are no offers, pending or rejected.</summary>
+    /// <summary>Whether the queue contains no model offers, either pending or rejected.</summary>
     public bool IsEmpty => _database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
 
-    /// <summary>Lists all offers, oldest first.</summary>
+    /// <summary>Lists the queued offers of local models to the network's catalogue, oldest first.</summary>
     public IReadOnlyList<Offer> List() =>
     [
         .. _database.Read(session => session.Query(
@@ -36,7 +41,7 @@ internal sealed class OfferStore
                 : null)).OfType<Offer>(),
     ];
 
-    /// <summary>Lists the offered models that still have files on this node.</summary>
+    /// <summary>Lists the models offered to the network's catalogue that still have files on this node.</summary>
     public IReadOnlyList<Hash256> ListHeld() => _database.Read(session => session.Query(
         "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.ReadHash(0)));
 
@@ -49,20 +54,20 @@ internal sealed class OfferStore
         return true;
     });
 
-    /// <summary>Removes the offers of these models.</summary>
+    /// <summary>Removes these models from the queue of models offered to the network.</summary>
     public void Remove(IEnumerable<Hash256> models) => _database.Write(session =>
     {
         session.ExecuteEach("DELETE FROM offer WHERE model = $model", models, model => [("$model", model.ToArray())]);
         return true;
     });
 
-    /// <summary>Returns the restrictions by model.</summary>
+    /// <summary>Returns, by model, the reasons not to offer local models to a network automatically.</summary>
     public IReadOnlyDictionary<Hash256, OfferRestriction> GetRestrictions() => _database.Read(session => session.Query(
         "SELECT model, restriction FROM offer_restriction",
         row => (row.ReadHash(0), (OfferRestriction)row.GetInt32(1))))
         .ToDictionary();
 
-    /// <summary>Sets the restriction of one model.</summary>
+    /// <summary>Records why a model must not be offered to a network automatically.</summary>
     public void Restrict(Hash256 model, OfferRestriction restriction) => _database.Write(session =>
     {
         Restrict(session, [new(model, restriction)]);

@@ -14,11 +14,11 @@ internal sealed class PauseStore
 
     internal PauseStore(Database database) => _database = database;
 
-    /// <summary>Returns the request, even if it has expired; null if there is none.</summary>
+    /// <summary>Returns the owner's pause request, even if it has expired; null if there is none.</summary>
     public NodePauseRequest? Get() => _database.Read(session => session.GetMeta(Key) is not { } until ? null
         : new NodePauseRequest(until == long.MaxValue ? null : until, session.GetMeta(DurationKey)));
 
-    /// <summary>Durably replaces the request; null ends the pause.</summary>
+    /// <summary>Durably replaces the owner's pause request; null ends the pause.</summary>
     public void Save(NodePauseRequest? request) => _database.Write(session =>
     {
         session.SetMeta(Key, request is null ? null : request.UntilMs ?? long.MaxValue);

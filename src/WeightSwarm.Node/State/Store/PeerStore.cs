@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A node that has been reached before.</summary>
+/// <summary>A peer that this node has connected to before, with its address and the time of last contact.</summary>
 /// <param name="Node">The node's id.</param>
 /// <param name="EndPoint">Its last known gossip address.</param>
 /// <param name="LastSuccessMs">The time of the last session with it, Unix milliseconds.</param>
@@ -59,7 +59,7 @@ internal sealed class PeerStore
             row => new KnownPeer(row.ReadNodeId(0), row.ReadEndPoint(1), row.GetInt64(2)), ("$limit", limit));
     });
 
-    /// <summary>Replaces the anchors, which are ordered best first.</summary>
+    /// <summary>Replaces the anchors (current neighbours, dialled first after a restart), ordered best first.</summary>
     public void SaveAnchors(IEnumerable<Anchor> anchors) => _database.Write(session =>
     {
         session.Execute("DELETE FROM anchor");
@@ -69,7 +69,7 @@ internal sealed class PeerStore
         return true;
     });
 
-    /// <summary>Loads the anchors, best first.</summary>
+    /// <summary>Loads the anchors (the previous run's neighbours, dialled first at startup), best first.</summary>
     public IReadOnlyList<Anchor> LoadAnchors() => _database.Read(session => session.Query(
         "SELECT node, endpoint FROM anchor ORDER BY rank", row => new Anchor(row.ReadNodeId(0), row.ReadEndPoint(1))));
 }

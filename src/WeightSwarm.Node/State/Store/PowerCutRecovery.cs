@@ -2,8 +2,8 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Guards against flushed data being lost in a power cut, since disks may acknowledge writes early and a controller
-/// without a battery loses its cache. Slices verified shortly before the cut are withdrawn and marked suspect, so that
-/// they are re-verified before they are advertised again.
+/// without a battery loses its cache. Slices verified shortly before the cut are marked suspect, so that they are
+/// re-verified before they are advertised again.
 /// </summary>
 /// <remarks>
 /// Killing the process loses nothing already passed to the kernel, so nothing is suspect unless the system has
@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.State.Store;
 internal static class PowerCutRecovery
 {
     /// <summary>
-    /// Slices verified within this many milliseconds of the last verified slice are suspect. That slice preceded the
-    /// power cut, so the window reaches back at least this far before the cut.
+    /// After a power cut, slices verified within this many milliseconds of the last verified slice are re-verified.
+    /// That slice preceded the cut, so the window reaches back at least this far before it.
     /// </summary>
     internal const long SuspectWindowMs = 10 * 60_000;
 

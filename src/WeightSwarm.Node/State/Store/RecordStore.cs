@@ -3,13 +3,13 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Identifies a record's register. There is one value per (author, kind, subject).</summary>
+/// <summary>The key under which a gossip record is stored. There is one record per (author, kind, subject).</summary>
 /// <param name="Author">Id of the author's key.</param>
 /// <param name="Kind">The kind's wire number, which this version may not know.</param>
 /// <param name="Subject">Its meaning depends on the kind; at most 64 bytes.</param>
 internal sealed record RecordRegister(NodeId Author, uint Kind, ReadOnlyMemory<byte> Subject);
 
-/// <summary>An accepted record in its stored form. Immutable.</summary>
+/// <summary>A signed gossip record that this node has accepted, in its stored form. Immutable.</summary>
 /// <param name="Register">The record's register.</param>
 /// <param name="Seq">The author's sequence number.</param>
 /// <param name="ExpiresMs">Expiry time, Unix milliseconds.</param>
@@ -17,8 +17,8 @@ internal sealed record RecordRegister(NodeId Author, uint Kind, ReadOnlyMemory<b
 internal sealed record StoredRecord(RecordRegister Register, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope);
 
 /// <summary>
-/// Stores the network's accepted records. Writes always replace the stored value; Core decides which of two records
-/// wins. Thread-safe.
+/// Stores the signed gossip records that this node has accepted. Writes always replace the stored value; the swarm core
+/// decides which of two conflicting records wins. Thread-safe.
 /// </summary>
 internal sealed class RecordStore
 {
@@ -27,7 +27,7 @@ internal sealed class RecordStore
     internal RecordStore(Database database) => _database = database;
 
     /// <summary>
-    /// Writes the records in one transaction. A later record replaces an earlier one in the same register.
+    /// Writes gossip records in one transaction. A later record replaces an earlier one with the same key.
     /// </summary>
     public void Upsert(IEnumerable<StoredRecord> records) => _database.Write(session =>
     {
@@ -46,7 +46,7 @@ internal sealed class RecordStore
                 .. ToKeyParameters(record.Register), ("$seq", Columns.ToSigned(record.Seq)),
                 ("$expires", record.ExpiresMs), ("$envelope", record.Envelope.ToArray())]);
 
-    /// <summary>Loads all records, ordered by register.</summary>
+    /// <summary>Loads all gossip records, ordered by author, kind and subject.</summary>
     public IReadOnlyList<StoredRecord> LoadAll() => _database.Read(session => session.Query(
         "SELECT author, kind, subject, seq, expires_ms, envelope FROM record ORDER BY author, kind, subject",
         row => new StoredRecord(
@@ -54,14 +54,14 @@ internal sealed class RecordStore
             row.ReadUnsigned(3), row.GetInt64(4), row.ReadBytes(5))));
 
     /// <summary>
-    /// Loads the envelopes of one kind, including those whose lease expired while the daemon was stopped.
+    /// Loads the signed bytes of all records of one kind, including those that expired while the daemon was stopped.
     /// </summary>
     public IReadOnlyList<byte[]> LoadEnvelopes(RecordKind kind) => _database.Read(session => session.Query(
         "SELECT envelope FROM record WHERE kind = $kind ORDER BY seq", row => row.ReadBytes(0), ("$kind", (int)kind)));
 
     public long Count() => _database.Read(session => session.Scalar("SELECT count(*) FROM record")) ?? 0;
 
-    /// <summary>Removes the records of these registers in one transaction.</summary>
+    /// <summary>Removes the gossip records with these keys in one transaction.</summary>
     public void Delete(IEnumerable<RecordRegister> registers) => _database.Write(session =>
     {
         session.ExecuteEach(

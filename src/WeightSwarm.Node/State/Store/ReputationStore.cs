@@ -21,7 +21,7 @@ internal sealed class ReputationStore
 
     internal ReputationStore(Database database) => _database = database;
 
-    /// <summary>Notes that records from these nodes have arrived.</summary>
+    /// <summary>Records that gossip records authored by these nodes have been received.</summary>
     /// <param name="nodes">The records' authors.</param>
     /// <param name="unixMs">The arrival time, which is also the first contact time of a new node.</param>
     public void RecordContact(IEnumerable<NodeId> nodes, long unixMs) => WriteEach(
@@ -35,7 +35,7 @@ internal sealed class ReputationStore
         peers, peer => [
             ("$node", peer.Node.Hash.ToArray()), ("$endpoint", peer.EndPoint.ToString()), ("$ms", unixMs)]);
 
-    /// <summary>Saves a ban.</summary>
+    /// <summary>Saves a ban on a peer.</summary>
     public void SaveBan(Ban ban, Instant now) => WriteEach(
         "INSERT OR REPLACE INTO ban (node, address, until_ms, times, reason) " +
         "VALUES ($node, $address, $until, $times, $reason)",
@@ -43,7 +43,7 @@ internal sealed class ReputationStore
             ("$node", b.Peer.Hash.ToArray()), ("$address", b.Remote.GetAddressBytes()),
             ("$until", b.UntilMs - now.MonotonicMs + now.UnixMs), ("$times", b.Times), ("$reason", b.Reason)]);
 
-    /// <summary>Replaces the stored scores with a snapshot taken at the given time.</summary>
+    /// <summary>Replaces the stored peer reputation scores with a snapshot taken at the given time.</summary>
     public void SaveScores(IReadOnlyCollection<(NodeId Peer, int Points)> scores, long unixMs)
     {
         var none = _database.Read(session => session.Scalar("SELECT count(*) FROM peer_score")) == 0;
@@ -59,7 +59,9 @@ internal sealed class ReputationStore
         });
     }
 
-    /// <summary>Deletes expired rows and loads the state that the core needs at startup.</summary>
+    /// <summary>
+    /// Deletes expired rows and loads the peer reputation state that the swarm core needs at startup.
+    /// </summary>
     /// <param name="anchors">The previous run's anchors.</param>
     /// <param name="now">The start of the run.</param>
     public SavedPeerState Load(IEnumerable<Anchor> anchors, Instant now)
@@ -91,7 +93,7 @@ internal sealed class ReputationStore
         });
     }
 
-    /// <summary>Decays a score for the time this node was stopped, at the same rate as while it runs.</summary>
+    /// <summary>Decays a peer's reputation score for the time this node was stopped, at the usual rate.</summary>
     private static int Decay(int points, long afterMs)
     {
         for (var steps = Math.Min(afterMs / DecayIntervalMs, MaxDecaySteps); steps > 0; steps--)

@@ -43,7 +43,7 @@ internal sealed class ScrubStore
             new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
             row.IsDBNull(4) ? null : row.GetInt64(4))));
 
-    /// <summary>Lists the cursors of all unfinished scrubs.</summary>
+    /// <summary>Lists the saved positions of all unfinished slice scrubs.</summary>
     public IReadOnlyList<ScrubCursor> ListCursors() => _database.Read(session => session.Query(
         "SELECT m.model, m.folder, c.slice, c.piece, c.started_ms FROM scrub_cursor c " +
         "JOIN local_model m ON m.id = c.local_model ORDER BY m.model, m.folder",

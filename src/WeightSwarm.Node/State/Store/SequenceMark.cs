@@ -5,14 +5,17 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A file beside the database that holds the highest sequence number that may have been issued. A rebuilt or restored
-/// database has too low a number, so this file prevents reuse.
+/// A file beside the database that holds the highest record sequence number that may have been issued. A rebuilt or
+/// restored database has too low a number, so this file prevents reuse.
 /// </summary>
 internal sealed class SequenceMark(string path)
 {
     private const int Digits = 19; // of the largest 64-bit integer
 
-    /// <summary>Returns the mark, or 0 if there is no valid file. Any lower number may have been issued.</summary>
+    /// <summary>
+    /// Returns the sequence number high-water mark, or 0 if there is no valid file. Any lower number may have been
+    /// issued.
+    /// </summary>
     internal long Read()
     {
         try
@@ -28,7 +31,8 @@ internal sealed class SequenceMark(string path)
     }
 
     /// <summary>
-    /// Durably writes the mark. Writing in place is safe because so few bytes reach the disk atomically.
+    /// Durably writes the sequence number high-water mark. Overwriting in place is safe because such a small write is
+    /// atomic on disk.
     /// </summary>
     /// <exception cref="StoreException">The file cannot be written.</exception>
     internal void Write(long reserved)

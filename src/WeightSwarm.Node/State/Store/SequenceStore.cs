@@ -10,8 +10,9 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class SequenceStore : ISequence
 {
     /// <summary>
-    /// Numbers reserved per write. Numbers follow the clock in milliseconds, so there is at most about one write per
-    /// second, and a crash puts them at most about a second ahead of the clock. Other nodes tolerate ten minutes.
+    /// Sequence numbers reserved per disk write. They follow the clock in milliseconds, so there is at most about one
+    /// write per second, and a crash puts them at most about a second ahead of the clock. Other nodes tolerate ten
+    /// minutes.
     /// </summary>
     public const int BlockSize = 1024;
 
@@ -32,7 +33,9 @@ internal sealed class SequenceStore : ISequence
     /// <inheritdoc/>
     public ulong Last => (ulong)Volatile.Read(ref _last);
 
-    /// <summary>Returns max(last + 1, <paramref name="unixMs"/>), which is reserved on disk first.</summary>
+    /// <summary>
+    /// Returns the next sequence number, max(last + 1, <paramref name="unixMs"/>), after reserving it on disk.
+    /// </summary>
     /// <exception cref="StoreException">The reservation could not be written; no number was issued.</exception>
     public ulong Next(long unixMs)
     {
@@ -46,8 +49,8 @@ internal sealed class SequenceStore : ISequence
     }
 
     /// <summary>
-    /// Advances past one of this node's own numbers that peers have sent back, as happens after the state folder is
-    /// restored from a backup.
+    /// Advances the sequence past a number found in one of this node's own records received from a peer, as happens
+    /// after the state folder is restored from a backup.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The number exceeds 2^62, so this node cannot have issued
     /// it.</exception>

@@ -1,7 +1,8 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Stores how long each donation's volume has had less free space than the owner's reserve. Thread-safe.
+/// Stores how long each donation folder's volume has had less free space than the amount reserved for its owner.
+/// Thread-safe.
 /// </summary>
 internal sealed class ShortageStore
 {
@@ -11,11 +12,14 @@ internal sealed class ShortageStore
 
     internal ShortageStore(Database database) => _database = database;
 
-    /// <summary>Returns the shortage's duration in milliseconds of daemon uptime; 0 if there is no shortage.</summary>
+    /// <summary>
+    /// Returns how long a donation's volume has been short of free space, in milliseconds of daemon uptime; 0 if it is
+    /// not.
+    /// </summary>
     public long Get(Guid donation) => _database.Read(
         session => session.GetMeta(Prefix + donation)) ?? 0;
 
-    /// <summary>Replaces the duration; 0 ends the shortage.</summary>
+    /// <summary>Saves how long a donation's volume has been short of free space; 0 ends the shortage.</summary>
     public void Save(Guid donation, long ms) =>
         _database.Write(session => session.SetMeta(Prefix + donation, ms == 0 ? null : ms));
 }

@@ -1,6 +1,9 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The store cannot be used. The message names the file, the problem and the remedy.</summary>
+/// <summary>
+/// Thrown when the node's database or stored state cannot be used. The message names the file, the problem and the
+/// remedy.
+/// </summary>
 public class StoreException : IOException
 {
     /// <summary>Creates the exception with a message for the machine's owner.</summary>

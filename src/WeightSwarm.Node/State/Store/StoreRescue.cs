@@ -10,6 +10,6 @@ namespace WeightSwarm.Node.State.Store;
 /// salvaged from the corrupt file.</param>
 internal sealed record StoreRescue(long AtMs, string Detail, string Aside, long? CopyMs);
 
-/// <summary>Serialises the rescue details for storage in the database.</summary>
+/// <summary>Serialises the details of a recovery from corruption, for storage in the database.</summary>
 [JsonSerializable(typeof(StoreRescue))]
 internal sealed partial class RescueJson : JsonSerializerContext;

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A released slice whose bytes are still on disk.</summary>
+/// <summary>A slice that the node has given up but whose bytes are still on disk.</summary>
 /// <param name="Key">The model and its folder.</param>
 /// <param name="Slice">The slice index.</param>
 /// <param name="TrashedMs">The release time, by the <see cref="DeadlineClock"/>.</param>
@@ -16,8 +16,9 @@ internal sealed record TrashedSlice(
     LocalModelKey Key, int Slice, long TrashedMs, ReleaseReason Reason, int CopiesLeft, bool Unproven, bool Emptying);
 
 /// <summary>
-/// Stores the trash. A slice is either verified or trashed, never both. It is marked as emptying before its bytes are
-/// deleted, so that a crash cannot leave this node advertising deleted data. Thread-safe.
+/// Tracks the slices in the trash: given up, but not yet deleted. A slice is either verified or trashed, never both. It
+/// is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted data.
+/// Thread-safe.
 /// </summary>
 internal sealed class TrashStore
 {
@@ -79,7 +80,7 @@ internal sealed class TrashStore
         return kept;
     });
 
-    /// <summary>Marks slices whose bytes are about to be deleted.</summary>
+    /// <summary>Marks trashed slices whose bytes are about to be deleted from disk.</summary>
     public void MarkEmptying(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
     {
         session.ExecuteEach(
@@ -88,7 +89,7 @@ internal sealed class TrashStore
         return true;
     });
 
-    /// <summary>Removes slices whose bytes have been deleted.</summary>
+    /// <summary>Removes the rows of trashed slices whose bytes have been deleted from disk.</summary>
     public void RemoveEmptied(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
     {
         session.ExecuteEach(

@@ -3,16 +3,20 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Stores the models that the owner has unshared. Their replicas in donations are handed over. Thread-safe.
+/// Stores the models that the owner has stopped sharing. Their replicas in donation folders are handed over to other
+/// nodes. Thread-safe.
 /// </summary>
 internal sealed class UnsharedStore
 {
-    /// <summary>The meta key prefix for an unshared model. The value is the rule's number.</summary>
+    /// <summary>
+    /// The key prefix in the <c>meta</c> table for a model that is no longer shared. The value is the number of the
+    /// rule that declines the model.
+    /// </summary>
     internal const string Prefix = "unshared:";
 
     /// <summary>
-    /// Rules from this number up are local: each declines one model by id, is not published, and does not count towards
-    /// the rule limit.
+    /// The lowest number of a local decline rule. Such a rule refuses to host one model by id, is not published to the
+    /// network, and does not count towards the maximum number of rules.
     /// </summary>
     internal const int FirstLocalRule = 100_001;
 
@@ -20,15 +24,18 @@ internal sealed class UnsharedStore
 
     internal UnsharedStore(Database database) => _database = database;
 
-    /// <summary>Lists all unshared models.</summary>
+    /// <summary>Lists the models that the owner has stopped sharing.</summary>
     public IReadOnlySet<Hash256> List() => _database.Read(session => session.Query(
         $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
         .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
 
-    /// <summary>Durably marks a model as unshared for as long as the rule that declines it exists.</summary>
+    /// <summary>Durably marks a model as no longer shared, for as long as the given decline rule exists.</summary>
     public void Add(Hash256 model, int rule) => _database.Write(session => session.SetMeta(Prefix + model, rule));
 
-    /// <summary>Adds a model under a local rule unless it has a rule already; returns the rule's number.</summary>
+    /// <summary>
+    /// Marks a model as no longer shared, creating an unpublished decline rule for it unless it already has a rule.
+    /// Returns the rule's number.
+    /// </summary>
     internal int AddWithLocalRule(Hash256 model) => _database.Write(session =>
     {
         session.Execute(
@@ -37,7 +44,7 @@ internal sealed class UnsharedStore
         return (int)session.GetMeta(Prefix + model)!.Value;
     });
 
-    /// <summary>Lists the local rules, with the model id in hex.</summary>
+    /// <summary>Lists the unpublished rules that each decline to host one model, with the model id in hex.</summary>
     internal IReadOnlyList<(int Number, string Model)> ListLocalRules() => _database.Read(session => session.Query(
         $"SELECT value, substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*' "
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The total that the node has uploaded to others.</summary>
+/// <summary>The total number of bytes that the node has uploaded to peers, and when counting started.</summary>
 /// <param name="Bytes">Bytes of model data sent over BitTorrent.</param>
 /// <param name="SinceMs">The time at which counting started, Unix milliseconds.</param>
 internal sealed record UploadTotal(long Bytes, long SinceMs);

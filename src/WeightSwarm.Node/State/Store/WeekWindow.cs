@@ -86,7 +86,7 @@ internal sealed record WeekWindow(int Days, int From, int To)
         return days;
     }
 
-    /// <summary>Parses a time span; returns equal ends if it is invalid.</summary>
+    /// <summary>Parses a span such as "08:00-18:00"; returns an equal start and end if it is invalid.</summary>
     private static (int From, int To) ParseHours(string text)
     {
         var ends = text.Split('-');

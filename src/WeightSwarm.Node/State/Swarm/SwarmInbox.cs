@@ -6,7 +6,9 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Swarm;
 
-/// <summary>The core's ordered queue of inputs and queries.</summary>
+/// <summary>
+/// The ordered queue of inputs and queries for the swarm core, the node's single-threaded state machine.
+/// </summary>
 internal sealed class SwarmInbox
 {
     private readonly Channel<Work> _work =
@@ -25,7 +27,10 @@ internal sealed class SwarmInbox
     internal sealed record StopCore(Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done)
         : Work;
 
-    /// <summary>Increases whenever the core is replaced or accepts a charter, an entry or a refusal.</summary>
+    /// <summary>
+    /// A counter that increases whenever the swarm core is replaced or accepts a charter (network rules), a catalogue
+    /// entry or a refusal record.
+    /// </summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     internal ChannelReader<Work> Reader => _work.Reader;
@@ -36,7 +41,7 @@ internal sealed class SwarmInbox
         "this node belongs to no network yet: create one with `weightswarm network create NAME`, or join one with " +
         "`weightswarm network join INVITE`");
 
-    /// <summary>Queues an input. Inputs are dropped while the node has no network.</summary>
+    /// <summary>Queues an input for the swarm core. Inputs are dropped while the node belongs to no network.</summary>
     /// <param name="input">The event to process.</param>
     /// <param name="handled">Called on the core's thread once the input has been handled.</param>
     public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new Input(input, handled));
@@ -57,23 +62,25 @@ internal sealed class SwarmInbox
         return result.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Runs a read-only query that requires a network.</summary>
+    /// <summary>Runs a read-only query on the swarm core; fails if the node belongs to no network.</summary>
     /// <exception cref="ControlException">The node has no network.</exception>
     public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
         QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
 
-    /// <summary>Whether the network's torrents are private. True until its rules are known.</summary>
+    /// <summary>
+    /// Whether the network's torrents are private. Assumed true until the network's rules have arrived.
+    /// </summary>
     public Task<bool> IsPrivateAsync(CancellationToken cancellation) =>
         QueryAsync(core => core?.Charter?.Policy.IsPrivate ?? true, cancellation);
 
-    /// <summary>Publishes a record; returns once it is on disk.</summary>
+    /// <summary>Publishes a signed record to the network; returns once it is stored on disk.</summary>
     public Task PublishAsync(Record record, CancellationToken cancellation)
     {
         Post(new CoreInput.Publish(record));
         return QueryAsync(_ => true, cancellation);
     }
 
-    /// <summary>Hands a core to the loop. Completes when the initial inputs have been handled.</summary>
+    /// <summary>Starts a swarm core on the event loop. Completes when its initial inputs have been handled.</summary>
     public Task StartCoreAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -81,7 +88,9 @@ internal sealed class SwarmInbox
         return done.Task;
     }
 
-    /// <summary>Publishes a core's last records and then discards it, with no other input in between.</summary>
+    /// <summary>
+    /// Publishes the swarm core's final records and then discards the core, with no other input in between.
+    /// </summary>
     /// <param name="lastRecords">Called on the core's thread.</param>
     internal Task StopCoreAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
     {

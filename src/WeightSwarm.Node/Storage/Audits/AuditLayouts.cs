@@ -9,8 +9,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Caches the leaf layout of models, which is all that an auditor needs. It is derived from the manifest, which is
-/// local or fetched from a holder and verified by its hash. No model data is fetched. Thread-safe.
+/// Caches, per model, which Merkle leaves belong to each slice, which is all that an auditor needs. The map is derived
+/// from the manifest, which is local or fetched from a holder and verified by its hash. No model data is fetched.
+/// Thread-safe.
 /// </summary>
 internal sealed class AuditLayouts(ReplicaTable replica, ContentFetcher fetcher, SwarmInbox inbox)
 {
@@ -19,7 +20,10 @@ internal sealed class AuditLayouts(ReplicaTable replica, ContentFetcher fetcher,
     private readonly Lock _lock = new();
     private readonly Dictionary<(Hash256 Model, int PiecesPerSlice), SliceLeafMap> _cache = [];
 
-    /// <summary>Returns the layout, or null if the manifest is unavailable or does not match the entry.</summary>
+    /// <summary>
+    /// Returns a model's map from slices to Merkle leaves; null if its manifest is unavailable or does not match its
+    /// catalogue entry.
+    /// </summary>
     public async Task<SliceLeafMap?> GetAsync(Hash256 model, CancellationToken cancellation)
     {
         var (entry, holders) = await inbox.QueryAsync(core => FindEntry(core, model), cancellation);

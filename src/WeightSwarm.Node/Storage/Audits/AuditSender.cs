@@ -9,7 +9,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Sends the audits that the core schedules, and stores the answers that fail.</summary>
+/// <summary>
+/// Sends scheduled audit challenges to the holders of replicas, and stores failed responses as evidence.
+/// </summary>
 internal sealed partial class AuditSender(
     LeafChallenger challenger, AuditLayouts layouts, SwarmInbox inbox, NodeStore store, Clock clock,
     HostFailure failure, ILogger<AuditSender> log) : ChallengeSender<CoreOutput.RequestAudit>(inbox, failure)
@@ -37,7 +39,7 @@ internal sealed partial class AuditSender(
 
     private void StoreEvidence(CopyKey copy, PossessionChallenge challenge, ChallengeVerdict verdict, Answer answer)
     {
-        var fault = verdict.Fault.Length > 0 ? verdict.Fault : "it denies holding the slice";
+        var fault = verdict.Fault.Length > 0 ? verdict.Fault : "the node denies holding the slice";
         LogFault(copy.Holder.ShortId, copy.Model.ToString(), copy.Slice, fault);
         store.Audits.SaveEvidence(new AuditEvidence(
             copy, clock.Now.UnixMs, fault, challenge.ToMessage().ToByteArray(), answer.ToByteArray()));

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Rate-limits each peer's challenges to a burst and then one every two seconds, because a proof costs up to eight
-/// piece reads. Thread-safe.
+/// Rate-limits each peer's proof-of-possession challenges to an initial burst and then one every two seconds, because a
+/// proof costs up to eight piece reads. Thread-safe.
 /// </summary>
 internal sealed class ChallengeBudget(TimeProvider time)
 {
@@ -17,7 +17,9 @@ internal sealed class ChallengeBudget(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
 
-    /// <summary>Charges one challenge to a peer's budget. Returns false if it is used up.</summary>
+    /// <summary>
+    /// Counts one challenge against a peer's rate limit. Returns false if the limit has been reached.
+    /// </summary>
     public bool TryTake(NodeId peer)
     {
         lock (_lock)

@@ -8,20 +8,24 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Sends challenges to other nodes and matches answers to the waiting callers. Thread-safe.</summary>
+/// <summary>
+/// Sends proof challenges to other nodes and matches their responses to the waiting callers. Thread-safe.
+/// </summary>
 internal sealed class ChallengeExchange(SwarmInbox inbox, SessionTable sessions, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
 
-    /// <summary>Delivers an incoming answer. Returns false and drops it if no caller is waiting.</summary>
+    /// <summary>
+    /// Delivers a challenge response to its waiting caller. Returns false and drops it if there is none.
+    /// </summary>
     public bool TryDeliver(Answer answer) =>
         Nonce.TryRead(answer.Nonce.Span, out var nonce) && _waiting.TryRemove(nonce, out var waiter) &&
         waiter.TrySetResult(answer);
 
     /// <summary>
-    /// Sends a challenge and waits for the answer, dialling the peer if there is no stream. The timeout
+    /// Sends a challenge and waits for the response, dialling the peer if it is not connected.
     /// <paramref name="timeout"/> includes dialling.
     /// </summary>
     /// <returns>The answer, or null on timeout, and the time elapsed since the challenge was sent.</returns>
@@ -39,7 +43,9 @@ internal sealed class ChallengeExchange(SwarmInbox inbox, SessionTable sessions,
         return (await waiting, clock.Time.GetElapsedTime(sent));
     }
 
-    /// <summary>Dials the peer if necessary, and returns whether a stream has completed its handshake.</summary>
+    /// <summary>
+    /// Dials the peer if necessary, and returns whether a gossip connection has completed its handshake.
+    /// </summary>
     internal async Task<bool> EnsureConnectedAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
     {
         if (await IsConnectedAsync(peer, cancellation)) return true;

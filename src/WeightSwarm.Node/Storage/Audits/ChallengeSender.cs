@@ -5,7 +5,9 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Sends one kind of challenge on behalf of the core, and always reports the outcome back to it.</summary>
+/// <summary>
+/// Base class for loops that send one kind of proof challenge to peers and always report the outcome to the swarm core.
+/// </summary>
 /// <typeparam name="TRequest">The core output that requests the challenge.</typeparam>
 internal abstract class ChallengeSender<TRequest>(SwarmInbox inbox, HostFailure failure) : BackgroundLoop(failure)
     where TRequest : CoreOutput
@@ -20,7 +22,7 @@ internal abstract class ChallengeSender<TRequest>(SwarmInbox inbox, HostFailure 
     public void Enqueue(TRequest request) => _queue.Writer.TryWrite(request);
 
     /// <summary>
-    /// Sends a challenge, evaluates the answer or its absence, and returns the result as a core input.
+    /// Sends a challenge, evaluates the response or its absence, and returns the result for the swarm core.
     /// </summary>
     protected abstract Task<CoreInput> RunChallengeAsync(TRequest request, CancellationToken cancellation);
 

@@ -6,8 +6,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Answers one kind of challenge from other members, sequentially because each one reads from disk. Challenges and
-/// answers use the gossip streams, so a holder behind NAT can answer too.
+/// Base class for loops that answer one kind of proof challenge from peers, one at a time because each reads from disk.
+/// Challenges and responses use the gossip streams, so a holder behind NAT can respond too.
 /// </summary>
 /// <typeparam name="TChallenge">The parsed and validated challenge.</typeparam>
 internal abstract class ChallengeServer<TChallenge>(int maxQueued, HostFailure failure) : BackgroundLoop(failure)
@@ -35,7 +35,7 @@ internal abstract class ChallengeServer<TChallenge>(int maxQueued, HostFailure f
     /// <summary>Called when a challenge is dropped because the peer's budget is used up or the queue is full.</summary>
     protected abstract void OnRejected(TChallenge challenge, NodeId peer);
 
-    /// <summary>Returns the signed answer, or null if the peer gets none.</summary>
+    /// <summary>Returns the signed response to a challenge, or null if none should be sent.</summary>
     protected abstract Task<Answer?> AnswerAsync(TChallenge challenge, NodeId peer, CancellationToken stopping);
 
     /// <inheritdoc/>

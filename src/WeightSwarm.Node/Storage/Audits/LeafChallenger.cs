@@ -6,12 +6,16 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Challenges a holder for randomly selected leaves and verifies them against the manifest's hashes.</summary>
+/// <summary>
+/// Challenges a holder to return random Merkle leaves of a slice, and verifies them against the manifest.
+/// </summary>
 internal sealed class LeafChallenger(ChallengeExchange exchange, SwarmInbox inbox)
 {
     private readonly EcdsaVerifier _verifier = new();
 
-    /// <summary>Challenges a holder, dialling it if there is no stream, and verifies its answer.</summary>
+    /// <summary>
+    /// Challenges a holder to prove that it has the data, dialling it if necessary, and verifies the response.
+    /// </summary>
     /// <returns>The verdict and the answer, which is null if none arrived.</returns>
     internal async Task<(ChallengeVerdict Verdict, Answer? Answer)> ChallengeAsync(
         NodeId holder, PossessionChallenge challenge, SliceLeafMap layout, TimeSpan timeout,

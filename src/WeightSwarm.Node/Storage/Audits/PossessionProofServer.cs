@@ -12,7 +12,9 @@ using LeafProof = WeightSwarm.Core.Protocol.Proofs.LeafProof;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Answers proof-of-possession challenges: reads the selected leaves from disk and signs the answer.</summary>
+/// <summary>
+/// Answers proof-of-possession challenges: reads the requested Merkle leaves from disk and signs the response.
+/// </summary>
 internal sealed partial class PossessionProofServer(
     ReplicaTable replica, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
     ILogger<PossessionProofServer> log) : ChallengeServer<PossessionChallenge>(maxQueued: 256, failure)
@@ -54,7 +56,7 @@ internal sealed partial class PossessionProofServer(
 
     private sealed record CoreSnapshot(NetworkId Network, long TicketMs, bool Advertised);
 
-    /// <summary>Builds the proofs, or returns null if the files cannot be read.</summary>
+    /// <summary>Builds a Merkle proof for each challenged leaf, or returns null if the files cannot be read.</summary>
     private List<LeafProof>? Prove(PossessionChallenge challenge)
     {
         if (replica.GetContent(challenge.Model) is not { } content) return null;

@@ -7,7 +7,9 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Challenges claimants to prove the progress that they report.</summary>
+/// <summary>
+/// Challenges nodes that claim to be fetching a slice to prove the download progress that they report.
+/// </summary>
 internal sealed partial class ProgressChallengeSender(
     ChallengeExchange exchange, AuditLayouts layouts, SwarmInbox inbox, HostFailure failure,
     ILogger<ProgressChallengeSender> log) : ChallengeSender<CoreOutput.RequestProgressProof>(inbox, failure)

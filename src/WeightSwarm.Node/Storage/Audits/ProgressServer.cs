@@ -16,9 +16,9 @@ using LeafProof = WeightSwarm.Core.Protocol.Proofs.LeafProof;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Answers progress challenges for slices that this node is fetching: reads the selected leaf and signs the answer. The
-/// engine may have verified a piece that it has not written yet, so each proof is checked first and never sent if it is
-/// invalid.
+/// Answers challenges to prove download progress on slices that this node is fetching: reads the requested Merkle leaf
+/// and signs the response. The torrent engine may have verified a piece that it has not written yet, so each proof is
+/// checked first and never sent if it is invalid.
 /// </summary>
 internal sealed partial class ProgressServer(
     ReplicaTable replica, EngineHost engine, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock,
@@ -71,7 +71,9 @@ internal sealed partial class ProgressServer(
         }
     }
 
-    /// <summary>Builds the proof, or returns null if the file does not contain the correct piece yet.</summary>
+    /// <summary>
+    /// Builds a Merkle proof of download progress, or returns null if the piece is not yet correct on disk.
+    /// </summary>
     private LeafProof? TryBuildProof(
         ProgressChallenge challenge, ModelContent content, SliceLeafMap layout, LeafPosition place)
     {

@@ -8,13 +8,16 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Requests the proofs of possession that this node needs before it releases a replica.</summary>
+/// <summary>
+/// Requests proofs of possession from other holders, which this node needs before it releases (deletes) its own
+/// replica.
+/// </summary>
 internal sealed partial class ReleaseProofRequester(
     ReplicaTable replica, LeafChallenger challenger, SwarmInbox inbox, HostFailure failure,
     ILogger<ReleaseProofRequester> log)
     : ChallengeSender<CoreOutput.RequestProof>(inbox, failure)
 {
-    /// <summary>Number of leaves in each proof.</summary>
+    /// <summary>Number of Merkle leaves requested in each proof of possession.</summary>
     public const int LeavesPerProof = 3;
 
     /// <inheritdoc/>

@@ -8,12 +8,14 @@ using PieceLength = WeightSwarm.Core.Content.Torrents.PieceLength;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Reads and hashes the spans of a timed challenge.</summary>
+/// <summary>
+/// Reads and hashes the byte ranges requested by a timed challenge (an audit with a response deadline).
+/// </summary>
 internal static class SpanHash
 {
     private const int BufferBytes = 1 << 20;
 
-    /// <summary>Computes SHA-256 over the nonce and the runs, in order.</summary>
+    /// <summary>Computes SHA-256 over the challenge's nonce followed by the requested byte ranges, in order.</summary>
     /// <exception cref="IOException">A file is missing, too short or unreadable.</exception>
     /// <exception cref="UnauthorizedAccessException">Access to a file is denied.</exception>
     public static Hash256 Compute(

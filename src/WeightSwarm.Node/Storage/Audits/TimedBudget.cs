@@ -3,15 +3,15 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Rate-limits timed hashes, each of which reads up to 64 MiB. Per peer: a burst of eight, then one every 90 minutes (1
-/// GiB a day). In total: a burst of 32, then one every five minutes (19 GB a day). Thread-safe.
+/// Rate-limits timed audit challenges, each of which reads and hashes up to 64 MiB. Per peer: a burst of eight, then
+/// one every 90 minutes (1 GiB a day). In total: a burst of 32, then one every five minutes (19 GB a day). Thread-safe.
 /// </summary>
 internal sealed class TimedBudget(TimeProvider time)
 {
-    /// <summary>Maximum burst for one peer.</summary>
+    /// <summary>Maximum number of timed challenges accepted in a burst from one peer.</summary>
     public const int Burst = 8;
 
-    /// <summary>Maximum burst for all peers together.</summary>
+    /// <summary>Maximum number of timed challenges accepted in a burst from all peers together.</summary>
     public const int TotalBurst = 32;
 
     private const int MaxPeers = 4096;
@@ -22,7 +22,7 @@ internal sealed class TimedBudget(TimeProvider time)
     private (long SinceStamp, int Spent) _total;
 
     /// <summary>
-    /// Charges one hash to the peer's budget and the total budget. Returns false if either is used up.
+    /// Counts one timed challenge against the per-peer and total limits. Returns false if either is reached.
     /// </summary>
     public bool TryTake(NodeId peer)
     {

@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Sends timed challenges to other holders, hashes the same spans locally, and checks whether the answer matches and
-/// arrived in time.
+/// Challenges other holders to hash byte ranges of a slice within a deadline, hashes the same ranges locally, and
+/// checks that the response matches and arrived in time.
 /// </summary>
 internal sealed partial class TimedChallengeSender(
     ReplicaTable replica, ChallengeExchange exchange, SwarmInbox inbox, WorkGate gate, HostFailure failure,
@@ -22,7 +22,9 @@ internal sealed partial class TimedChallengeSender(
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmInbox _inbox = inbox;
 
-    /// <summary>One at a time, because each challenge reads as much locally as on the peer.</summary>
+    /// <summary>
+    /// Limits timed challenges to one at a time, because each reads as much data locally as on the peer.
+    /// </summary>
     protected override int MaxConcurrent => 1;
 
     /// <inheritdoc/>
