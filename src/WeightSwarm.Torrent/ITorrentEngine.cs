@@ -262,7 +262,7 @@ public abstract record TorrentEvent(string Key)
 public sealed record PieceVerified(string Key, int Piece) : TorrentEvent(Key);
 
 /// <summary>A received piece does not match its hash and will be requested again.</summary>
-public sealed record PieceFailed(string Key, int Piece) : TorrentEvent(Key);
+public sealed record PieceHashFailed(string Key, int Piece) : TorrentEvent(Key);
 
 /// <summary>The folder check has finished; the torrent can now upload and download.</summary>
 public sealed record TorrentChecked(string Key) : TorrentEvent(Key);

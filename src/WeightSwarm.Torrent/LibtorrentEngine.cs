@@ -19,22 +19,22 @@ public sealed class LibtorrentEngine : ITorrentEngine
 {
     private static readonly TimeSpan _listenTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly NativeSession _session;
+    private readonly NativeTorrentSession _session;
     private readonly TorrentTable _torrents;
-    private readonly SessionReplies _replies = new();
-    private readonly EngineNetwork _network;
+    private readonly LibtorrentSessionReplies _replies = new();
+    private readonly DhtAndPortMappingClient _network;
     private readonly Channel<TorrentEvent> _events;
-    private readonly AlertReader _reader;
+    private readonly LibtorrentAlertReader _reader;
     private int _disposed;
 
     private LibtorrentEngine(TorrentEngineOptions options)
     {
         _events = Channel.CreateUnbounded<TorrentEvent>(new UnboundedChannelOptions { SingleWriter = true });
-        _session = NativeSession.Create(
-            EngineSettings.FromOptions(options), options.SavedState.Span, plainPeers: !options.UsesInternet);
+        _session = NativeTorrentSession.Create(
+            LibtorrentSettingsBuilder.FromOptions(options), options.SavedState.Span, plainPeers: !options.UsesInternet);
         _torrents = new TorrentTable(_session);
-        _network = new EngineNetwork(_session, _replies, options);
-        _reader = new AlertReader(_session, _torrents, _replies, _events);
+        _network = new DhtAndPortMappingClient(_session, _replies, options);
+        _reader = new LibtorrentAlertReader(_session, _torrents, _replies, _events);
         _reader.Start();
     }
 
@@ -51,7 +51,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
             throw new TorrentEngineException(
                 $"An engine on {options.Listen} must not use the internet; listen on another address, or disable " +
                 "internet access.");
-        options = options with { Listen = ListenAddress.ResolveWildcardPort(options.Listen) };
+        options = options with { Listen = ListenEndpointResolver.ResolveWildcardPort(options.Listen) };
         var engine = await Task.Run(() => new LibtorrentEngine(options)).ConfigureAwait(false);
         try
         {
@@ -189,7 +189,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task SetLimitsAsync(
         int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) =>
         RunAsync(
-            () => _session.Apply(EngineSettings.FormatLimits(uploadBytesPerSecond, downloadBytesPerSecond)),
+            () => _session.Apply(LibtorrentSettingsBuilder.FormatLimits(uploadBytesPerSecond, downloadBytesPerSecond)),
             cancellation);
 
     /// <inheritdoc />
@@ -228,7 +228,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     /// <inheritdoc />
     public Task DhtAnnounceAsync(ReadOnlyMemory<byte> key, int port, CancellationToken cancellation)
     {
-        EngineNetwork.CheckDhtKey(key);
+        DhtAndPortMappingClient.CheckDhtKey(key);
         return RunAsync(() => _session.DhtAnnounce(key.Span, port), cancellation);
     }
 
@@ -236,7 +236,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public async Task<IReadOnlyList<IPEndPoint>> DhtLookupAsync(
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation)
     {
-        EngineNetwork.CheckDhtKey(key);
+        DhtAndPortMappingClient.CheckDhtKey(key);
         ThrowIfDisposed();
         return await _network.LookupAsync(key, wait, cancellation).ConfigureAwait(false);
     }

@@ -1,6 +1,6 @@
 using System.Text;
 using WeightSwarm.Torrent.Interop;
-using static WeightSwarm.Torrent.Interop.NativeResult;
+using static WeightSwarm.Torrent.Interop.NativeCallResults;
 
 namespace WeightSwarm.Torrent;
 
@@ -50,17 +50,17 @@ public static unsafe class LibtorrentMetainfo
         string name, long pieceLength, IReadOnlyList<NewMetainfoFile> files, ReadOnlySpan<byte> v1Hashes)
     {
         NativeLibraryCheck.Run();
-        using var arena = new NativeArena();
-        var natives = new NativeNewFile[files.Count];
+        using var arena = new PinnedMemoryScope();
+        var natives = new NativeNewMetainfoFile[files.Count];
         for (var i = 0; i < files.Count; i++)
-            natives[i] = new NativeNewFile
+            natives[i] = new NativeNewMetainfoFile
             {
                 Path = arena.Pin(Encoding.UTF8.GetBytes(files[i].Path)),
                 Length = files[i].Length,
                 PieceHashes = arena.Pin(files[i].PieceHashes),
             };
         var nameSpan = arena.Pin(Encoding.UTF8.GetBytes(name));
-        fixed (NativeNewFile* first = natives)
+        fixed (NativeNewMetainfoFile* first = natives)
         fixed (byte* hashes = v1Hashes)
         {
             NativeError error;

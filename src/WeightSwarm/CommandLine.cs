@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Commands;
 using WeightSwarm.Cli.Connection;
@@ -12,7 +11,7 @@ namespace WeightSwarm.Cli;
 internal sealed class CommandLine
 {
     private readonly Terminal _terminal;
-    private readonly CommandFactory _commands;
+    private readonly CliCommandFactory _commands;
 
     private readonly Option<string?> _state = new("--state")
     {
@@ -37,10 +36,10 @@ internal sealed class CommandLine
     /// <param name="terminal">The terminal to print to.</param>
     /// <param name="machine">The machine that <c>service</c> installs on.</param>
     /// <param name="daemon">Runs the daemon until it is stopped; null omits the <c>daemon</c> command.</param>
-    public CommandLine(Terminal terminal, Machine machine, DaemonRunner? daemon)
+    public CommandLine(Terminal terminal, HostMachine machine, DaemonRunner? daemon)
     {
         _terminal = terminal;
-        _commands = new CommandFactory(this, machine, daemon);
+        _commands = new CliCommandFactory(this, machine, daemon);
     }
 
     /// <summary>The root command with all subcommands.</summary>
@@ -51,11 +50,11 @@ internal sealed class CommandLine
     {
         if (args.Length == 0 && _terminal.OutIsTerminal)
         {
-            RootHelp.Write(Root, _terminal);
+            TopLevelHelpAction.Write(Root, _terminal);
             return (int)ExitCode.Usage;
         }
         var parsed = Parse(args);
-        if (UsageProblem.Describe(parsed) is { } problem)
+        if (ParseErrorFormatter.Describe(parsed) is { } problem)
             return (int)Report(
                 new CliException(ExitCode.Usage, "usage", problem), parsed.Tokens.Any(t => t.Value == "--json"));
         var configuration = new InvocationConfiguration
@@ -91,7 +90,7 @@ internal sealed class CommandLine
             }
             catch (RpcException e)
             {
-                return (int)Report(DaemonErrors.From(e), json);
+                return (int)Report(DaemonErrorMapper.From(e), json);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -107,7 +106,7 @@ internal sealed class CommandLine
             _state, _json, _wide,
         };
         foreach (var command in commands) root.Subcommands.Add(command);
-        RootHelp.Attach(root, _terminal);
+        TopLevelHelpAction.Attach(root, _terminal);
         return root;
     }
 
@@ -117,7 +116,7 @@ internal sealed class CommandLine
     private ParseResult Parse(string[] args)
     {
         var parsed = Parse(CreateRoot(_commands.CreateNamed(args)), args);
-        return parsed.CommandResult.Parent is not null && UsageProblem.Describe(parsed) is null
+        return parsed.CommandResult.Parent is not null && ParseErrorFormatter.Describe(parsed) is null
             ? parsed : Parse(Root, args);
     }
 

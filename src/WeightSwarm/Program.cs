@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Hosting;
@@ -24,7 +23,7 @@ var terminal = new Terminal
     Environment = Environment.GetEnvironmentVariable,
     Clock = TimeProvider.System,
 };
-return await new CommandLine(terminal, Machine.Current, DaemonHost.RunAsync).RunAsync(args, stop.Token);
+return await new CommandLine(terminal, HostMachine.Current, DaemonHost.RunAsync).RunAsync(args, stop.Token);
 
 TextWriter CreateWriter(Stream stream) => TextWriter.Synchronized(new StreamWriter(stream, utf8) { AutoFlush = true });
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 

@@ -29,7 +29,7 @@ internal static class StateFolderResolver
         {
             return StateFolder.GetDefaultPath(isRoot, environment);
         }
-        catch (SetupException e)
+        catch (DaemonSetupException e)
         {
             throw new CliException(ExitCode.Usage, "no-state-folder", e.Message);
         }

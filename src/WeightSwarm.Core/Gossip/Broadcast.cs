@@ -13,18 +13,19 @@ namespace WeightSwarm.Core.Gossip;
 /// arrive makes the announcing link eager. The eager links form a self-repairing tree.
 /// </summary>
 internal sealed class Broadcast(
-    Sessions sessions, RecordSet records, SubscriptionTracker? buckets, RecordSender sender, Outbox outbox)
+    GossipSessionTable sessions, RecordSet records, BucketSubscriptionTracker? buckets, RecordSender sender,
+    CoreOutbox outbox)
 {
     /// <summary>Maximum number of records in a push, or of ids in a message.</summary>
     public const int MaxIds = 1024;
 
     private const int MaxMissing = 1 << 14, MaxAnnouncers = 8;
 
-    private readonly SortedDictionary<ulong, Missing> _missing = [];
+    private readonly SortedDictionary<ulong, MissingRecord> _missing = [];
     private long _announceDueMs = long.MaxValue, _announcedMs = long.MinValue, _graftDueMs = long.MaxValue;
 
     /// <summary>An announced record that has not arrived: when to request it, and from whom.</summary>
-    private sealed class Missing(long dueMs)
+    private sealed class MissingRecord(long dueMs)
     {
         public long DueMs { get; set; } = dueMs;
         public List<SessionId> From { get; } = [];
@@ -47,7 +48,8 @@ internal sealed class Broadcast(
         foreach (var session in sessions.All)
         {
             if (!session.Active || session.Id == from) continue;
-            if (!session.KeepsCatalogue && LeasedIndex.HasLapsed(record, records.GetLeaseCutoffMs(now))) continue;
+            if (!session.KeepsCatalogue && UnexpiredRecordIndex.HasLapsed(record, records.GetLeaseCutoffMs(now)))
+                continue;
             if (bucket != Bucket.None && !buckets!.Wants(session.Peer, bucket)) continue;
             // Push own records to every neighbour, so that a single peer cannot censor this node. The link stays eager
             // until it is pruned, because a peer that receives the record here first prunes its other link.
@@ -68,9 +70,10 @@ internal sealed class Broadcast(
     public void OnRecordArrived(Record record) => _missing.Remove(record.Id.Prefix);
 
     /// <summary>Handles a peer's announcement of record ids.</summary>
-    public ViolationReport? OnIHave(Session session, V1.IHave have, Instant now)
+    public ProtocolViolationReport? OnIHave(Session session, V1.IHave have, Instant now)
     {
-        if (ViolationReport.CheckLength("list of announced ids", have.Ids.Count, MaxIds) is { } tooLong) return tooLong;
+        if (ProtocolViolationReport.CheckLength("list of announced ids", have.Ids.Count, MaxIds) is { } tooLong)
+            return tooLong;
         foreach (var id in have.Ids)
         {
             if (records.FindShort(id) is not null) continue;
@@ -78,7 +81,7 @@ internal sealed class Broadcast(
             {
                 // Leave the overflow to reconciliation.
                 if (_missing.Count >= MaxMissing) return null;
-                _missing.Add(id, missing = new Missing(now.MonotonicMs + Timings.GraftMs));
+                _missing.Add(id, missing = new MissingRecord(now.MonotonicMs + Timings.GraftMs));
                 _graftDueMs = Math.Min(_graftDueMs, missing.DueMs);
             }
             if (missing.From.Count < MaxAnnouncers && !missing.From.Contains(session.Id)) missing.From.Add(session.Id);
@@ -87,9 +90,10 @@ internal sealed class Broadcast(
     }
 
     /// <summary>Handles a graft: sends the requested records and makes the link eager.</summary>
-    public ViolationReport? OnGraft(Session session, V1.Graft graft, Instant now)
+    public ProtocolViolationReport? OnGraft(Session session, V1.Graft graft, Instant now)
     {
-        if (ViolationReport.CheckLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong) return tooLong;
+        if (ProtocolViolationReport.CheckLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong)
+            return tooLong;
         MakeEager(session);
         sender.Push(session, graft.Ids.Select(records.FindShort).OfType<Record>(), now);
         return null;
@@ -102,7 +106,7 @@ internal sealed class Broadcast(
     /// </summary>
     public void Prune(Session session, Instant now)
     {
-        if (!session.Tree.Eager && !Periodic.IsDue(session.Tree.PrunedMs, Timings.GraftMs, now)) return;
+        if (!session.Tree.Eager && !PeriodicSchedule.IsDue(session.Tree.PrunedMs, Timings.GraftMs, now)) return;
         (session.Tree.Eager, session.Tree.PrunedMs) = (false, now.MonotonicMs);
         outbox.Send(session.Id, new V1.Frame { Prune = new V1.Prune() });
     }
@@ -219,7 +223,7 @@ internal sealed class Broadcast(
     {
         session.Tree.PendingAnnouncements.Add(record.Id.Prefix);
         if (_announceDueMs == long.MaxValue)
-            _announceDueMs = Math.Max(now.MonotonicMs, Periodic.GetNextDueMs(_announcedMs, Timings.AnnounceMs));
+            _announceDueMs = Math.Max(now.MonotonicMs, PeriodicSchedule.GetNextDueMs(_announcedMs, Timings.AnnounceMs));
     }
 
     /// <summary>Returns the round-trip time in milliseconds; unmeasured sessions sort last.</summary>

@@ -18,8 +18,8 @@ namespace WeightSwarm.Core.Gossip;
 /// <param name="Clocks">Records the peers' clocks.</param>
 /// <param name="Timeout">The timeout for silent peers.</param>
 internal sealed record GossipDependencies(
-    NodeId Self, RecordSet Records, Outbox Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret, IMembers Members,
-    LivenessState Liveness, ClockMonitor Clocks, SilenceTimeout Timeout)
+    NodeId Self, RecordSet Records, CoreOutbox Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
+    IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, SilenceTimeout Timeout)
 {
     /// <summary>
     /// Whether all peers run in this process, so that reconciliation fingerprints need not be cryptographically secure.
@@ -27,5 +27,5 @@ internal sealed record GossipDependencies(
     public bool TrustsPeers { get; init; }
 
     /// <summary>Subscriptions to catalogue shards (buckets); null if sharding is not used.</summary>
-    public SubscriptionTracker? Buckets { get; init; }
+    public BucketSubscriptionTracker? Buckets { get; init; }
 }

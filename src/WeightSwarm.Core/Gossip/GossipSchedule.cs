@@ -12,8 +12,9 @@ namespace WeightSwarm.Core.Gossip;
 /// own timer.
 /// </summary>
 internal sealed class GossipSchedule(
-    Sessions sessions, RecordSet records, Probes probes, IdleStreams idle, AntiEntropy antiEntropy,
-    BucketReconciliation bucketComparisons, Overlay overlay, Dialler dialler, AddressDirectory addresses)
+    GossipSessionTable sessions, RecordSet records, HeartbeatPinger probes, IdleStreamFinder idle,
+    AntiEntropy antiEntropy,
+    BucketRecordReconciler bucketComparisons, Overlay overlay, PeerDialler dialler, PeerAddressDirectory addresses)
 {
     // The due time of each stream, in session order. May be early if frames have postponed it since.
     private long[] _dues = [];
@@ -41,7 +42,7 @@ internal sealed class GossipSchedule(
         foreach (var session in sessions.All)
             if (session.IsEstablished && probes.GetPingDueMs(session) <= now.MonotonicMs ||
                 (session.Active || session.ReconcileState.RepeatScheduled) &&
-                Periodic.IsDue(session.ReconcileState.LastMs, records.Timings.ReconcileMs, now))
+                PeriodicSchedule.IsDue(session.ReconcileState.LastMs, records.Timings.ReconcileMs, now))
                 return now.Plus(records.Timings.ProbeMs / 2);
         return now;
     }
@@ -64,7 +65,7 @@ internal sealed class GossipSchedule(
         if (!session.IsEstablished) return due;
         due = Math.Min(due, probes.GetPingDueMs(session));
         if (session.Active || session.ReconcileState.RepeatScheduled)
-            due = Math.Min(due, Periodic.GetNextDueMs(session.ReconcileState.LastMs, timings.ReconcileMs));
+            due = Math.Min(due, PeriodicSchedule.GetNextDueMs(session.ReconcileState.LastMs, timings.ReconcileMs));
         return Math.Min(due, idle.GetDueMs(session, now));
     }
 }

@@ -15,8 +15,8 @@ namespace WeightSwarm.Core.Gossip;
 /// twelve links, and twelve more to nodes that have none.
 /// </summary>
 internal sealed class Overlay(
-    Sessions sessions, Broadcast broadcast, AdmissionControl admission, IMembers members, SubscriptionTracker? buckets,
-    RecordSet records, Outbox outbox, SplitMix64 random)
+    GossipSessionTable sessions, Broadcast broadcast, PeerAdmissionControl admission, IMembershipQueries members,
+    BucketSubscriptionTracker? buckets, RecordSet records, CoreOutbox outbox, SplitMix64 random)
 {
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
     private const int WantedOwnChoices = 2, MaxPerWideRange = 3;
@@ -64,7 +64,7 @@ internal sealed class Overlay(
         if (!WantsAnyNeighbours && !lacksOwn || sessions.Links >= WantedNeighbours && !lacksOwn) return due;
         foreach (var session in sessions.All)
             if (session.IsEstablished && !session.WeWantLink && WantsLinkTo(session))
-                due = Math.Min(due, Periodic.GetNextDueMs(session.LinkRequestedMs, Timings.ReconcileMs));
+                due = Math.Min(due, PeriodicSchedule.GetNextDueMs(session.LinkRequestedMs, Timings.ReconcileMs));
         return due;
     }
 
@@ -78,7 +78,7 @@ internal sealed class Overlay(
     /// <returns>Whether the request was sent.</returns>
     public bool RequestLink(Session session, Instant now)
     {
-        if (!Periodic.IsDue(session.LinkRequestedMs, Timings.ReconcileMs, now)) return false;
+        if (!PeriodicSchedule.IsDue(session.LinkRequestedMs, Timings.ReconcileMs, now)) return false;
         if (!admission.MayLink(session.Peer, now)) return false;
         (session.WeWantLink, session.LinkRequestedMs, session.ForBucket) = (true, now.MonotonicMs, false);
         outbox.Send(session.Id, new V1.Frame

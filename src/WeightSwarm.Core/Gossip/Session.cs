@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip;
 /// needs is in that component's own object.
 /// </summary>
 internal sealed class Session(
-    SessionId id, NodeId peer, bool outbound, IPEndPoint remote, LinkCount links, Instant now)
+    SessionId id, NodeId peer, bool outbound, IPEndPoint remote, OverlayLinkCounter links, Instant now)
 {
     public SessionId Id { get; } = id;
     public NodeId Peer { get; } = peer;
@@ -59,12 +59,12 @@ internal sealed class Session(
     public bool ForBucket { get; set => field = links.Track(field, value); }
 
     /// <summary>The peer's rate limits.</summary>
-    public SessionBudget Budget { get; } = new();
-    public PingTimes Pings { get; } = new();
+    public SessionRateLimiter Budget { get; } = new();
+    public StreamPingState Pings { get; } = new();
     /// <summary>The link's broadcast state.</summary>
-    public TreeLink Tree { get; } = new();
+    public BroadcastLinkState Tree { get; } = new();
     /// <summary>The reconciliation state for this peer.</summary>
     public PeerReconcileState ReconcileState { get; } = new();
     /// <summary>The lease renewals recently pushed on this stream; null for none.</summary>
-    public SentRenewals? Renewals { get; set; }
+    public SentLeaseRenewals? Renewals { get; set; }
 }

@@ -21,7 +21,7 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
     {
         var timings = parts.Records.Timings;
         if (parts.Audits.BuildReportIfDue(timings, now) is { } report)
-            parts.Publisher.Publish(RecordKind.AuditReport, [], report, AuditReports.GetTtlMs(timings));
+            parts.Publisher.Publish(RecordKind.AuditReport, [], report, AuditReportCodec.GetTtlMs(timings));
         parts.Progress.Update(timings, now);
         // After a start or a sleep, this node may not yet know which holdings were retracted.
         if (parts.Trust.IsQuiet(now) || !planned && NextDueMs > now.MonotonicMs) return;

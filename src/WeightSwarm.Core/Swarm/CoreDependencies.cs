@@ -11,13 +11,13 @@ namespace WeightSwarm.Core.Swarm;
 /// <param name="Seed">Seed for all random choices that need not be secret.</param>
 /// <param name="Secret">32 secret bytes, new for each run, from which the reconciliation salts are derived.</param>
 public sealed record CoreDependencies(
-    NetworkId Network, ISigner Signer, ISignatureVerifier Verifier, ISequence Sequence, ulong Seed,
+    NetworkId Network, ISigner Signer, ISignatureVerifier Verifier, ISequenceNumberSource Sequence, ulong Seed,
     ReadOnlyMemory<byte> Secret)
 {
     /// <summary>
     /// Cache of records already parsed and verified by other nodes in this process, or null if there is none.
     /// </summary>
-    public IKnownRecords? Known { get; init; }
+    public IVerifiedRecordCache? Known { get; init; }
 
     /// <summary>
     /// Whether all peers are trusted and run in this process, as in a simulation. Reconciliation then uses sums as
@@ -28,5 +28,5 @@ public sealed record CoreDependencies(
     /// <summary>
     /// The network size at which the catalogue is split into shards (buckets). Must be the same on all nodes.
     /// </summary>
-    public BucketRules Buckets { get; init; } = BucketRules.Default;
+    public CatalogueShardingRules Buckets { get; init; } = CatalogueShardingRules.Default;
 }

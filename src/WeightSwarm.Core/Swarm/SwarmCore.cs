@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
@@ -23,21 +22,21 @@ namespace WeightSwarm.Core.Swarm;
 public sealed class SwarmCore
 {
     private readonly SwarmComponents _parts;
-    private readonly ClockRecovery _clock;
-    private readonly RecordIntake _intake;
-    private readonly PlanScheduler _plan;
+    private readonly WallClockErrorRecovery _clock;
+    private readonly IncomingRecordHandler _intake;
+    private readonly PlannerScheduler _plan;
     private readonly AuditCoordinator _audits;
-    private readonly WakeTimes _wake;
+    private readonly CoreTickScheduler _wake;
 
     /// <summary>Creates a core without any records.</summary>
     public SwarmCore(CoreDependencies parts, Instant now)
     {
         _parts = new SwarmComponents(parts, now);
-        _clock = new ClockRecovery(_parts, parts.Sequence);
-        _intake = new RecordIntake(_parts, _clock);
-        _plan = new PlanScheduler(_parts);
+        _clock = new WallClockErrorRecovery(_parts, parts.Sequence);
+        _intake = new IncomingRecordHandler(_parts, _clock);
+        _plan = new PlannerScheduler(_parts);
         _audits = new AuditCoordinator(_parts);
-        _wake = new WakeTimes(_parts, _plan, _audits);
+        _wake = new CoreTickScheduler(_parts, _plan, _audits);
     }
 
     /// <summary>Handles one input and returns the outputs to perform, in order.</summary>
@@ -87,7 +86,7 @@ public sealed class SwarmCore
             case CoreInput.OriginsUsable origins: replication.Origins = origins.Models; break;
             case CoreInput.OriginSeen seen:
                 _parts.Publisher.Publish(
-                    RecordKind.OriginReport, seen.Model.ToArray(), OriginReports.Write(seen.Finding),
+                    RecordKind.OriginReport, seen.Model.ToArray(), DownloadOriginReportCodec.Write(seen.Finding),
                     timings.LeaseTtlMs);
                 break;
             case CoreInput.CapacityChanged capacity:
@@ -143,13 +142,13 @@ public sealed class SwarmCore
         _parts.Trust.UpdateReach(now);
     }
 
-    private void OnNewRecord(NewRecord received, Instant now)
+    private void OnNewRecord(NewlyAcceptedRecord received, Instant now)
     {
         _wake.OnRecord(received.Record);
         if (_intake.Apply(received, now)) _parts.Republish();
     }
 
-    private void ApplyDescription(SelfDescription self, Instant now)
+    private void ApplyDescription(NodeSelfDescription self, Instant now)
     {
         _parts.Node.SetDescription(self);
         var port = self.GetGossipPort(IPAddress.Any);
@@ -158,7 +157,8 @@ public sealed class SwarmCore
         _parts.Gossip.Handshake.IPv6GossipPort = self.GetGossipPort(IPAddress.IPv6Any);
         _parts.Gossip.Addresses.SetIPv6Enabled(self.HasIPv6, now);
         _parts.Gossip.Handshake.Version = self.Version;
-        (_parts.Replication.Draining, _parts.Replication.Declines) = (self.Draining, new DeclineRuleSet(self.Declines));
+        (_parts.Replication.Draining, _parts.Replication.Declines) =
+            (self.Draining, new ModelDeclineRuleSet(self.Declines));
     }
 
     private void RestoreEarlierRun(SavedPeerState run, Instant now)
@@ -222,35 +222,36 @@ public sealed class SwarmCore
     /// <summary>Returns the live record whose id starts with the given eight bytes (big-endian), or null.</summary>
     public Record? FindRecordByShortId(ulong shortId) => _parts.Records.FindShort(shortId);
     /// <summary>The owner's rules for models that this node must not store.</summary>
-    public DeclineRuleSet Declines => _parts.Replication.Declines;
+    public ModelDeclineRuleSet Declines => _parts.Replication.Declines;
     /// <summary>Returns the current unexpired record with the given key, or null.</summary>
     public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
     /// <summary>Returns all live records of an author.</summary>
     public IReadOnlyList<Record> ListRecords(NodeId author) => _parts.Records.ListByAuthor(author);
     /// <summary>Returns every author's catalogue entry for a model, including those that withdraw it.</summary>
-    public IReadOnlyList<CuratedEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
+    public IReadOnlyList<AuthoredCatalogueEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
     /// <summary>Returns the signed record that adds a model to the catalogue or withdraws it, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
     /// <summary>
     /// Returns a model's withdrawal from the catalogue, or null if it is listed or was never withdrawn.
     /// </summary>
-    public Withdrawal? FindWithdrawal(Hash256 model) =>
+    public CatalogueWithdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
-            ? new Withdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited) : null;
+            ? new CatalogueWithdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited)
+            : null;
     /// <summary>
     /// Pending proposals to add a model to the catalogue, oldest first. Excludes models that are already listed or were
     /// withdrawn after being proposed.
     /// </summary>
-    public IReadOnlyList<Proposal> Proposals =>
+    public IReadOnlyList<CatalogueProposal> Proposals =>
     [
-        .. ProposalList.Build(Records, View).Where(
+        .. ModelProposalListBuilder.Build(Records, View).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>
     /// The models that each curator has added to the catalogue, and each curator's remaining size budget.
     /// </summary>
-    public Curation Curation => _parts.Views.Curation;
+    public CuratorBudgetLedger Curation => _parts.Views.Curation;
     /// <summary>The node records by author.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
     /// <summary>
@@ -265,7 +266,7 @@ public sealed class SwarmCore
     public long GetUnheardSinceMs(NodeId node) => _parts.Liveness.GetSilentSinceMs(node);
 
     /// <summary>Peers with an open stream.</summary>
-    public IEnumerable<PeerSession> Peers => _parts.Gossip.Peers;
+    public IEnumerable<ConnectedPeerInfo> Peers => _parts.Gossip.Peers;
     /// <summary>Number of open streams, including those still in the handshake.</summary>
     public int SessionCount => _parts.Gossip.SessionCount;
     /// <summary>Whether this node is behind NAT: peers have tried to dial it and none succeeded.</summary>
@@ -273,13 +274,13 @@ public sealed class SwarmCore
     /// <summary>This node's IPv4 address as peers see it, or null.</summary>
     public IPAddress? PublicIPv4 => _parts.Gossip.Reachability.IPv4.ObservedAddress;
     /// <summary>Currently banned peers.</summary>
-    public IEnumerable<Ban> Bans => _parts.Gossip.Admission.GetActiveBans(Now);
+    public IEnumerable<PeerBan> Bans => _parts.Gossip.Admission.GetActiveBans(Now);
     /// <summary>Peers with a negative reputation score, and their scores.</summary>
     public IEnumerable<(NodeId Peer, int Points)> BadScores => _parts.Gossip.Admission.GetNegativeScores(Now);
     /// <summary>Returns a peer's reputation score: 0 is neutral, and -40 causes a ban.</summary>
     public int GetPeerScore(NodeId peer) => _parts.Gossip.Admission.GetScore(peer, Now);
     /// <summary>Number of protocol violations by all peers since startup, by kind.</summary>
-    public IReadOnlyDictionary<Violation, long> Violations => _parts.Gossip.Admission.Violations;
+    public IReadOnlyDictionary<ProtocolViolation, long> Violations => _parts.Gossip.Admission.Violations;
 
     /// <summary>The catalogue shards (buckets) that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Buckets => _parts.Buckets.Own;
@@ -339,6 +340,6 @@ public sealed class SwarmCore
     /// <summary>
     /// Determines which replicas were audited recently; null until the network rules have been received.
     /// </summary>
-    public AuditFreshness? AuditFreshness => View is not { } view ? null
-        : new AuditFreshness(view, Audits, auditor => AuditReports.Find(_parts.Records, auditor), Now);
+    public AuditFreshnessEvaluator? AuditFreshness => View is not { } view ? null
+        : new AuditFreshnessEvaluator(view, Audits, auditor => AuditReportCodec.Find(_parts.Records, auditor), Now);
 }

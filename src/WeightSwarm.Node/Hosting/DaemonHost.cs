@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
@@ -18,8 +17,8 @@ public static class DaemonHost
     /// <param name="options">The startup options.</param>
     /// <param name="settings">The owner's settings, from which <paramref name="options"/> were derived.</param>
     /// <param name="cancellation">Stops the daemon cleanly, like SIGTERM and SIGINT.</param>
-    /// <exception cref="SetupException">The configuration prevents the daemon from starting.</exception>
-    /// <exception cref="StoreException">The database is unusable.</exception>
+    /// <exception cref="DaemonSetupException">The configuration prevents the daemon from starting.</exception>
+    /// <exception cref="NodeStoreException">The database is unusable.</exception>
     public static Task<int> RunAsync(
         DaemonOptions options, NodeSettings settings, CancellationToken cancellation) =>
         RunAsync(options, settings, _ => { }, cancellation);
@@ -33,7 +32,7 @@ public static class DaemonHost
         {
             using var host = Build(options, settings, replace);
             // The host disposes its services when it stops, so resolve those that are needed afterwards now.
-            var failure = host.Services.GetRequiredService<HostFailure>();
+            var failure = host.Services.GetRequiredService<BackgroundFailureHandler>();
             var systemd = host.Services.GetRequiredService<SystemdNotifier>();
             var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
             using var stopping = lifetime.ApplicationStopping.Register(() => systemd.NotifyStopping());
@@ -42,7 +41,7 @@ public static class DaemonHost
         }
         catch (TorrentEngineException e)
         {
-            throw new SetupException(e.Message, e);
+            throw new DaemonSetupException(e.Message, e);
         }
     }
 

@@ -49,8 +49,8 @@ internal static class DaemonServices
         .AddSingleton(options)
         .AddSingleton(TimeProvider.System)
         .AddSingleton<Clock>()
-        .AddSingleton<HostFailure>()
-        .AddSingleton<LocalWebPort>();
+        .AddSingleton<BackgroundFailureHandler>()
+        .AddSingleton<LocalHttpPort>();
 
     public static IServiceCollection AddState(this IServiceCollection services, NodeSettings settings) => services
         .AddSingleton(settings)
@@ -58,7 +58,7 @@ internal static class DaemonServices
         .AddSingleton<SwarmInbox>()
         .AddSingleton(s => StateFolder.Acquire(s.GetRequiredService<DaemonOptions>().StateFolder))
         .AddSingleton(s => NodeKey.LoadOrCreate(s.GetRequiredService<StateFolder>().NodeKeyPath))
-        .AddSingleton(s => RecordSalvage.OpenStore(
+        .AddSingleton(s => DeletedRecordRecovery.OpenStore(
             s.GetRequiredService<StateFolder>().FolderPath, s.GetRequiredService<TimeProvider>()))
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Drills)
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Scrubs)
@@ -68,190 +68,191 @@ internal static class DaemonServices
         .AddPauseSources(options)
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
-        .AddSingleton(s => new Listings(s.GetRequiredService<SwarmInbox>(), Listing.Find))
+        .AddSingleton(s => new ModelListingLookup(s.GetRequiredService<SwarmInbox>(), ModelListing.Find))
         .AddSingleton<ReachabilityTracker>()
-        .AddSingleton<OwnEndpoints>()
-        .AddSingleton<ContentServer>()
-        .AddSingleton<ContentFetcher>()
-        .AddSingleton<GossipGate>()
+        .AddSingleton<AdvertisedEndpoints>()
+        .AddSingleton<PeerMetadataServer>()
+        .AddSingleton<PeerMetadataFetcher>()
+        .AddSingleton<GossipAdmissionControl>()
         .AddSingleton<GossipDialer>()
         .AddSingleton<ModelInterestTracker>()
-        .AddSingleton<NatHolderCaller>()
-        .AddSingleton<ModelContentProvider>()
-        .AddSingleton<FileFinder>()
-        .AddSingleton<OriginTracker>()
-        .AddSingleton<WorkGate>()
-        .AddSingleton<IEngineFactory, LibtorrentFactory>()
-        .AddSingleton<EngineHost>()
+        .AddSingleton<NatConnectBackRequester>()
+        .AddSingleton<ModelMetadataProvider>()
+        .AddSingleton<ManifestFileSearcher>()
+        .AddSingleton<DownloadOriginTracker>()
+        .AddSingleton<WorkPauseGate>()
+        .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
+        .AddSingleton<TorrentEngineHost>()
         .AddSingleton<BandwidthLimiter>()
         .AddSingleton<TrafficMeter>();
 
     public static IServiceCollection AddStorage(this IServiceCollection services) => services
         .AddSingleton(CreateLedger)
         .AddSingleton(CreateScrubTimings)
-        .AddSingleton<Func<IScrubReader>>(() => new DiskReader())
-        .AddSingleton<ChallengeExchange>()
-        .AddSingleton<LeafChallenger>()
-        .AddSingleton<AuditLayouts>()
-        .AddSingleton<IVolumes, LinuxVolumes>()
-        .AddSingleton<IHeldModels, HeldModels>()
+        .AddSingleton<Func<IScrubReader>>(() => new UncachedDiskReader())
+        .AddSingleton<ProofChallengeExchange>()
+        .AddSingleton<MerkleLeafChallenger>()
+        .AddSingleton<AuditLeafMapCache>()
+        .AddSingleton<IVolumeInspector, LinuxVolumeInspector>()
+        .AddSingleton<IHeldModelSource, ScrubberReplicaSource>()
         .AddSingleton<FetchQueue>()
         .AddSingleton<ReplicaTable>()
         .AddSingleton<ReplicaWarnings>()
         .AddSingleton<HoldingTracker>()
-        .AddSingleton<V1Torrents>()
-        .AddSingleton<ModelTorrents>()
-        .AddSingleton<IdenticalFiles>()
-        .AddSingleton<ExportedFiles>()
-        .AddSingleton<SharedDamage>()
+        .AddSingleton<V1TorrentSeeder>()
+        .AddSingleton<ModelTorrentManager>()
+        .AddSingleton<IdenticalFileFinder>()
+        .AddSingleton<ExportedFileProtector>()
+        .AddSingleton<SharedFileDamagePropagator>()
         .AddSingleton<SliceFlusher>()
         .AddSingleton<StraySliceScanner>()
-        .AddSingleton<LocalModels>()
-        .AddSingleton<TrashBin>()
-        .AddSingleton<LeftoverScanner>()
-        .AddSingleton<ModelOpener>()
+        .AddSingleton<LocalModelServer>()
+        .AddSingleton<SliceTrashBin>()
+        .AddSingleton<LeftoverPieceScanner>()
+        .AddSingleton<NewReplicaPreparer>()
         .AddSingleton<SliceFetcher>()
-        .AddSingleton<FileRecogniser>()
-        .AddSingleton<InPlaceFindings>()
-        .AddSingleton<FilesInPlace>()
+        .AddSingleton<UnchangedFileRecogniser>()
+        .AddSingleton<InPlaceChangeTracker>()
+        .AddSingleton<InPlaceFileServer>()
         .AddSingleton<ModelIngester>()
         .AddSingleton<DonationVolumeMonitor>()
         .AddSingleton<DiskErrorHandler>()
         .AddSingleton<SliceRepair>()
-        .AddSingleton<EngineEventHandler>()
-        .AddSingleton<OriginFeeds>()
+        .AddSingleton<TorrentEngineEventHandler>()
+        .AddSingleton<OriginFallbackManager>()
         .AddSingleton<SliceImporter>()
-        .AddSingleton<EntryResolver>()
+        .AddSingleton<LocalModelContentResolver>()
         .AddSingleton<ModelLoader>()
         .AddSingleton<ReplicaReconciler>()
         .AddSingleton<ModelDeletion>()
-        .AddSingleton<UnlistedReleases>()
+        .AddSingleton<UnlistedModelReleaser>()
         .AddSingleton<ModelUnsharing>()
-        .AddSingleton<DonationReturns>()
+        .AddSingleton<DonationReturnManager>()
         .AddSingleton<FileDeduplicator>()
-        .AddSingleton<ReplicaUpdate>()
-        .AddSingleton<Quarantine>()
+        .AddSingleton<ReplicaStatePoller>()
+        .AddSingleton<CorruptPieceQuarantine>()
         .AddSingleton<DiskHealthMonitor>()
-        .AddSingleton<ILoadGauge, LoadGauge>()
-        .AddSingleton<ScrubProgress>()
-        .AddSingleton<ReadSpeed>()
-        .AddSingleton<HeldVerifier>();
+        .AddSingleton<ISystemLoadGauge, SystemLoadGauge>()
+        .AddSingleton<ScrubProgressTracker>()
+        .AddSingleton<DiskReadSpeedTracker>()
+        .AddSingleton<OnDemandModelVerifier>();
 
     public static IServiceCollection AddCatalogue(this IServiceCollection services) => services
-        .AddSingleton<CatalogueKeys>()
+        .AddSingleton<CatalogueKeySelector>()
         .AddSingleton<CatalogueService>()
         .AddSingleton<CuratorService>()
-        .AddSingleton<ProposalService>()
-        .AddSingleton<DeclineService>()
-        .AddSingleton<CommitProofs>();
+        .AddSingleton<ModelProposalService>()
+        .AddSingleton<DeclineRuleService>()
+        .AddSingleton<CommitProofProvider>();
 
     public static IServiceCollection AddImport(this IServiceCollection services) => services
-        .AddSingleton<SourceGuard>()
+        .AddSingleton<PublishedFileGuard>()
         .AddSingleton<ModelAdder>()
-        .AddSingleton<PrivacyCheck>()
-        .AddSingleton<CatalogueSurvey>()
+        .AddSingleton<KnownPrivateModelCheck>()
+        .AddSingleton<LocalModelCatalogueMatcher>()
         .AddSingleton<PartialModelAdopter>()
         .AddSingleton<ModelAdopter>()
-        .AddSingleton<CommitEntryMatcher>()
+        .AddSingleton<CommitCatalogueMatcher>()
         .AddSingleton<CommitProofBackfill>()
         .AddSingleton<TorrentDownloader>();
 
     public static IServiceCollection AddExport(this IServiceCollection services) => services
-        .AddSingleton<ModelLibrary>()
+        .AddSingleton<ServedModelLibrary>()
         .AddSingleton<OnDemandFetcher>()
-        .AddSingleton<PieceStream>()
-        .AddSingleton<FileRequestHandler>()
-        .AddSingleton<HubEndpoint>()
+        .AddSingleton<VerifiedFileStreamer>()
+        .AddSingleton<ModelFileRequestHandler>()
+        .AddSingleton<HuggingFaceApiEndpoint>()
         .AddSingleton<ModelRestorer>();
 
     public static IServiceCollection AddMonitoring(this IServiceCollection services) => services
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<MetadataLoop>())
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
         .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
         .AddSingleton<IDiagnosticSource, ReplicaDiagnostics>()
-        .AddSingleton<IDiagnosticSource, StateDiagnostics>()
-        .AddSingleton<IDiagnosticSource, SpeedDiagnostics>()
-        .AddSingleton<IDiagnosticSource, WorkDiagnostics>()
-        .AddSingleton<IDiagnosticSource, SelfDiagnostics>()
+        .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()
+        .AddSingleton<IDiagnosticSource, DiskSpeedDiagnostics>()
+        .AddSingleton<IDiagnosticSource, DownloadDiagnostics>()
+        .AddSingleton<IDiagnosticSource, NodeSelfCheckDiagnostics>()
         .AddSingleton<IDiagnosticSource, NetworkDiagnostics>()
         .AddSingleton<IDiagnosticSource, PortDiagnostics>()
         .AddSingleton<IDiagnosticSource, VersionDiagnostics>()
         .AddSingleton<IDiagnosticSource, AuditDiagnostics>()
         .AddSingleton<IDiagnosticSource, ModelDiagnostics>()
         .AddSingleton<IDiagnosticSource, SettingDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ConfiguredDonations>())
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DonationConfigApplier>())
         .AddSingleton<IDiagnosticSource, PauseDiagnostics>()
         .AddSingleton<IDiagnosticSource, ProposalDiagnostics>()
         .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DeliveryTracker>())
-        .AddSingleton<DiagnosticList>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
+        .AddSingleton<DiagnosticCollector>()
         .AddSingleton<LatestDiagnostics>()
-        .AddSingleton<DeliveryTracker>()
-        .AddSingleton<Receivers>()
+        .AddSingleton<NotificationFailureTracker>()
+        .AddSingleton<NotificationReceivers>()
         .AddSingleton<NotificationSender>()
-        .AddSingleton<HubOriginProbe>()
+        .AddSingleton<HuggingFaceOriginProbe>()
         .AddSingleton<WebOriginProbe>();
 
     public static IServiceCollection AddLifecycle(this IServiceCollection services) => services
-        .AddSingleton<IModelFolderObserver>(s => s.GetRequiredService<MetadataLoop>())
-        .AddSingleton<NetworkSwitch>()
-        .AddSingleton<RuleChanges>()
-        .AddSingleton<MetadataWriter>()
-        .AddSingleton<MetadataImporter>()
-        .AddSingleton<DiskTakeOver>();
+        .AddSingleton<IModelFolderObserver>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
+        .AddSingleton<NetworkMembershipManager>()
+        .AddSingleton<NetworkRuleEditor>()
+        .AddSingleton<RecoveryMetadataWriter>()
+        .AddSingleton<RecoveryMetadataImporter>()
+        .AddSingleton<DonationTakeOver>();
 
     public static IServiceCollection AddApi(this IServiceCollection services) => services
-        .AddSingleton<DaemonFacts>()
-        .AddSingleton<HealthReader>()
-        .AddSingleton<TransferMapper>()
+        .AddSingleton<DaemonRuntimeInfo>()
+        .AddSingleton<ModelHealthHandler>()
+        .AddSingleton<TransferStatusMapper>()
         .AddSingleton<StatusHandler>()
-        .AddSingleton<NetworkHandler>()
-        .AddSingleton<LeaveHandler>()
-        .AddSingleton<OfferHandler>()
+        .AddSingleton<NetworkCommandHandler>()
+        .AddSingleton<LeaveNetworkHandler>()
+        .AddSingleton<OfferModelsHandler>()
         .AddSingleton<DonationHandler>()
-        .AddSingleton<ClientLinks>()
-        .AddSingleton<ModelHandler>()
+        .AddSingleton<TorrentLinkBuilder>()
+        .AddSingleton<ModelCommandHandler>()
         .AddSingleton<RestoreHandler>()
         .AddSingleton<VerifyHandler>()
-        .AddSingleton<PlanHandler>()
+        .AddSingleton<PlanCommandHandler>()
         .AddSingleton<WhatIfHandler>()
-        .AddSingleton<CurationHandler>()
-        .AddSingleton<ConsentHandler>()
+        .AddSingleton<CuratorCommandHandler>()
+        .AddSingleton<DeclineModelsHandler>()
         .AddSingleton<UnshareHandler>()
-        .AddSingleton<LimitHandler>()
-        .AddSingleton<SettingHandler>()
+        .AddSingleton<BandwidthLimitHandler>()
+        .AddSingleton<ConfigCommandHandler>()
         .AddSingleton<PauseHandler>()
-        .AddSingleton<NotifyHandler>()
-        .AddSingleton<LabelHandler>()
-        .AddSingleton<OpenWebHandler>()
-        .AddSingleton<DownloadHandler>()
-        .AddSingleton<AdoptHandler>()
-        .AddSingleton<FindHandler>()
-        .AddSingleton<LocateHandler>()
+        .AddSingleton<NotificationCommandHandler>()
+        .AddSingleton<NodeLabelHandler>()
+        .AddSingleton<OpenDashboardHandler>()
+        .AddSingleton<ModelDownloadHandler>()
+        .AddSingleton<AdoptModelsHandler>()
+        .AddSingleton<FindModelHandler>()
+        .AddSingleton<LocateModelFilesHandler>()
         .AddSingleton<ControlService>()
         .AddSingleton<TestRestoreRunner>()
-        .AddSingleton<IWebPart, OwnerSignIn>()
-        .AddSingleton<IWebPart, PageAssets>()
-        .AddSingleton<IWebPart, OverviewPage>()
-        .AddSingleton<IWebPart, DashboardActions>()
+        .AddSingleton<IHttpRouteProvider, DashboardSignInEndpoint>()
+        .AddSingleton<IHttpRouteProvider, PageAssets>()
+        .AddSingleton<IHttpRouteProvider, OverviewPage>()
+        .AddSingleton<IHttpRouteProvider, DashboardActions>()
         .AddSingleton<CommitProofCache>()
-        .AddSingleton<IWebPart, ModelPage>()
-        .AddSingleton<Metrics>()
+        .AddSingleton<IHttpRouteProvider, ModelPage>()
+        .AddSingleton<MetricsCollector>()
         .AddSingleton<ReadinessCheck>()
-        .AddSingleton<OwnerAuthenticator>();
+        .AddSingleton<DashboardAuthenticator>();
 
     public static IServiceCollection AddHosting(this IServiceCollection services) => services
         .AddSingleton(SystemdNotifier.FromEnvironment())
-        .AddSingleton<FrameRouter>();
+        .AddSingleton<GossipFrameRouter>();
 
     private static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)
     {
-        services.AddSingleton<ManualPause>().AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPause>());
+        services.AddSingleton<ManualPauseSource>()
+            .AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPauseSource>());
         // A loopback-only daemon is for testing, so it ignores metered links and the battery.
         if (!options.IsLoopbackOnly)
-            services.AddSingleton<IMeteredLink, NetworkManagerLink>()
-                .AddSingleton<IPauseSource, MeteredPause>()
+            services.AddSingleton<IMeteredConnectionDetector, NetworkManagerMeteredDetector>()
+                .AddSingleton<IPauseSource, MeteredConnectionPauseSource>()
                 .AddSingleton<IPauseSource>(
-                    s => new BatteryPause(BatteryPause.SystemFolder, s.GetRequiredService<LiveSettings>()));
+                    s => new BatteryPauseSource(BatteryPauseSource.SystemFolder, s.GetRequiredService<LiveSettings>()));
         return services;
     }
 
@@ -260,7 +261,7 @@ internal static class DaemonServices
         var store = s.GetRequiredService<NodeStore>();
         var ledger = new DonationLedger(
             store.Donations, s.GetRequiredService<NodeKey>().Id, s.GetRequiredService<StateFolder>().FolderPath,
-            s.GetRequiredService<IVolumes>(), s.GetRequiredService<TimeProvider>());
+            s.GetRequiredService<IVolumeInspector>(), s.GetRequiredService<TimeProvider>());
         if (store.WasRebuilt) ledger.RecoverDefault();
         return ledger;
     }
@@ -268,7 +269,7 @@ internal static class DaemonServices
     // Resolve eagerly: after a failed start, a loop that is still running would find the container disposed.
     private static ScrubTimingsProvider CreateScrubTimings(IServiceProvider services)
     {
-        var (inbox, gate) = (services.GetRequiredService<SwarmInbox>(), services.GetRequiredService<WorkGate>());
+        var (inbox, gate) = (services.GetRequiredService<SwarmInbox>(), services.GetRequiredService<WorkPauseGate>());
         var table = services.GetRequiredService<ReplicaTable>();
         return cancellation => inbox.QueryAsync(
             core => gate.IsPaused

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -11,7 +10,7 @@ namespace WeightSwarm.Node.Hosting;
 /// expires the notice that is shown after recovery from a damaged database.
 /// </summary>
 internal sealed partial class DatabaseBackupLoop(
-    NodeStore store, SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<DatabaseBackupLoop> log)
+    NodeStore store, SwarmInbox inbox, Clock clock, BackgroundFailureHandler failure, ILogger<DatabaseBackupLoop> log)
     : BackgroundLoop(failure)
 {
     // Limits backups of a large database to about a twentieth of the time.
@@ -21,7 +20,6 @@ internal sealed partial class DatabaseBackupLoop(
     private static readonly TimeSpan _settleDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _maxShutdownBackupTime = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         var elapsed = TimeSpan.Zero;
@@ -68,7 +66,7 @@ internal sealed partial class DatabaseBackupLoop(
         {
             store.SaveBackup(stopping);
         }
-        catch (StoreException e) when (e is not StoreCorruptException)
+        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
         {
             LogBackupFailed(e.Message);
         }

@@ -11,10 +11,10 @@ namespace WeightSwarm.Node.Hosting;
 /// service to start.
 /// </summary>
 internal sealed class ReadinessNotifier(
-    DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, EngineHost engine, LocalWebPort web,
-    SwarmInbox inbox, Clock clock, HostFailure failure, SystemdNotifier systemd) : BackgroundLoop(failure)
+    DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, TorrentEngineHost engine,
+    LocalHttpPort web,
+    SwarmInbox inbox, Clock clock, BackgroundFailureHandler failure, SystemdNotifier systemd) : BackgroundLoop(failure)
 {
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         Console.WriteLine(

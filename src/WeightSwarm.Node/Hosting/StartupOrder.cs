@@ -33,52 +33,52 @@ internal static class StartupOrder
     {
         services
             .AddHosted<PauseLoop>()
-            .AddHosted<BandwidthLoop>()
-            .AddHosted<TrafficLoop>()
-            .AddHosted<WebSeedShim>()
-            .AddHosted<RestoreDrill>()
+            .AddHosted<BandwidthLimitLoop>()
+            .AddHosted<UploadTotalSaveLoop>()
+            .AddHosted<WebSeedProxyServer>()
+            .AddHosted<TestRestoreService>()
             .AddHosted<PossessionProofServer>()
             .AddHosted<GossipServer>()
-            .AddHosted<SessionTable>()
-            .AddHosted<ReleaseProofRequester>()
-            .AddHosted<AuditSender>()
+            .AddHosted<GossipStreamTable>()
+            .AddHosted<ReplicaReleaseProofRequester>()
+            .AddHosted<AuditChallengeSender>()
             .AddHosted<TimedChallengeServer>()
             .AddHosted<TimedChallengeSender>()
-            .AddHosted<ProgressServer>()
-            .AddHosted<ProgressChallengeSender>()
-            .AddHosted<ProposalImport>()
-            .AddHosted<SwarmLoop>()
+            .AddHosted<FetchProgressProofServer>()
+            .AddHosted<FetchProgressChallengeSender>()
+            .AddHosted<LegacyProposalImporter>()
+            .AddHosted<SwarmEventLoop>()
             .AddHosted<NetworkService>()
             .AddHosted<DhtRendezvous>()
             .AddHosted<PortMapper>()
-            .AddHosted<AddressMonitor>()
+            .AddHosted<LocalAddressMonitor>()
             .AddHosted<ReplicaLoop>()
             .AddHosted<ReplicaResumer>()
-            .AddHosted<AnnounceLoop>()
-            .AddHosted<InPlaceMonitor>()
+            .AddHosted<DhtAnnounceLoop>()
+            .AddHosted<InPlaceFileMonitor>()
             .AddHosted<ReplicaRebuilder>()
-            .AddHosted<EntryRebuilder>()
+            .AddHosted<CatalogueEntryRebuilder>()
             .AddHosted<CommitProofFetcher>()
-            .AddHosted<ImportLoop>()
-            .AddHosted<MetadataLoop>()
+            .AddHosted<RecoveryMetadataImportLoop>()
+            .AddHosted<RecoveryMetadataUpdateLoop>()
             .AddHosted<CatalogueMaintenance>();
         // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
-        if (!options.IsLoopbackOnly || options.LocalOrigins) services.AddHosted<OriginMonitor>();
+        if (!options.IsLoopbackOnly || options.LocalOrigins) services.AddHosted<DownloadOriginMonitor>();
         services
             .AddHosted<ScrubLoop>()
             .AddHosted<DiagnosticMonitor>()
-            .AddHosted<NoticeLoop>()
-            .AddHosted<CopyRecorder>()
-            .AddHosted<LocalHttpServer>();
+            .AddHosted<NotificationLoop>()
+            .AddHosted<CopyCountRecorder>()
+            .AddHosted<LoopbackHttpServer>();
         if (options.LanPort is not null) services.AddHosted<LanHttpServer>();
         return services
-            .AddHosted<OfferQueue>()
-            .AddHosted<DownloadJobs>()
+            .AddHosted<CatalogueSubmissionQueue>()
+            .AddHosted<DownloadJobManager>()
             .AddHosted<ControlServer>()
-            .AddHosted<ReloadLoop>()
-            .AddHosted<ConfiguredDonations>()
+            .AddHosted<SettingsReloadLoop>()
+            .AddHosted<DonationConfigApplier>()
             .AddHosted<DatabaseBackupLoop>()
-            .AddHosted<DeadlineLoop>()
+            .AddHosted<DeadlineClockUpdater>()
             .AddHosted<ReadinessNotifier>();
     }
 }

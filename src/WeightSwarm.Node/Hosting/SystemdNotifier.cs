@@ -1,11 +1,9 @@
-using System.Globalization;
 using System.Net.Sockets;
-using System.Text;
 
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>The result of sending a notification to systemd.</summary>
-internal enum NotifyOutcome
+internal enum SystemdNotifyResult
 {
     /// <summary>The datagram was sent to the service manager.</summary>
     Sent,
@@ -52,31 +50,31 @@ internal sealed class SystemdNotifier
     public TimeSpan? WatchdogTimeout { get; }
 
     /// <summary>Sends READY=1 and a status line, once the configuration, database and sockets are up.</summary>
-    public NotifyOutcome NotifyReady(string status) => Send($"READY=1\nSTATUS={ToSingleLine(status)}");
+    public SystemdNotifyResult NotifyReady(string status) => Send($"READY=1\nSTATUS={ToSingleLine(status)}");
 
     /// <summary>Sends STATUS=, the line shown by `systemctl status`.</summary>
-    public NotifyOutcome NotifyStatus(string status) => Send($"STATUS={ToSingleLine(status)}");
+    public SystemdNotifyResult NotifyStatus(string status) => Send($"STATUS={ToSingleLine(status)}");
 
     /// <summary>Sends STOPPING=1.</summary>
-    public NotifyOutcome NotifyStopping() => Send("STOPPING=1");
+    public SystemdNotifyResult NotifyStopping() => Send("STOPPING=1");
 
     /// <summary>Sends WATCHDOG=1.</summary>
-    public NotifyOutcome PingWatchdog() => Send("WATCHDOG=1");
+    public SystemdNotifyResult PingWatchdog() => Send("WATCHDOG=1");
 
-    private NotifyOutcome Send(string message)
+    private SystemdNotifyResult Send(string message)
     {
-        if (_socket.Length == 0) return NotifyOutcome.Disabled;
+        if (_socket.Length == 0) return SystemdNotifyResult.Disabled;
         try
         {
             using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
             socket.Blocking = false;
             var path = _socket[0] == '@' ? string.Concat("\0", _socket.AsSpan(1)) : _socket;
             socket.SendTo(Encoding.UTF8.GetBytes(message), new UnixDomainSocketEndPoint(path));
-            return NotifyOutcome.Sent;
+            return SystemdNotifyResult.Sent;
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
-            return NotifyOutcome.Failed;
+            return SystemdNotifyResult.Failed;
         }
     }
 

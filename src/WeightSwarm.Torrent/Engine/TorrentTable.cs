@@ -7,7 +7,7 @@ namespace WeightSwarm.Torrent.Engine;
 /// <summary>
 /// Indexes the engine's torrents by key, for callers, and by the numeric tag that identifies them in libtorrent alerts.
 /// </summary>
-internal sealed class TorrentTable(NativeSession session)
+internal sealed class TorrentTable(NativeTorrentSession session)
 {
     private readonly ConcurrentDictionary<string, EngineTorrent> _byKey = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<ulong, EngineTorrent> _byTag = new();

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
-using static WeightSwarm.Torrent.Interop.NativeResult;
+using static WeightSwarm.Torrent.Interop.NativeCallResults;
 
 namespace WeightSwarm.Torrent.Interop;
 
 /// <summary>One torrent of a native libtorrent session, identified by the numeric tag that its alerts carry.</summary>
-internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
+internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulong tag)
 {
     public ulong Tag => tag;
 
@@ -20,7 +20,7 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
         fixed (byte* folder = folderBytes)
         {
             NativeError error;
-            var add = new NativeAdd
+            var add = new NativeAddTorrentParams
             {
                 Tag = tag,
                 Metainfo = new NativeSpan(metainfo, spec.Metainfo.Length),
@@ -28,7 +28,8 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
                 ResumeData = new NativeSpan(resume, spec.ResumeData.Length),
                 Priorities = new NativeSpan(priorities, spec.PiecePriorities.Length),
                 Have = new NativeSpan(pieces, have.Length),
-                Flags = (spec.ReadOnly ? NativeAdd.ReadOnly : 0) | (spec.Private ? NativeAdd.Private : 0),
+                Flags = (spec.ReadOnly ? NativeAddTorrentParams.ReadOnly : 0) | (spec.Private
+                    ? NativeAddTorrentParams.Private : 0),
                 SlicePieces = spec.SlicePieces,
             };
             Check(NativeMethods.ws_torrent_add(session, &add, &error), &error, $"add a torrent in {spec.SaveFolder}");
@@ -42,10 +43,10 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
         Check(NativeMethods.ws_torrent_remove(session, tag, &error), &error, "remove a torrent");
     }
 
-    public NativeStatus GetStatus()
+    public NativeTorrentStatus GetStatus()
     {
         NativeError error;
-        NativeStatus status;
+        NativeTorrentStatus status;
         Check(NativeMethods.ws_torrent_status(session, tag, &status, &error), &error, "read a torrent's status");
         return status;
     }

@@ -110,7 +110,7 @@ internal struct NativeAlert
 }
 
 [StructLayout(LayoutKind.Sequential)]
-internal struct NativeAdd
+internal struct NativeAddTorrentParams
 {
     public const int ReadOnly = 1, Private = 2;
 
@@ -147,7 +147,7 @@ internal unsafe struct NativeMetainfo
 }
 
 [StructLayout(LayoutKind.Sequential)]
-internal unsafe struct NativeStatus
+internal unsafe struct NativeTorrentStatus
 {
     public const int Stopped = 1;
     public const int UploadOnly = 2;
@@ -194,7 +194,7 @@ internal unsafe struct NativePeer
 }
 
 [StructLayout(LayoutKind.Sequential)]
-internal struct NativeNewFile
+internal struct NativeNewMetainfoFile
 {
     public NativeSpan Path;
     public long Length;

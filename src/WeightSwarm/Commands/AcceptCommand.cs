@@ -1,6 +1,4 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -35,10 +33,10 @@ internal static class AcceptCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = options.Number }, daemon.Unary());
-        DeclineReport.Print("accept", session, reply, text =>
+        DeclineRuleReport.Print("accept", session, reply, text =>
         {
             text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");
-            if (reply.Rules.Count > 0) DeclineReport.WriteList(text, reply);
+            if (reply.Rules.Count > 0) DeclineRuleReport.WriteList(text, reply);
         });
         return ExitCode.Ok;
     }

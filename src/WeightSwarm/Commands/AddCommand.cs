@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
@@ -128,9 +127,9 @@ internal static class AddCommand
         var needed = await FindNeededAsync(daemon, session, options, preview);
         var shown = preview.Clone();
         if (options.WithNeeded) shown.Models.AddRange(needed);
-        if (options.DryRun) return PreviewReport.Print(session, shown);
+        if (options.DryRun) return AddPreviewReport.Print(session, shown);
         if (shouldConfirm && shown.Models.Any(model => !model.Held && model.Problem is null)) Confirm(session, shown);
-        var withNeeded = options.WithNeeded || shouldConfirm && MissingDependencies.AskToAdd(session, needed);
+        var withNeeded = options.WithNeeded || shouldConfirm && MissingModelDependencies.AskToAdd(session, needed);
         var results = new List<AddResult>();
         var worst = ExitCode.Ok;
         foreach (var model in preview.Models)
@@ -146,7 +145,7 @@ internal static class AddCommand
             {
                 // One failure does not stop the other models from being added.
                 var error = ToCliException(e)!;
-                session.PrintMessage(PreviewReport.FormatProblem(model.Path, error.Message));
+                session.PrintMessage(AddPreviewReport.FormatProblem(model.Path, error.Message));
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
             }
         }
@@ -171,19 +170,19 @@ internal static class AddCommand
     public static async Task<IReadOnlyList<PreviewInfo>> FindNeededAsync(
         DaemonConnection daemon, Session session, Options options, PreviewReply preview) =>
         options.WithNeeded || ShouldConfirm(options, session) && !options.DryRun
-            ? await MissingDependencies.FindAsync(
+            ? await MissingModelDependencies.FindAsync(
                 daemon, session, preview, model => AddFromHub.CreateDependencyRequest(options, model, session))
             : [];
 
     private static CliException? ToCliException(Exception e) =>
-        e as CliException ?? (e is RpcException failed ? DaemonErrors.From(failed) : null);
+        e as CliException ?? (e is RpcException failed ? DaemonErrorMapper.From(failed) : null);
 
     /// <summary>Shows what would be published and asks for confirmation.</summary>
     /// <exception cref="CliException">The user did not confirm.</exception>
     public static void Confirm(Session session, PreviewReply preview)
     {
-        PreviewReport.Write(session.Terminal.CreateErrorOutput(), preview);
-        session.PrintMessage(PreviewReport.DescribeAudience(preview.PrivateNetwork));
+        AddPreviewReport.Write(session.Terminal.CreateErrorOutput(), preview);
+        session.PrintMessage(AddPreviewReport.DescribeAudience(preview.PrivateNetwork));
         if (!AskYesNo(session, "Publish it?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
@@ -213,7 +212,7 @@ internal static class AddCommand
                 if (step.Progress is { } at)
                     report($"{at.Phase} {Path.GetFileName(at.File)}", at.BytesDone, at.BytesTotal);
             }
-            return result ?? throw DaemonErrors.NoResult("add");
+            return result ?? throw DaemonErrorMapper.NoResult("add");
         });
     }
 

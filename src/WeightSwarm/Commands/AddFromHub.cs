@@ -11,7 +11,7 @@ namespace WeightSwarm.Cli.Commands;
 internal static class AddFromHub
 {
     /// <summary>The result of adding one model, or the error that prevented it.</summary>
-    private sealed record Outcome(AddResult? Result, CliException? Problem);
+    private sealed record ModelAddOutcome(AddResult? Result, CliException? Problem);
 
     /// <summary>
     /// Returns the arguments of <c>add</c> followed by the lines of the list file, without duplicates.
@@ -41,7 +41,8 @@ internal static class AddFromHub
             return arguments.Length == 1 ? arguments : throw new CliException(
                 ExitCode.Usage, "usage", "add torrents one at a time, each with its own --name");
         var models = name.Length > 0 ? []
-            : arguments.Where(argument => !Path.Exists(argument) && (hasHub || HubNames.IsModelReference(argument)))
+            : arguments.Where(
+                argument => !Path.Exists(argument) && (hasHub || HuggingFaceReferenceText.IsModelReference(argument)))
                 .ToArray();
         if (models.Length == arguments.Length || arguments.Length == 1) return models;
         throw new CliException(
@@ -65,10 +66,10 @@ internal static class AddFromHub
                 preview.MergeFrom(await daemon.Client.PreviewAsync(request, daemon.Streaming()));
             var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
             if (options.WithNeeded) preview.Models.AddRange(needed);
-            if (options.DryRun) return PreviewReport.Print(session, preview);
+            if (options.DryRun) return AddPreviewReport.Print(session, preview);
             // A catalogued model is already public and needs no confirmation.
             if (asks && preview.Models.Any(model => model.Alike.Length == 0)) AddCommand.Confirm(session, preview);
-            if (options.WithNeeded || asks && MissingDependencies.AskToAdd(session, needed))
+            if (options.WithNeeded || asks && MissingModelDependencies.AskToAdd(session, needed))
                 requests.AddRange(needed.Select(model => CreateDependencyRequest(options, model.Name, session)));
         }
         return await FetchAsync(daemon, session, requests, []);
@@ -144,21 +145,23 @@ internal static class AddFromHub
     }
 
     private static ExitCode Print(
-        Session session, IReadOnlyList<AddRequest> requests, Outcome[] outcomes, IReadOnlyList<AddResult> earlier)
+        Session session, IReadOnlyList<AddRequest> requests, ModelAddOutcome[] outcomes,
+        IReadOnlyList<AddResult> earlier)
     {
         if (outcomes is [{ Problem: { } only }] && earlier.Count == 0) throw only;
         var worst = ExitCode.Ok;
         foreach (var (request, outcome) in requests.Zip(outcomes))
         {
             if (outcome.Problem is not { } problem) continue;
-            session.PrintMessage(PreviewReport.FormatProblem(request.Path, problem.Message));
+            session.PrintMessage(AddPreviewReport.FormatProblem(request.Path, problem.Message));
             if (worst == ExitCode.Ok) worst = problem.ExitCode;
         }
         AddReport.Print(session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()]);
         return worst;
     }
 
-    private static async Task<Outcome> AddAsync(DaemonConnection daemon, AddRequest request, Action<JobInfo> report)
+    private static async Task<ModelAddOutcome> AddAsync(
+        DaemonConnection daemon, AddRequest request, Action<JobInfo> report)
     {
         try
         {
@@ -169,20 +172,20 @@ internal static class AddFromHub
                 result = step.Result ?? result;
                 if (step.Job is not null) report(step.Job);
             }
-            return new Outcome(result ?? throw DaemonErrors.NoResult("add"), null);
+            return new ModelAddOutcome(result ?? throw DaemonErrorMapper.NoResult("add"), null);
         }
         catch (CliException e)
         {
-            return new Outcome(null, e);
+            return new ModelAddOutcome(null, e);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
         {
-            return new Outcome(null, DaemonErrors.From(e));
+            return new ModelAddOutcome(null, DaemonErrorMapper.From(e));
         }
     }
 
     private static void Report(
-        ProgressDisplay.Report report, ConcurrentDictionary<string, JobInfo> jobs, string model, JobInfo job)
+        ProgressDisplay.ProgressCallback report, ConcurrentDictionary<string, JobInfo> jobs, string model, JobInfo job)
     {
         jobs[model] = job;
         var all = jobs.Values.ToList();
@@ -232,7 +235,7 @@ internal static class AddFromHub
                 Hub = options.Hub,
                 Endpoint = environment("HF_ENDPOINT") ?? "",
                 Files = { options.Files },
-                Token = HubToken.Find(environment, options.Hub.Length > 0),
+                Token = HuggingFaceTokenFinder.Find(environment, options.Hub.Length > 0),
             },
         };
     }

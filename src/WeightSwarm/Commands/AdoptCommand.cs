@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
@@ -50,11 +49,12 @@ internal static class AdoptCommand
     private static async Task<ExitCode> RunAsync(Options options, Session session)
     {
         string[] folders = [.. options.Models.Where(Path.Exists).Select(path => Path.GetFullPath(path))];
-        var search = await Task.Run(() => MachineSearch.Run(GetStores(session, folders), session.Cancellation));
+        var search = await Task.Run(() => LocalModelSearch.Run(GetStores(session, folders), session.Cancellation));
         var selection = AdoptSelection.Resolve(search.Models, options.Models, options.Scan);
         using var daemon = selection.Models.IsEmpty ? null : await session.ConnectAsync();
         var survey = daemon is null ? new SurveyReply() : await SurveyAsync(daemon, selection, options, session);
-        var rows = AdoptRow.Sort(selection.Models.Zip(survey.Models, (model, found) => new AdoptRow(model, found)));
+        var rows = AdoptCandidate.Sort(
+            selection.Models.Zip(survey.Models, (model, found) => new AdoptCandidate(model, found)));
         if (options.Scan || rows.IsEmpty) return AdoptReport.Print(session, search, rows);
         var skipped = rows.RemoveAll(
             row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
@@ -68,11 +68,11 @@ internal static class AdoptCommand
         return code == ExitCode.Ok ? skipCode : code;
     }
 
-    private static IEnumerable<ModelStore> GetStores(Session session, string[] folders)
+    private static IEnumerable<ToolModelFolder> GetStores(Session session, string[] folders)
     {
         var environment = session.Terminal.Environment;
-        return folders.Select(folder => new ModelStore("folder", folder))
-            .Concat(KnownStores.List(environment, InvokingUserHome.Find(environment, Session.IsRoot)));
+        return folders.Select(folder => new ToolModelFolder("folder", folder))
+            .Concat(KnownModelFolders.List(environment, InvokingUserHome.Find(environment, Session.IsRoot)));
     }
 
     private static async Task<SurveyReply> SurveyAsync(
@@ -83,7 +83,7 @@ internal static class AdoptCommand
         if (!options.Scan && !selection.Models.All(selection.IsNamed))
         {
             request.Endpoint = session.Terminal.Environment("HF_ENDPOINT") ?? "";
-            request.Token = HubToken.Find(session.Terminal.Environment, isOtherHub: false);
+            request.Token = HuggingFaceTokenFinder.Find(session.Terminal.Environment, isOtherHub: false);
         }
         return await daemon.Client.SurveyAsync(request, daemon.Streaming());
     }
@@ -91,8 +91,8 @@ internal static class AdoptCommand
     /// <summary>Selects the models to share, asking the user when interactive.</summary>
     /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
     /// given.</exception>
-    private static ImmutableArray<AdoptRow> SelectModels(
-        ImmutableArray<AdoptRow> rows, Options options, bool isPrivateNetwork, Session session)
+    private static ImmutableArray<AdoptCandidate> SelectModels(
+        ImmutableArray<AdoptCandidate> rows, Options options, bool isPrivateNetwork, Session session)
     {
         var isNamed = options.Models.Length > 0;
         // Unless the user named it, skip a model that would be rejected for lacking a name or licence.
@@ -108,7 +108,7 @@ internal static class AdoptCommand
     }
 
     private static async Task<(List<AddResult> Results, ExitCode Worst)> AdoptAsync(
-        DaemonConnection daemon, ImmutableArray<AdoptRow> rows, Options options, Session session)
+        DaemonConnection daemon, ImmutableArray<AdoptCandidate> rows, Options options, Session session)
     {
         var results = new List<AddResult>();
         var worst = ExitCode.Ok;
@@ -123,7 +123,7 @@ internal static class AdoptCommand
             catch (RpcException e) when (!session.Cancellation.IsCancellationRequested && rows.Length > 1)
             {
                 // One failure does not stop the other models from being shared.
-                var error = DaemonErrors.From(e);
+                var error = DaemonErrorMapper.From(e);
                 session.PrintMessage($"{row.Title}: {error.Message}");
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
             }
@@ -134,7 +134,7 @@ internal static class AdoptCommand
     /// <summary>
     /// Explains why models that the user named are skipped. Returns a failure code if one is incomplete.
     /// </summary>
-    private static ExitCode ExplainSkipped(Session session, IEnumerable<AdoptRow> rows)
+    private static ExitCode ExplainSkipped(Session session, IEnumerable<AdoptCandidate> rows)
     {
         var code = ExitCode.Ok;
         foreach (var row in rows)
@@ -145,7 +145,7 @@ internal static class AdoptCommand
         return code;
     }
 
-    private static FoundModelInfo ToMessage(FoundModel model) => new()
+    private static FoundModelInfo ToMessage(DiscoveredModel model) => new()
     {
         Name = model.Name,
         Revision = model.Revision,

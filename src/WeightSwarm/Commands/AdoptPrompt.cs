@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using WeightSwarm.Cli.Output;
 
 namespace WeightSwarm.Cli.Commands;
@@ -9,11 +8,12 @@ internal static class AdoptPrompt
 {
     /// <summary>Shows a numbered list and reads one answer.</summary>
     /// <exception cref="CliException">The answer is not a valid selection.</exception>
-    public static ImmutableArray<AdoptRow> Ask(Session session, ImmutableArray<AdoptRow> rows, bool isPrivateNetwork)
+    public static ImmutableArray<AdoptCandidate> Ask(
+        Session session, ImmutableArray<AdoptCandidate> rows, bool isPrivateNetwork)
     {
         var error = session.Terminal.Error;
         AdoptReport.WriteNumbered(session.Terminal.CreateErrorOutput(), rows);
-        session.PrintMessage(PreviewReport.DescribeAudience(isPrivateNetwork));
+        session.PrintMessage(AddPreviewReport.DescribeAudience(isPrivateNetwork));
         error.Write(rows.Length == 1
             ? "Share it? [y/N] " : "Share which? [numbers such as 1,3-5, all, or Enter for none] ");
         error.Flush();

@@ -7,24 +7,24 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary>The models found on this machine that match the arguments of <c>adopt</c>.</summary>
 internal sealed class AdoptSelection
 {
-    private readonly HashSet<FoundModel> _named = [];
+    private readonly HashSet<DiscoveredModel> _named = [];
 
     /// <summary>
     /// The models that match a name or folder argument, or all discovered models if there are no arguments.
     /// </summary>
-    public ImmutableArray<FoundModel> Models { get; private set; }
+    public ImmutableArray<DiscoveredModel> Models { get; private set; }
 
     /// <summary>
     /// Whether an argument names this specific model, rather than a folder or cache that contains it.
     /// </summary>
-    public bool IsNamed(FoundModel model) => _named.Contains(model);
+    public bool IsNamed(DiscoveredModel model) => _named.Contains(model);
 
     /// <param name="found">All models on the machine.</param>
     /// <param name="arguments">Names, URLs and paths.</param>
     /// <param name="isScan">Whether this is a scan, which includes the default locations unless names are
     /// given.</param>
     /// <exception cref="CliException">A name matches no model.</exception>
-    public static AdoptSelection Resolve(ImmutableArray<FoundModel> found, string[] arguments, bool isScan)
+    public static AdoptSelection Resolve(ImmutableArray<DiscoveredModel> found, string[] arguments, bool isScan)
     {
         var selection = new AdoptSelection { Models = found };
         if (arguments.Length == 0 || isScan && arguments.All(Path.Exists)) return selection;
@@ -32,7 +32,7 @@ internal sealed class AdoptSelection
         return selection;
     }
 
-    private List<FoundModel> Match(ImmutableArray<FoundModel> found, string argument)
+    private List<DiscoveredModel> Match(ImmutableArray<DiscoveredModel> found, string argument)
     {
         if (Path.Exists(argument))
         {
@@ -43,7 +43,7 @@ internal sealed class AdoptSelection
             return inside;
         }
         var matches = found.Where(model => model.Matches(argument))
-            .Select(model => model.Select(HubNames.GetPath(argument))).ToList();
+            .Select(model => model.Select(HuggingFaceReferenceText.GetPath(argument))).ToList();
         if (matches.Count == 0)
             throw new CliException(
                 ExitCode.NotFound, "no-such-model",
@@ -55,7 +55,7 @@ internal sealed class AdoptSelection
     }
 
     // The model's folder or file, or its repository in a Hugging Face cache.
-    private static bool IsOwnPath(string path, FoundModel model) =>
+    private static bool IsOwnPath(string path, DiscoveredModel model) =>
         Path.TrimEndingDirectorySeparator(path) is var plain && (Path.TrimEndingDirectorySeparator(model.Path) == plain
             || Path.GetDirectoryName(model.Path) == Path.Combine(plain, "snapshots"));
 }

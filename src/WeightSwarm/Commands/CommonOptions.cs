@@ -1,6 +1,4 @@
-using System.CommandLine;
 using System.CommandLine.Parsing;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Networking.HuggingFace;
 
 namespace WeightSwarm.Cli.Commands;
@@ -24,7 +22,8 @@ internal static class CommonOptions
 
     /// <summary>Returns the --files globs or, if there are none, a glob for the path in the model's URL.</summary>
     public static string[] SelectFiles(string model, string[]? globs) =>
-        globs is { Length: > 0 } ? globs : HubNames.GetPath(model) is { Length: > 0 } path ? [$"{path}/**"] : [];
+        globs is { Length: > 0 } ? globs : HuggingFaceReferenceText.GetPath(model) is { Length: > 0 } path
+            ? [$"{path}/**"] : [];
 
     /// <summary>The --copies option; 0 if omitted.</summary>
     public static Option<uint> Copies(string description)

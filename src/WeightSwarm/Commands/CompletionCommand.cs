@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Usage;
 
 namespace WeightSwarm.Cli.Commands;

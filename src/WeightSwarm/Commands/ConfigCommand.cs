@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
@@ -18,7 +17,8 @@ internal static class ConfigCommand
     /// <summary>The --config option.</summary>
     public static Option<string?> CreateFileOption() => new("--config")
     {
-        Description = $"Configuration file (default: {SettingInput.FileVariable}, else {SettingInput.SystemFile} " +
+        Description =
+            $"Configuration file (default: {DaemonSettingInputs.FileVariable}, else {DaemonSettingInputs.SystemFile} " +
         "for the system service or ~/.config/weightswarm/weightswarm.toml for a user's daemon)",
         HelpName = "FILE",
     };
@@ -54,7 +54,7 @@ internal static class ConfigCommand
             : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
         // The daemon has its own environment and may have been started with a different file.
         var settings = running is null || options.File is not null ? ReadSettings(options.File, session)
-            : NodeSettings.Read(SettingInput.Empty with { File = running.File });
+            : NodeSettings.Read(DaemonSettingInputs.Empty with { File = running.File });
         var isSame = running?.File == settings.Input.File;
         return SettingsReport.PrintCheck(session, SettingMapper.Map(settings), isSame ? running : null);
     }
@@ -83,7 +83,7 @@ internal static class ConfigCommand
     }
 
     private static NodeSettings ReadSettings(string? file, Session session) =>
-        NodeSettings.Read(SettingInput.Resolve(file, session.DaemonFolder, session.Terminal.Environment));
+        NodeSettings.Read(DaemonSettingInputs.Resolve(file, session.DaemonFolder, session.Terminal.Environment));
 
     /// <summary>
     /// Connects to the daemon. Returns null if it is not running, or on any failure if <c>mayBeDenied</c> is set.

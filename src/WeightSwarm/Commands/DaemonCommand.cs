@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
 using WeightSwarm.Node.Platform.Runtime;
@@ -34,7 +33,7 @@ internal static class DaemonCommand
     /// <exception cref="CliException">The daemon cannot start; the message gives the cause and a remedy.</exception>
     public static async Task<ExitCode> RunAsync(Options options, Session session, DaemonRunner daemon)
     {
-        var input = SettingInput.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
+        var input = DaemonSettingInputs.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
         var settings = NodeSettings.Read(input with { Flags = options.Flags });
         if (settings.Faults.Count > 0) throw CreateSettingsError(settings.Faults);
         try
@@ -79,9 +78,9 @@ internal static class DaemonCommand
 
     private static string? GetErrorCode(Exception e) => e switch
     {
-        SetupException => "setup",
-        StoreCorruptException => "store-damaged",
-        StoreException => "store",
+        DaemonSetupException => "setup",
+        DatabaseCorruptException => "store-damaged",
+        NodeStoreException => "store",
         _ => null,
     };
 
@@ -91,7 +90,7 @@ internal static class DaemonCommand
     /// </summary>
     private static Option CreateOption(Setting setting)
     {
-        var isSwitch = setting.Kind == SettingKind.Boolean;
+        var isSwitch = setting.Kind == SettingValueType.Boolean;
         Option flag = setting.IsList ? new Option<string[]>(setting.Flag) { Arity = ArgumentArity.OneOrMore }
             : isSwitch ? new Option<bool>(setting.Flag)
             : new Option<string>(setting.Flag);

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -58,7 +57,7 @@ internal static class DeclineCommand
                 Reason = options.Reason,
             },
             daemon.Unary());
-        DeclineReport.Print("decline", session, reply, text => DeclineReport.WriteNewRule(text, reply));
+        DeclineRuleReport.Print("decline", session, reply, text => DeclineRuleReport.WriteNewRule(text, reply));
         return ExitCode.Ok;
     }
 

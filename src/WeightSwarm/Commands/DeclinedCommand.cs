@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -20,7 +19,7 @@ internal static class DeclinedCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DeclinedAsync(new DeclinedRequest(), daemon.Unary());
-        DeclineReport.Print("declined", session, reply, text => DeclineReport.WriteList(text, reply));
+        DeclineRuleReport.Print("declined", session, reply, text => DeclineRuleReport.WriteList(text, reply));
         return ExitCode.Ok;
     }
 }

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
@@ -24,14 +23,14 @@ internal static class DoctorCommand
     /// <param name="NotChecked">Descriptions of what could not be checked.</param>
     private sealed record Findings(IReadOnlyList<TroubleInfo> Diagnostics, IReadOnlyList<string> NotChecked);
 
-    public static Command Create(CommandLine commandLine, Machine machine)
+    public static Command Create(CommandLine commandLine, HostMachine machine)
     {
         var command = new Command("doctor", "Check this node for problems and suggest fixes");
         commandLine.Bind(command, _ => new Options(), (_, session) => RunAsync(session, machine));
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Session session, Machine machine)
+    public static async Task<ExitCode> RunAsync(Session session, HostMachine machine)
     {
         var (diagnostics, notChecked) = await DiagnoseAsync(session, machine);
         diagnostics = [.. diagnostics.Select(diagnostic => DiagnosticReport.WithStateOption(session, diagnostic))];
@@ -56,9 +55,9 @@ internal static class DoctorCommand
         return needAttention > 0 ? ExitCode.NeedsAttention : ExitCode.Ok;
     }
 
-    private static async Task<Findings> DiagnoseAsync(Session session, Machine machine)
+    private static async Task<Findings> DiagnoseAsync(Session session, HostMachine machine)
     {
-        var check = new ServiceCheck(machine, session.DaemonFolder, session.Cancellation);
+        var check = new SystemdServiceCheck(machine, session.DaemonFolder, session.Cancellation);
         var warnings = (await check.CheckEnabledAsync()).Select(DiagnosticMapper.Map);
         try
         {
@@ -70,7 +69,7 @@ internal static class DoctorCommand
         {
             var folder = check.CheckStateFolder();
             var settings = NodeSettings.Read(
-                SettingInput.Resolve(null, session.DaemonFolder, session.Terminal.Environment));
+                DaemonSettingInputs.Resolve(null, session.DaemonFolder, session.Terminal.Environment));
             List<Diagnostic> diagnostics =
             [
                 await check.DiagnoseUnreachableAsync(e), .. folder ?? [],

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Platform.Linux;
@@ -13,7 +12,7 @@ internal static class DonateCommand
     /// <param name="DeadlineS">Seconds until excess slices are deleted without waiting for handover; 0 for
     /// never.</param>
     /// <param name="TakeOver">Adopt the folder of a node that no longer exists.</param>
-    internal sealed record Options(DonationSize? Size, ulong DeadlineS, bool TakeOver);
+    internal sealed record Options(DonateArguments? Size, ulong DeadlineS, bool TakeOver);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -44,12 +43,13 @@ internal static class DonateCommand
                 if (result.GetResult(takeOver) is { Implicit: false }) result.AddError("--take-over requires SIZE");
                 return;
             }
-            DonationSize.Parse(result.GetValue(size)!, result.GetValue(path), result.GetValue(last), out var problem);
+            DonateArguments.Parse(
+                result.GetValue(size)!, result.GetValue(path), result.GetValue(last), out var problem);
             if (problem.Length > 0) result.AddError(problem);
         });
         commandLine.Bind(command, parsed => new Options(
             parsed.GetValue(size) is { } given
-                ? DonationSize.Parse(given, parsed.GetValue(path), parsed.GetValue(last), out _) : null,
+                ? DonateArguments.Parse(given, parsed.GetValue(path), parsed.GetValue(last), out _) : null,
             parsed.GetValue(deadline), parsed.GetValue(takeOver)), RunAsync);
         return command;
     }

@@ -1,9 +1,7 @@
-using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Exporting;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Export.ToolCaches;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Platform.Linux;
@@ -14,20 +12,22 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>export MODEL --to TOOL</c>: links or copies a model into another program's folder.</summary>
 internal static class ExportCommand
 {
-    private static readonly Dictionary<string, Target> _targets = new()
+    private static readonly Dictionary<string, ExportTargetTool> _targets = new()
     {
         // If Hugging Face reports that a model does not exist, its clients do not fall back to the cache.
-        ["hf-cache"] = new(KnownStores.HuggingFace, FileSelection.ForHubCache, name =>
+        ["hf-cache"] = new(KnownModelFolders.HuggingFace, ExportFileSelector.ForHubCache, name =>
             $"Load it as {name}; set HF_HUB_OFFLINE=1 if it is no longer on Hugging Face"),
-        ["ollama"] = new(KnownStores.Ollama, FileSelection.ForOllama, name => $"Run it with 'ollama run {name}'"),
-        ["lmstudio"] = new(KnownStores.LmStudio, FileSelection.ForLmStudio, name => $"LM Studio lists it as {name}"),
+        ["ollama"] = new(
+            KnownModelFolders.Ollama, ExportFileSelector.ForOllama, name => $"Run it with 'ollama run {name}'"),
+        ["lmstudio"] = new(
+            KnownModelFolders.LmStudio, ExportFileSelector.ForLmStudio, name => $"LM Studio lists it as {name}"),
     };
 
     /// <summary>A program that models can be exported to.</summary>
     /// <param name="Tool">Display name.</param>
     /// <param name="Layout">Maps a model and file globs to the files to write.</param>
     /// <param name="FormatUsage">Formats the instructions for loading a model of a given name.</param>
-    private sealed record Target(
+    private sealed record ExportTargetTool(
         string Tool, Func<LocateReply, string[], ToolCacheLayout> Layout, Func<string, string> FormatUsage);
 
     /// <param name="Model">The model to export.</param>
@@ -85,7 +85,7 @@ internal static class ExportCommand
             Print(session, options.To, folder, model, layout, outcome, target.FormatUsage);
             return ExitCode.Ok;
         }
-        catch (CliException e) when (e.Code == FileDigest.Corrupt)
+        catch (CliException e) when (e.Code == ExportFileVerifier.Corrupt)
         {
             throw new CliException(e.ExitCode, e.Code, $"{e.Message}; {await ReportDamageAsync(daemon, model.Model)}");
         }
@@ -94,19 +94,21 @@ internal static class ExportCommand
     private static string GetDefaultFolder(string tool, Session session)
     {
         var environment = session.Terminal.Environment;
-        return KnownStores.FindActive(tool, environment, InvokingUserHome.Find(environment, Session.IsRoot))
+        return KnownModelFolders.FindActive(tool, environment, InvokingUserHome.Find(environment, Session.IsRoot))
             ?? throw new CliException(
                 ExitCode.Usage, "no-home",
                 $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
     }
 
-    private static StoreWriter.Outcome Write(
-        ToolCacheLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.Report report, Session session)
+    private static ToolCacheWriter.ExportFileCounts Write(
+        ToolCacheLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.ProgressCallback report,
+        Session session)
     {
         using var tree =
-            new TargetTree(Session.IsRoot ? RestoredFiles.GetInvokingUser(session.Terminal.Environment) : 0);
-        var exporter = new FileExporter(daemon, copy, tree, new FileDigest(report, session.Cancellation));
-        return new StoreWriter(folder, tree, exporter).Write(layout, session.Cancellation);
+            new ExportFolderTree(
+                Session.IsRoot ? RestoredFileOwnership.GetInvokingUser(session.Terminal.Environment) : 0);
+        var exporter = new FileExporter(daemon, copy, tree, new ExportFileVerifier(report, session.Cancellation));
+        return new ToolCacheWriter(folder, tree, exporter).Write(layout, session.Cancellation);
     }
 
     /// <summary>
@@ -134,7 +136,7 @@ internal static class ExportCommand
 
     private static void Print(
         Session session, string to, string folder, LocateReply model, ToolCacheLayout layout,
-        StoreWriter.Outcome outcome, Func<string, string> formatUsage)
+        ToolCacheWriter.ExportFileCounts outcome, Func<string, string> formatUsage)
     {
         var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
         // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.
@@ -142,7 +144,7 @@ internal static class ExportCommand
         session.Print("export",
             json =>
             {
-                ModelFields.WriteObject(json, model.Model);
+                ModelJsonFields.WriteObject(json, model.Model);
                 json.WriteString("to", to);
                 json.WriteString("folder", folder);
                 json.WriteString("name", layout.Name);

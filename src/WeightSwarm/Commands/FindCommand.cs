@@ -1,5 +1,3 @@
-using System.CommandLine;
-using System.Text.Json;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Platform.Linux;
@@ -51,7 +49,7 @@ internal static class FindCommand
                 "has it");
         if (!File.Exists(query)) return new FindRequest { Text = query };
         var sha256 = await ProgressDisplay.ShowAsync(
-            session.Terminal, report => FileHash.ComputeAsync(query, report, session.Cancellation));
+            session.Terminal, report => CliFileHasher.ComputeAsync(query, report, session.Cancellation));
         return new FindRequest { Sha256 = sha256 };
     }
 
@@ -61,13 +59,13 @@ internal static class FindCommand
         json.WriteNumber("unread", reply.Unread);
         json.WriteObjects("found", reply.Found, (item, found) =>
         {
-            ModelFields.WriteObject(item, found.Model);
+            ModelJsonFields.WriteObject(item, found.Model);
             if (found.Watched)
             {
                 item.WriteNumber("copies", found.Copies);
                 item.WriteNumber("online", found.Online);
             }
-            item.WriteObjects("files", found.Files, ModelFields.WriteFile);
+            item.WriteObjects("files", found.Files, ModelJsonFields.WriteFile);
         });
     }
 }

@@ -1,5 +1,3 @@
-using System.CommandLine;
-using System.Text.Json;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -42,7 +40,7 @@ internal static class HealthCommand
         if (reply.ModelsUnlisted > 0) json.WriteNumber("models_unlisted", reply.ModelsUnlisted);
         if (reply.CutOff) json.WriteBoolean("cut_off", true);
         json.WriteString("basis", reply.Basis);
-        LossText.WriteLifetime(json, reply.Lifetime);
+        LossProbabilityText.WriteLifetime(json, reply.Lifetime);
     }
 
     private static void WriteModel(Utf8JsonWriter json, ModelHealth model)
@@ -62,16 +60,16 @@ internal static class HealthCommand
         json.WriteNumber("fetching", model.Fetching);
         json.WriteEndObject();
         json.WriteString("risk", model.Risk);
-        MissingText.Write(json, model.Missing);
+        MissingFilesText.Write(json, model.Missing);
         json.WriteOptional("extent", model.Extent);
         DependencyText.Write(json, model.Needed);
         json.WriteOptional("wanted_by_nobody", model.WantedByNobody);
         if (model.HasLossWithinAYear) json.WriteNumber("loss_within_a_year", model.LossWithinAYear);
         else json.WriteNull("loss_within_a_year");
-        if (model.LastDrill is { } drill) DrillReport.WriteObject(json, "last_drill", drill);
+        if (model.LastDrill is { } drill) TestRestoreReport.WriteObject(json, "last_drill", drill);
         json.WriteBoolean("spare_node", model.HasSpareNode);
         WriteNextCopy(json, model.NextCopy);
-        OriginText.Write(json, model.Origin);
+        DownloadOriginText.Write(json, model.Origin);
     }
 
     private static void WriteNextCopy(Utf8JsonWriter json, NextCopyInfo? next)

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,6 +1,4 @@
-using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -30,7 +28,7 @@ internal static class LabelsCommand
     public static async Task<ExitCode> ShowAsync(ShowOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        LabelsReport.Print(session, await daemon.Client.ShowLabelsAsync(new ShowLabelsRequest(), daemon.Unary()));
+        NodeLabelsReport.Print(session, await daemon.Client.ShowLabelsAsync(new ShowLabelsRequest(), daemon.Unary()));
         return ExitCode.Ok;
     }
 
@@ -42,7 +40,7 @@ internal static class LabelsCommand
         if (options.Site is { } site) request.Site = site;
         if (options.Asn is { } asn) request.Asn = asn;
         if (options.Country is { } country) request.Country = country;
-        LabelsReport.Print(session, await daemon.Client.SetLabelsAsync(request, daemon.Unary()));
+        NodeLabelsReport.Print(session, await daemon.Client.SetLabelsAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
 

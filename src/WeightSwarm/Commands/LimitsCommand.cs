@@ -1,7 +1,5 @@
-using System.CommandLine;
 using System.CommandLine.Parsing;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -32,7 +30,8 @@ internal static class LimitsCommand
     public static async Task<ExitCode> ShowAsync(ShowOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        LimitsReport.Print(session, await daemon.Client.ShowLimitsAsync(new ShowLimitsRequest(), daemon.Unary()));
+        BandwidthLimitsReport.Print(
+            session, await daemon.Client.ShowLimitsAsync(new ShowLimitsRequest(), daemon.Unary()));
         return ExitCode.Ok;
     }
 
@@ -42,7 +41,7 @@ internal static class LimitsCommand
         var request = new SetLimitsRequest { When = { options.When } };
         if (options.Up is { } up) request.Up = up;
         if (options.Down is { } down) request.Down = down;
-        LimitsReport.Print(session, await daemon.Client.SetLimitsAsync(request, daemon.Unary()));
+        BandwidthLimitsReport.Print(session, await daemon.Client.SetLimitsAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
 
@@ -50,7 +49,7 @@ internal static class LimitsCommand
     {
         using var daemon = await session.ConnectAsync();
         var request = new ClearLimitsRequest { When = { options.When } };
-        LimitsReport.Print(session, await daemon.Client.ClearLimitsAsync(request, daemon.Unary()));
+        BandwidthLimitsReport.Print(session, await daemon.Client.ClearLimitsAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
 

@@ -1,6 +1,4 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -37,7 +35,7 @@ internal static class LsCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ListAsync(new ListRequest(), daemon.Unary());
         session.Print("ls",
-            json => json.WriteObjects("models", reply.Models, ModelFields.Write),
+            json => json.WriteObjects("models", reply.Models, ModelJsonFields.Write),
             text => WriteText(text, reply));
         return ExitCode.Ok;
     }
@@ -54,11 +52,11 @@ internal static class LsCommand
         {
             table.Add(
                 model.Name, DisplayText.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
-                FormatLocalShare(model), MissingText.AppendLabel(model.State, model.Missing));
+                FormatLocalShare(model), MissingFilesText.AppendLabel(model.State, model.Missing));
         }
         text.Table(table);
-        foreach (var model in reply.Models) MissingText.WriteLine(text, model.Name, model.Revision, model.Missing);
-        UnlistedText.WriteHint(text, reply.Models);
+        foreach (var model in reply.Models) MissingFilesText.WriteLine(text, model.Name, model.Revision, model.Missing);
+        UncataloguedModelHints.WriteHint(text, reply.Models);
     }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
@@ -66,7 +65,7 @@ internal static class NetworkCommand
         {
             reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
         }
-        catch (RpcException e) when ((options.Yes || session.CanAsk) && DaemonErrors.From(e).Code == "has-network")
+        catch (RpcException e) when ((options.Yes || session.CanAsk) && DaemonErrorMapper.From(e).Code == "has-network")
         {
             left = await NetworkLeaveCommand.ConfirmAsync(daemon, session, options.Yes, GetJoinWarnings);
             request.LeaveCurrent = true;
@@ -134,7 +133,7 @@ internal static class NetworkCommand
         {
             reply = await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary());
         }
-        catch (RpcException e) when (DaemonErrors.From(e).Code == "no-network")
+        catch (RpcException e) when (DaemonErrorMapper.From(e).Code == "no-network")
         {
         }
         Print(session, reply);

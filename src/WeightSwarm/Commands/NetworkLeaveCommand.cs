@@ -1,6 +1,4 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -69,7 +67,7 @@ internal static class NetworkOfferCommand
         var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
         if (reply.Models.Count == 0) return;
         if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))
-            OfferReport.WriteSummary(session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
+            ModelOfferReport.WriteSummary(session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
         else session.PrintHint("To offer the models on this node that the network lacks: weightswarm network offer");
     }
 
@@ -81,10 +79,10 @@ internal static class NetworkOfferCommand
             ? await AskAsync(daemon, session)
             : selection is null ? await ListAsync(daemon) : await OfferAsync(daemon, session, selection);
         var network = await GetNetworkAsync(daemon);
-        session.Print("offers", json => OfferReport.WriteFields(json, reply), text =>
+        session.Print("offers", json => ModelOfferReport.WriteFields(json, reply), text =>
         {
-            if (!shouldAsk && reply.Models.Count > 0) OfferReport.WriteTable(text, reply.Models);
-            OfferReport.WriteSummary(text, reply, network);
+            if (!shouldAsk && reply.Models.Count > 0) ModelOfferReport.WriteTable(text, reply.Models);
+            ModelOfferReport.WriteSummary(text, reply, network);
         });
         return ExitCode.Ok;
     }
@@ -95,8 +93,8 @@ internal static class NetworkOfferCommand
         var network = await GetNetworkAsync(daemon);
         var choices = reply.Models.Where(m => m is { State: "not-offered", SlicesHeld: > 0 }).ToImmutableArray();
         if (choices.IsEmpty || !network.CharterKnown) return reply;
-        OfferReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
-        session.PrintMessage(OfferReport.DescribeAudience(network));
+        ModelOfferReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
+        session.PrintMessage(ModelOfferReport.DescribeAudience(network));
         session.Terminal.Error.Write(choices.Length == 1
             ? "Offer it? [y/N] " : "Offer which? [numbers such as 1,3-5, all, or Enter for none] ");
         session.Terminal.Error.Flush();

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -30,7 +29,7 @@ internal static class NotifyCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ShowReceiversAsync(new ShowReceiversRequest(), daemon.Unary());
-        NotifyReport.Print(session, reply);
+        NotificationReport.Print(session, reply);
         session.PrintHint(reply.Receivers.Count == 0
             ? "To get notifications: weightswarm notify add you@example.org (or an https://… webhook, or " +
                 "/path/to/a/program)"
@@ -42,7 +41,7 @@ internal static class NotifyCommand
     {
         using var daemon = await session.ConnectAsync();
         var request = new AddReceiverRequest { Address = ResolveAddress(options.Address), ForLife = options.Alive };
-        NotifyReport.Print(session, await daemon.Client.AddReceiverAsync(request, daemon.Unary()));
+        NotificationReport.Print(session, await daemon.Client.AddReceiverAsync(request, daemon.Unary()));
         session.PrintHint("To send a test message: weightswarm notify test");
         return ExitCode.Ok;
     }
@@ -51,7 +50,7 @@ internal static class NotifyCommand
     {
         using var daemon = await session.ConnectAsync();
         var request = new RemoveReceiverRequest { Address = options.Address };
-        NotifyReport.Print(session, await daemon.Client.RemoveReceiverAsync(request, daemon.Unary()));
+        NotificationReport.Print(session, await daemon.Client.RemoveReceiverAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
 
@@ -64,7 +63,7 @@ internal static class NotifyCommand
             throw new CliException(
                 ExitCode.NotFound, "no-receiver",
                 "no recipients are configured: add one with `weightswarm notify add ADDRESS`");
-        NotifyReport.PrintTest(session, reply);
+        NotificationReport.PrintTest(session, reply);
         return reply.Receivers.All(receiver => receiver.Problem.Length == 0) ? ExitCode.Ok : ExitCode.Failure;
     }
 

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
@@ -25,8 +24,8 @@ internal static class OfflineDiskCommands
     {
         List<string> warnings = [];
         var models = await RunAsync(session, warnings, report =>
-            Task.FromResult(DiskListing.List(disks, verify, report, warnings.Add, session.Cancellation)));
-        DiskReport.Print(session, models, verify, warnings);
+            Task.FromResult(DiskModelListing.List(disks, verify, report, warnings.Add, session.Cancellation)));
+        OfflineDiskReport.Print(session, models, verify, warnings);
         return ExitCode.Ok;
     }
 
@@ -39,13 +38,14 @@ internal static class OfflineDiskCommands
         RestoreRequest request, string[] disks, List<string> warnings, Session session)
     {
         var started = session.Terminal.Clock.GetTimestamp();
-        var restored = !request.Verify && Session.IsRoot ? new RestoredFiles(request.Folder) : null;
+        var restored = !request.Verify && Session.IsRoot ? new RestoredFileOwnership(request.Folder) : null;
         var (result, missing) = await RunAsync(session, warnings, report =>
             DiskRestoreHandler.RunAsync(request, disks, report, warnings.Add, session.Cancellation));
         if (Directory.Exists(request.Folder))
             restored?.TransferOwnership(
-                result.Made, FileOwner.CurrentUserId, RestoredFiles.GetInvokingUser(session.Terminal.Environment));
-        if (missing.Count > 0) throw DiskReport.ExplainMissing(result, missing, session.Json ? warnings : []);
+                result.Made, FileOwner.CurrentUserId,
+                RestoredFileOwnership.GetInvokingUser(session.Terminal.Environment));
+        if (missing.Count > 0) throw OfflineDiskReport.ExplainMissing(result, missing, session.Json ? warnings : []);
         result.Milliseconds = (ulong)session.Terminal.Clock.GetElapsedTime(started).TotalMilliseconds;
         return result;
     }

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.V1;
 
@@ -13,7 +12,7 @@ internal static class OpenCommand
 
     internal sealed record Options(bool PrintOnly);
 
-    public static Command Create(CommandLine commandLine, Machine machine)
+    public static Command Create(CommandLine commandLine, HostMachine machine)
     {
         var print = new Option<bool>("--print") { Description = "Print the link without starting a browser" };
         var command = new Command(
@@ -23,7 +22,7 @@ internal static class OpenCommand
         return command;
     }
 
-    public static async Task<ExitCode> RunAsync(Options options, Session session, Machine machine)
+    public static async Task<ExitCode> RunAsync(Options options, Session session, HostMachine machine)
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.OpenWebAsync(new OpenWebRequest(), daemon.Unary());

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 

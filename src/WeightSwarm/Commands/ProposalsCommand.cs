@@ -1,7 +1,4 @@
-using System.CommandLine;
-using System.Text.Json;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 

@@ -1,9 +1,7 @@
-using System.CommandLine;
 using System.CommandLine.Parsing;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -26,7 +24,7 @@ internal static class RestoreCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var syntax = new Syntax();
+        var syntax = new RestoreCommandSyntax();
         var command = new Command("restore", "Download and verify a model, and write it to a folder")
         {
             syntax.Model, syntax.Folder, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into, syntax.From,
@@ -46,13 +44,13 @@ internal static class RestoreCommand
         using var daemon = await session.ConnectAsync();
         var leavesFiles = options is { Verify: false, Drill: false };
         if (leavesFiles) session.AfterInterrupt = "run the same command again to resume";
-        var restored = leavesFiles && Session.IsRoot ? new RestoredFiles(options.Folder) : null;
+        var restored = leavesFiles && Session.IsRoot ? new RestoredFileOwnership(options.Folder) : null;
         var result = await ProgressDisplay
             .ShowAsync(session.Terminal, report => RestoreAsync(daemon, options, report));
         restored?.TransferOwnership(
             result.Made, FileOwner.GetUserId(daemon.SocketPath),
-            RestoredFiles.GetInvokingUser(session.Terminal.Environment));
-        if (options.Verify) return VerifyReport.Print(session, result);
+            RestoredFileOwnership.GetInvokingUser(session.Terminal.Environment));
+        if (options.Verify) return RestoreVerifyReport.Print(session, result);
         if (options.Drill) PrintDrill(session, result);
         else PrintRestored(session, result);
         return ExitCode.Ok;
@@ -63,7 +61,7 @@ internal static class RestoreCommand
         if (!options.Verify) session.AfterInterrupt = "run the same command to resume";
         List<string> warnings = [];
         var result = await OfflineDiskCommands.RestoreAsync(CreateRequest(options), options.Disks, warnings, session);
-        if (options.Verify) return VerifyReport.Print(session, result);
+        if (options.Verify) return RestoreVerifyReport.Print(session, result);
         PrintRestored(session, result, warnings);
         return ExitCode.Ok;
     }
@@ -81,12 +79,12 @@ internal static class RestoreCommand
         Session session, RestoreResult result, List<string>? warnings = null) => session.Print("restore",
         json =>
         {
-            ModelFields.WriteObject(json, result.Model);
+            ModelJsonFields.WriteObject(json, result.Model);
             json.WriteString("folder", result.Folder);
             json.WriteNumber("files", result.Files);
             json.WriteNumber("bytes", result.Bytes);
             json.WriteNumber("elapsed_ms", result.Milliseconds);
-            ProofReport.WriteObject(json, result.Proof);
+            CommitProofReport.WriteObject(json, result.Proof);
             if (warnings is not null) json.WriteStrings("warnings", warnings);
         },
         text =>
@@ -94,24 +92,24 @@ internal static class RestoreCommand
             text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: {Plural.Format(result.Files, "file")}, " +
                 $"{ByteSize.FormatCompact(result.Bytes)}, all verified, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} already present"));
-            if (ProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
+            if (CommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
         });
 
     private static void PrintDrill(Session session, RestoreResult result)
     {
-        var drill = result.Drill ?? throw DaemonErrors.NoResult("restore --drill");
+        var drill = result.Drill ?? throw DaemonErrorMapper.NoResult("restore --drill");
         session.Print("restore-drill",
             json =>
             {
-                ModelFields.WriteObject(json, result.Model);
-                DrillReport.WriteObject(json, "drill", drill);
+                ModelJsonFields.WriteObject(json, result.Model);
+                TestRestoreReport.WriteObject(json, "drill", drill);
             },
             text => text.Line($"Test restore of {result.Model.Name}@{result.Model.Revision}: " +
-                $"{DrillReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified and removed"));
+                $"{TestRestoreReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified and removed"));
     }
 
     private static async Task<RestoreResult> RestoreAsync(
-        DaemonConnection daemon, Options options, ProgressDisplay.Report report)
+        DaemonConnection daemon, Options options, ProgressDisplay.ProgressCallback report)
     {
         using var call = daemon.Client.Restore(CreateRequest(options), daemon.Streaming());
         RestoreResult? result = null;
@@ -120,7 +118,7 @@ internal static class RestoreCommand
             if (step.KindCase == RestoreEvent.KindOneofCase.Result) result = step.Result;
             if (step.Progress is { } at) report(FormatPhase(at), at.BytesDone, at.BytesTotal);
         }
-        return result ?? throw DaemonErrors.NoResult("restore");
+        return result ?? throw DaemonErrorMapper.NoResult("restore");
     }
 
     private static string FormatPhase(RestoreProgress at) => at.Phase == "fetching"
@@ -128,7 +126,7 @@ internal static class RestoreCommand
         : $"{at.Phase} {Path.GetFileName(at.File)}".TrimEnd();
 
     /// <summary>The arguments and options of <c>restore</c>, and their valid combinations.</summary>
-    private sealed class Syntax
+    private sealed class RestoreCommandSyntax
     {
         public Argument<string> Model { get; } = CommonOptions.Model();
 
@@ -160,7 +158,7 @@ internal static class RestoreCommand
 
         public Option<string[]> From { get; } = OfflineDiskCommands.CreateOption();
 
-        public Syntax() => Model.Arity = ArgumentArity.ZeroOrOne;
+        public RestoreCommandSyntax() => Model.Arity = ArgumentArity.ZeroOrOne;
 
         public Options Read(ParseResult parsed) => new(
             parsed.GetValue(Model) ?? "", ToAbsolute(parsed.GetValue(Folder) ?? parsed.GetValue(Into)),

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Service;
 
 namespace WeightSwarm.Cli.Commands;
@@ -17,7 +16,7 @@ internal static class ServiceCommand
 
     internal sealed record StatusOptions;
 
-    public static Command Create(CommandLine commandLine, Machine machine) =>
+    public static Command Create(CommandLine commandLine, HostMachine machine) =>
         new("service", "Run the daemon as a system service")
         {
             CreateInstall(commandLine, machine),
@@ -25,7 +24,7 @@ internal static class ServiceCommand
             CreateStatus(commandLine, machine),
         };
 
-    public static async Task<ExitCode> InstallAsync(InstallOptions options, Session session, Machine machine)
+    public static async Task<ExitCode> InstallAsync(InstallOptions options, Session session, HostMachine machine)
     {
         RejectStateOption(session);
         var installer = CreateInstaller(session, machine);
@@ -39,14 +38,14 @@ internal static class ServiceCommand
                     json.WriteString("folders", folders);
                 },
                 _ => session.Terminal.Out.Write(
-                    folders.Length == 0 ? unit : $"{unit}\n# {FolderGrants.Path}\n{folders}"));
+                    folders.Length == 0 ? unit : $"{unit}\n# {ServiceFolderGrants.Path}\n{folders}"));
             return ExitCode.Ok;
         }
         await installer.InstallAsync(options.Folders, options.Reads, start: !options.NoStart);
         return await PrintStatusAsync(session, installer);
     }
 
-    public static async Task<ExitCode> UninstallAsync(UninstallOptions options, Session session, Machine machine)
+    public static async Task<ExitCode> UninstallAsync(UninstallOptions options, Session session, HostMachine machine)
     {
         RejectStateOption(session);
         var installer = CreateInstaller(session, machine);
@@ -56,13 +55,13 @@ internal static class ServiceCommand
         return code;
     }
 
-    public static Task<ExitCode> StatusAsync(StatusOptions options, Session session, Machine machine)
+    public static Task<ExitCode> StatusAsync(StatusOptions options, Session session, HostMachine machine)
     {
         RejectStateOption(session);
         return PrintStatusAsync(session, CreateInstaller(session, machine));
     }
 
-    private static Command CreateInstall(CommandLine commandLine, Machine machine)
+    private static Command CreateInstall(CommandLine commandLine, HostMachine machine)
     {
         var folders = new Option<string[]>("--folder")
         {
@@ -89,7 +88,7 @@ internal static class ServiceCommand
         return command;
     }
 
-    private static Command CreateUninstall(CommandLine commandLine, Machine machine)
+    private static Command CreateUninstall(CommandLine commandLine, HostMachine machine)
     {
         var command = new Command(
             "uninstall", "Stop and remove the service, keeping its state and donated data (requires root)");
@@ -98,7 +97,7 @@ internal static class ServiceCommand
         return command;
     }
 
-    private static Command CreateStatus(CommandLine commandLine, Machine machine)
+    private static Command CreateStatus(CommandLine commandLine, HostMachine machine)
     {
         var command = new Command("status", "Show whether the service is installed, enabled and running");
         commandLine.Bind(command, _ => new StatusOptions(),
@@ -109,7 +108,7 @@ internal static class ServiceCommand
     private static string[] ToAbsolute(string[]? paths) =>
         [.. (paths ?? []).Select(path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)))];
 
-    private static ServiceInstaller CreateInstaller(Session session, Machine machine) =>
+    private static ServiceInstaller CreateInstaller(Session session, HostMachine machine) =>
         new(machine, session.PrintMessage, session.Cancellation);
 
     private static void RejectStateOption(Session session)
@@ -117,7 +116,7 @@ internal static class ServiceCommand
         if (session.StateOption is null) return;
         throw new CliException(ExitCode.Usage, "usage",
             $"--state '{session.StateOption}' does not apply to the service, which always uses " +
-            $"{ServiceUnit.StateFolder}: leave out --state");
+            $"{SystemdServiceUnit.StateFolder}: leave out --state");
     }
 
     private static async Task<ExitCode> PrintStatusAsync(Session session, ServiceInstaller installer)
@@ -130,7 +129,7 @@ internal static class ServiceCommand
                 json.WriteBoolean("installed", installed);
                 json.WriteString("unit_path", path);
                 json.WriteString("user", ServiceInstaller.User);
-                json.WriteString("state_folder", ServiceUnit.StateFolder);
+                json.WriteString("state_folder", SystemdServiceUnit.StateFolder);
                 json.WriteString("active", active);
                 json.WriteString("enabled", enabled);
             },
@@ -138,7 +137,8 @@ internal static class ServiceCommand
             {
                 text.Fact("Unit", $"{path}{(installed ? "" : " is not installed")}");
                 text.Fact("Service", $"{active}, {enabled}");
-                text.Fact("Runs", $"as user {ServiceInstaller.User}, with its state in {ServiceUnit.StateFolder}");
+                text.Fact(
+                    "Runs", $"as user {ServiceInstaller.User}, with its state in {SystemdServiceUnit.StateFolder}");
             });
         return ExitCode.Ok;
     }

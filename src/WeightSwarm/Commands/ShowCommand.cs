@@ -1,7 +1,5 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
@@ -78,15 +76,15 @@ internal static class ShowCommand
         };
         var reply = await daemon.Client.ShowAsync(request, daemon.Unary());
         if (options.Torrent is { } file) await WriteTorrentAsync(file, reply, session);
-        if (options.Proof && reply.Proof is null) throw DaemonErrors.NoResult("show --proof");
+        if (options.Proof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
         if (options.Objects is { } folder)
         {
-            ProofFolder.Write(folder, reply.Proof);
+            CommitProofWriter.Write(folder, reply.Proof);
             session.PrintMessage($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
         }
         session.Print("show", json => WriteJson(json, reply, options), text =>
         {
-            if (options.Proof) ProofReport.Write(text, reply.Model, reply.Proof);
+            if (options.Proof) CommitProofReport.Write(text, reply.Model, reply.Proof);
             else if (options.Magnet) text.Unwrapped(reply.Magnet);
             else if (options.Torrent is null) WriteText(text, reply, session.Terminal.Clock.GetUtcNow());
         });
@@ -108,15 +106,15 @@ internal static class ShowCommand
 
     private static void WriteJson(System.Text.Json.Utf8JsonWriter json, ShowReply reply, Options options)
     {
-        ModelFields.WriteObject(json, reply.Model);
+        ModelJsonFields.WriteObject(json, reply.Model);
         json.WriteFacts(reply.Facts);
         DependencyText.Write(json, reply.Needed);
         json.WriteTime("last_read_at", reply.Read?.ReadMs ?? 0);
         json.WriteNumber("slices_doubted", reply.Read?.SlicesDoubted ?? 0);
         json.WriteString("magnet", reply.Magnet);
         json.WriteString("torrent", options.Torrent);
-        if (options.Proof) ProofReport.WriteObject(json, reply.Proof);
-        json.WriteObjects("files", reply.Files, ModelFields.WriteFile);
+        if (options.Proof) CommitProofReport.WriteObject(json, reply.Proof);
+        json.WriteObjects("files", reply.Files, ModelJsonFields.WriteFile);
         json.WriteObjects("holders", reply.Holders, (item, holder) =>
         {
             item.WriteString("node_id", holder.NodeId);
@@ -135,14 +133,14 @@ internal static class ShowCommand
         text.Fact("Name", model.Name);
         text.Fact("Revision", model.Revision);
         var unlisted = UnlistedModelText.Explain(model);
-        text.Fact("State", unlisted.Length > 0 ? MissingText.AppendLabel(unlisted, model.Missing)
-            : $"{MissingText.AppendLabel(model.State, model.Missing)}; added " +
+        text.Fact("State", unlisted.Length > 0 ? MissingFilesText.AppendLabel(unlisted, model.Missing)
+            : $"{MissingFilesText.AppendLabel(model.State, model.Missing)}; added " +
                 $"{DisplayText.FormatAge(model.AddedMs, now)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("ID, v1", model.InfoHashV1);
         text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
             + Plural.Format(model.Slices, "part"));
-        if (MissingText.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
+        if (MissingFilesText.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
             text.Fact("Files", extent);
         text.WriteFacts(reply.Facts);
         foreach (var needed in reply.Needed)
@@ -155,7 +153,7 @@ internal static class ShowCommand
         text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
         text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
             $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}");
-        if (reply.Read is { } read) text.Fact("Last read", ReadReport.Format(read, now));
+        if (reply.Read is { } read) text.Fact("Last read", ModelLastReadReport.Format(read, now));
         if (reply.ProofKept)
             text.Fact("Proof",
                 $"'weightswarm show {ShellText.Quote(model.Name)} --proof' shows which commit the files belong to");

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -20,7 +19,7 @@ internal static class StatusCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());
-        session.Print("status", json => StatusFields.Write(json, reply), text =>
+        session.Print("status", json => StatusJsonFields.Write(json, reply), text =>
         {
             StatusText.Write(
                 text, reply,

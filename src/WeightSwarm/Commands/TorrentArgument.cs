@@ -15,9 +15,9 @@ internal static class TorrentArgument
 
     /// <exception cref="CliException">The file is too large.</exception>
     public static bool IsTorrent(string argument) =>
-        TorrentKinds.IsMagnet(argument) || TryReadTorrent(argument) is not null;
+        TorrentInputDetector.IsMagnet(argument) || TryReadTorrent(argument) is not null;
 
-    public static TorrentSource ToSource(string argument) => TorrentKinds.IsMagnet(argument)
+    public static TorrentSource ToSource(string argument) => TorrentInputDetector.IsMagnet(argument)
         ? new TorrentSource { Magnet = argument }
         : new TorrentSource { Metainfo = ByteString.CopyFrom(TryReadTorrent(argument)) };
 
@@ -33,7 +33,7 @@ internal static class TorrentArgument
         try
         {
             var bytes = File.ReadAllBytes(path);
-            return TorrentKinds.IsTorrent(bytes) ? bytes : null;
+            return TorrentInputDetector.IsTorrent(bytes) ? bytes : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

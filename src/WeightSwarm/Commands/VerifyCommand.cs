@@ -1,9 +1,6 @@
-using System.CommandLine;
-using System.Text.Json;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -41,7 +38,7 @@ internal static class VerifyCommand
     }
 
     private static async Task<VerifyResult> VerifyAsync(
-        DaemonConnection daemon, Options options, ProgressDisplay.Report report)
+        DaemonConnection daemon, Options options, ProgressDisplay.ProgressCallback report)
     {
         using var call = daemon.Client.Verify(new VerifyRequest { Model = options.Model }, daemon.Streaming());
         VerifyResult? result = null;
@@ -50,7 +47,7 @@ internal static class VerifyCommand
             if (step.KindCase == VerifyEvent.KindOneofCase.Result) result = step.Result;
             if (step.Progress is { } at) report($"reading {at.Model}", at.BytesDone, at.BytesTotal);
         }
-        return result ?? throw DaemonErrors.NoResult("verify");
+        return result ?? throw DaemonErrorMapper.NoResult("verify");
     }
 
     private static void WriteJson(Utf8JsonWriter json, VerifyResult result)

@@ -1,8 +1,6 @@
-using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -83,7 +81,7 @@ internal static class WatchMode
     }
 
     private static string? GetErrorMessage(Exception e) =>
-        (e as CliException ?? (e is RpcException failed ? DaemonErrors.From(failed) : null))?.Message;
+        (e as CliException ?? (e is RpcException failed ? DaemonErrorMapper.From(failed) : null))?.Message;
 
     private static void Draw(Terminal terminal, string text)
     {

@@ -1,5 +1,3 @@
-using System.CommandLine;
-using System.Text.Json;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -25,7 +23,7 @@ internal static class WhyCommand
         session.Print("why",
             json =>
             {
-                ModelFields.WriteObject(json, reply.Model);
+                ModelJsonFields.WriteObject(json, reply.Model);
                 json.WriteOptional("origin_state", reply.Origin);
                 if (reply.NotWatched.Length > 0) json.WriteString("not_watched", reply.NotWatched);
                 json.WriteObjects("slices", reply.Slices, WriteSlice);

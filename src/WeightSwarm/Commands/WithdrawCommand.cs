@@ -1,5 +1,3 @@
-using System.CommandLine;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 

@@ -67,7 +67,6 @@ internal sealed class DaemonConnection : IDisposable
     /// <summary>Options for a streaming call, which has no timeout.</summary>
     public CallOptions Streaming() => new(cancellationToken: _cancellation);
 
-    /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
 
     private static string GetSocketPath(string stateFolder)
@@ -76,7 +75,7 @@ internal sealed class DaemonConnection : IDisposable
         {
             return StateFolder.GetControlSocketPath(stateFolder);
         }
-        catch (SetupException e)
+        catch (DaemonSetupException e)
         {
             throw new CliException(ExitCode.Usage, "state-folder-path-too-long", e.Message);
         }

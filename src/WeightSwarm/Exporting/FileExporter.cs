@@ -1,5 +1,4 @@
 using Microsoft.Win32.SafeHandles;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -13,7 +12,7 @@ namespace WeightSwarm.Cli.Exporting;
 /// <param name="alwaysCopy">Whether --copy was given.</param>
 /// <param name="tree">The target's folders.</param>
 /// <param name="digest">Verifies the bytes.</param>
-internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree, FileDigest digest)
+internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTree tree, ExportFileVerifier digest)
 {
     private const ulong SmallBytes = 1 << 20, SmallTextBytes = 64 << 20;
     private const long MaxReserveBytes = 1L << 30;
@@ -32,7 +31,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
     /// <summary>Exports a non-empty file. It gets its final name only after verification.</summary>
     /// <returns>Whether it was copied.</returns>
     /// <exception cref="CliException">It is damaged, cannot be linked, or does not fit.</exception>
-    public bool Export(LocatedFileInfo file, UserFolder folder, string name)
+    public bool Export(LocatedFileInfo file, SymlinkSafeFolder folder, string name)
     {
         using var source = OpenSource(file);
         var temporary = $".{Guid.NewGuid():N}.tmp";
@@ -53,10 +52,10 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
     /// </summary>
     /// <returns>False if it is an unrelated file with different content.</returns>
     /// <exception cref="CliException">It is linked to the node's file and is damaged.</exception>
-    public bool CheckExisting(LocatedFileInfo file, SafeFileHandle existing, UserFolder folder)
+    public bool CheckExisting(LocatedFileInfo file, SafeFileHandle existing, SymlinkSafeFolder folder)
     {
-        var stamp = FileStamp.Read(existing);
-        if (file.Place.Length == 0 || FileStamp.Read(file.Place) is not { } own
+        var stamp = FileChangeStamp.Read(existing);
+        if (file.Place.Length == 0 || FileChangeStamp.Read(file.Place) is not { } own
             || (own.Device, own.Inode) != (stamp.Device, stamp.Inode))
             return (ulong)stamp.Bytes == file.Bytes && digest.Matches(file, existing);
         digest.Verify(file, existing);
@@ -64,7 +63,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
         return true;
     }
 
-    private bool Write(LocatedFileInfo file, SafeFileHandle source, UserFolder folder, string name)
+    private bool Write(LocatedFileInfo file, SafeFileHandle source, SymlinkSafeFolder folder, string name)
     {
         // Verify first: the model folder's owner could make root read any file, and the target's owner can read a
         // partial copy.
@@ -85,7 +84,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
         }
         Delete(folder, name);
         var outcome = HardLink.Create(source, folder.GetEntryPath(name), out var reason);
-        if (outcome != LinkOutcome.Created) throw CreateLinkError(outcome, file, folder, reason);
+        if (outcome != HardLinkResult.Created) throw CreateLinkError(outcome, file, folder, reason);
         digest.Verify(file, source);
         if (file.Donated) Protect(source, folder);
         return false;
@@ -95,14 +94,14 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
     /// Whether to hard-link a large file instead of copying it. A file in the user's own model folder is linked only if
     /// it is already read-only, because its permissions are never changed.
     /// </summary>
-    private bool ShouldLink(LocatedFileInfo file, SafeFileHandle source, UserFolder folder)
+    private bool ShouldLink(LocatedFileInfo file, SafeFileHandle source, SymlinkSafeFolder folder)
     {
-        if (FileStamp.Read(source).Device != FileStamp.Read(folder.GetEntryPath("."))?.Device)
-            throw CreateLinkError(LinkOutcome.OtherVolume, file, folder, "");
+        if (FileChangeStamp.Read(source).Device != FileChangeStamp.Read(folder.GetEntryPath("."))?.Device)
+            throw CreateLinkError(HardLinkResult.OtherVolume, file, folder, "");
         if (file.Donated)
             return MayProtect(file, source)
-                ? true : throw CreateLinkError(LinkOutcome.NotPermitted, file, folder, "you do not own it");
-        if (WriteProtection.IsSet(source) && FileOwner.GetUserId(source) == tree.GetRecipient(folder)) return true;
+                ? true : throw CreateLinkError(HardLinkResult.NotPermitted, file, folder, "you do not own it");
+        if (FileWriteProtection.IsSet(source) && FileOwner.GetUserId(source) == tree.GetRecipient(folder)) return true;
         OwnersFilesCopied++;
         return false;
     }
@@ -110,15 +109,15 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
     private static bool MayProtect(LocatedFileInfo file, SafeFileHandle source) =>
         file.Donated && (Session.IsRoot || FileOwner.GetUserId(source) == FileOwner.CurrentUserId);
 
-    private void Protect(SafeFileHandle file, UserFolder folder)
+    private void Protect(SafeFileHandle file, SymlinkSafeFolder folder)
     {
-        WriteProtection.Set(file);
+        FileWriteProtection.Set(file);
         // The service's files are readable only by its group, but the other program must read them.
         if (Session.IsRoot && FileOwner.GetUserId(file) == daemon && tree.GetRecipient(folder) != daemon)
             File.SetUnixFileMode(file, File.GetUnixFileMode(file) | ReadByAll);
     }
 
-    private void Copy(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle target, UserFolder folder)
+    private void Copy(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle target, SymlinkSafeFolder folder)
     {
         var volume = new DriveInfo(folder.GetEntryPath("."));
         // A large implicit copy must not fill the disk.
@@ -135,27 +134,27 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree
     }
 
     private static SafeFileHandle OpenSource(LocatedFileInfo file) =>
-        FileStamp.Read(file.Place) is null or { Kind: FileKind.File }
+        FileChangeStamp.Read(file.Place) is null or { Kind: FileKind.File }
             ? File.OpenHandle(file.Place, share: FileShare.ReadWrite | FileShare.Delete)
             : throw new IOException($"'{file.Place}' is not a regular file");
 
     private static bool IsSmall(LocatedFileInfo file) => file.Bytes
         < (_textExtensions.Contains(Path.GetExtension(file.Path).ToLowerInvariant()) ? SmallTextBytes : SmallBytes);
 
-    private static void Delete(UserFolder folder, string name) => folder.Run(name, path =>
+    private static void Delete(SymlinkSafeFolder folder, string name) => folder.Run(name, path =>
     {
         if (Path.Exists(path)) File.Delete(path);
         return true;
     });
 
     private static CliException CreateLinkError(
-        LinkOutcome outcome, LocatedFileInfo file, UserFolder folder, string reason) => outcome switch
+        HardLinkResult outcome, LocatedFileInfo file, SymlinkSafeFolder folder, string reason) => outcome switch
         {
-            LinkOutcome.OtherVolume => new CliException(
+            HardLinkResult.OtherVolume => new CliException(
                 ExitCode.Refused, "other-volume",
                 $"'{folder.Path}' is on a different file system from '{file.Place}', so the file cannot be linked; "
                     + Alternatives),
-            LinkOutcome.NotPermitted when !Session.IsRoot => new CliException(
+            HardLinkResult.NotPermitted when !Session.IsRoot => new CliException(
                 ExitCode.Refused, "not-permitted",
                 $"cannot link '{file.Place}', which belongs to another user ({reason}): run the same command with " +
                 "sudo; the exported files will still be yours"),

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -27,7 +25,7 @@ internal static class AddReport
     /// Prints the results of <c>adopt</c>. In JSON, shared models are listed in "models" and the rest in "skipped".
     /// </summary>
     public static void PrintAdopted(
-        Session session, IReadOnlyList<AddResult> results, IReadOnlyList<AdoptRow> skipped) => session.Print(
+        Session session, IReadOnlyList<AddResult> results, IReadOnlyList<AdoptCandidate> skipped) => session.Print(
         "adopt",
         json =>
         {
@@ -52,7 +50,7 @@ internal static class AddReport
 
     private static void Write(Utf8JsonWriter json, AddResult result)
     {
-        ModelFields.WriteObject(json, result.Model);
+        ModelJsonFields.WriteObject(json, result.Model);
         json.WriteFacts(result.Facts);
         json.WriteBoolean("existing", result.Existing);
         json.WriteBoolean("held", result.Held);

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Platform.Linux;
 
@@ -9,18 +7,18 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints the models that <c>adopt</c> found.</summary>
 internal static class AdoptReport
 {
-    public static ExitCode Print(Session session, SearchResult search, ImmutableArray<AdoptRow> rows)
+    public static ExitCode Print(Session session, LocalModelSearchResult search, ImmutableArray<AdoptCandidate> rows)
     {
         session.Print("adopt-scan", json => Write(json, search, rows), text => Write(text, search, rows));
         return ExitCode.Ok;
     }
 
     /// <summary>Writes a table of models numbered from 1.</summary>
-    public static void WriteNumbered(TextOutput text, ImmutableArray<AdoptRow> rows) =>
+    public static void WriteNumbered(TextOutput text, ImmutableArray<AdoptCandidate> rows) =>
         text.Table(
             BuildTable(rows, (row, title) => FormattableString.Invariant($"{rows.IndexOf(row) + 1,2}  {title}")));
 
-    private static void Write(TextOutput text, SearchResult search, ImmutableArray<AdoptRow> rows)
+    private static void Write(TextOutput text, LocalModelSearchResult search, ImmutableArray<AdoptCandidate> rows)
     {
         var weights = rows.Where(row => row.Model.HasWeights).ToImmutableArray();
         if (!weights.IsEmpty)
@@ -49,7 +47,8 @@ internal static class AdoptReport
             text.Line("'weightswarm adopt MODEL' shares a model in place; nothing is copied or changed");
     }
 
-    private static Table BuildTable(ImmutableArray<AdoptRow> rows, Func<AdoptRow, string, string> formatTitle)
+    private static Table BuildTable(
+        ImmutableArray<AdoptCandidate> rows, Func<AdoptCandidate, string, string> formatTitle)
     {
         var table = new Table("MODEL", "?WHERE", ">SIZE", "NETWORK");
         foreach (var row in rows)
@@ -62,7 +61,7 @@ internal static class AdoptReport
         return table;
     }
 
-    private static void Write(Utf8JsonWriter json, SearchResult search, ImmutableArray<AdoptRow> rows)
+    private static void Write(Utf8JsonWriter json, LocalModelSearchResult search, ImmutableArray<AdoptCandidate> rows)
     {
         json.WriteObjects("models", rows, Write);
         json.WriteObjects("looked_in", search.Stores, (item, searched) =>
@@ -73,7 +72,7 @@ internal static class AdoptReport
         });
     }
 
-    private static void Write(Utf8JsonWriter json, AdoptRow row)
+    private static void Write(Utf8JsonWriter json, AdoptCandidate row)
     {
         var (model, status) = row;
         json.WriteOptional("name", model.Name);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Spectre.Console;
 using WeightSwarm.V1;
 
@@ -14,7 +13,7 @@ internal readonly record struct Cell(string Text, Style? Style = null)
 
     /// <summary>Formats a risk level in its colour. A model with missing files is never green.</summary>
     public static Cell FromRisk(string risk, MissingFiles? missing = null) => new(
-        MissingText.AppendLabel(risk, missing), risk switch
+        MissingFilesText.AppendLabel(risk, missing), risk switch
         {
             "safe" when missing is null => new Style(Color.Green),
             "safe" => new Style(Color.Yellow),

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 

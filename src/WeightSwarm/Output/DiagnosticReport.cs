@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Spectre.Console;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
@@ -14,10 +13,10 @@ internal static class DiagnosticReport
     /// <summary>
     /// Counts the problems that need the node owner's attention. Problems with the same remedy count as one.
     /// </summary>
-    public static int CountActionable(IEnumerable<TroubleInfo> diagnostics) => ActionItems.Group(diagnostics).Count;
+    public static int CountActionable(IEnumerable<TroubleInfo> diagnostics) => ProblemGrouper.Group(diagnostics).Count;
 
     /// <summary>Returns the summary line. For a single problem, it includes the problem and the next step.</summary>
-    public static string Summarise(IEnumerable<TroubleInfo> diagnostics) => ActionItems.Group(diagnostics) switch
+    public static string Summarise(IEnumerable<TroubleInfo> diagnostics) => ProblemGrouper.Group(diagnostics) switch
     {
         [] => "No problems.",
         [[{ Brief.Length: > 0 } only, ..]] => $"1 problem needs attention: {only.Brief}. Next: {GetNextStep(only)}",
@@ -70,7 +69,7 @@ internal static class DiagnosticReport
     /// <param name="now">The current time; null omits each diagnostic's name and age.</param>
     public static void WriteActionable(TextOutput text, IEnumerable<TroubleInfo> diagnostics, DateTimeOffset? now)
     {
-        var needs = ActionItems.Group(diagnostics);
+        var needs = ProblemGrouper.Group(diagnostics);
         for (var i = 0; i < needs.Count; i++)
             Write(text, needs.Count == 1 ? "" : FormattableString.Invariant($"{i + 1}. "), needs[i], now);
     }

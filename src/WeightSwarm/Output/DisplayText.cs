@@ -1,6 +1,3 @@
-using System.Globalization;
-using WeightSwarm.Core.Common.Values;
-
 namespace WeightSwarm.Cli.Output;
 
 /// <summary>Formats values for display.</summary>

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace WeightSwarm.Cli.Output;
 
 /// <summary>Formats times for use in sentences.</summary>

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -31,7 +30,7 @@ internal sealed class HealthText
             text.Sentence(
                 "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
         text.Line(Summarise());
-        if (_reply.ModelsUnlisted > 0) text.Sentence(UnlistedText.Summarise(_reply.ModelsUnlisted));
+        if (_reply.ModelsUnlisted > 0) text.Sentence(UncataloguedModelHints.Summarise(_reply.ModelsUnlisted));
         WriteOrigins(text, now);
         if (_reply.Models.Count > 0)
         {
@@ -42,10 +41,11 @@ internal sealed class HealthText
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
         foreach (var remark in remarks) text.Sentence($"{FormatNames([.. remark])}: {remark.Key}");
-        foreach (var model in _reply.Models) MissingText.WriteLine(text, model.Name, model.Revision, model.Missing);
+        foreach (var model in _reply.Models)
+            MissingFilesText.WriteLine(text, model.Name, model.Revision, model.Missing);
         foreach (var model in _reply.Models.Where(model => model.LastDrill is not null))
             text.Sentence($"{GetName(model)}: last test restore {DisplayText.FormatAge(model.LastDrill.AtMs, now)}: "
-                + DrillReport.Format(model.LastDrill));
+                + TestRestoreReport.Format(model.LastDrill));
         if (_reply.WatchedByOthers > 0)
             text.Sentence($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
         if (text.IsWide) WriteBasis(text);
@@ -56,11 +56,12 @@ internal sealed class HealthText
     /// </summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
-        var changed = _reply.Models.Where(OriginText.HasChanged).OrderByDescending(m => m.Origin.SinceMs).ToList();
+        var changed = _reply.Models.Where(DownloadOriginText.HasChanged).OrderByDescending(m => m.Origin.SinceMs)
+            .ToList();
         var shown = text.IsWide ? changed.Count : MaxOriginsShown;
         if (changed.Count > 0) text.Line();
         foreach (var model in changed.Take(shown))
-            text.Sentence($"{GetName(model)} {OriginText.DescribeChange(model, now)}");
+            text.Sentence($"{GetName(model)} {DownloadOriginText.DescribeChange(model, now)}");
         if (changed.Count > shown)
             text.Sentence($"The origin has changed for {Plural.Format(changed.Count - shown, "more model")}; see " +
                 $"`weightswarm health --wide`");
@@ -99,10 +100,10 @@ internal sealed class HealthText
             ? [">SIZE", ">CHECKED", ">NOT YET CHECKED", ">ONLINE", ">ON THE WAY", "REVISION"] : ["?>SIZE"];
         string[] origin = _reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
         var table = new Table(["MODEL", "COPIES", "RISK", .. origin, .. estimate, .. more]);
-        foreach (var model in _reply.Models.OrderByDescending(OriginText.HasChanged))
+        foreach (var model in _reply.Models.OrderByDescending(DownloadOriginText.HasChanged))
         {
-            Cell[] state = origin.Length > 0 ? [OriginText.FormatState(model)] : [];
-            Cell[] chance = isEstimated ? [LossText.Format(model)] : [];
+            Cell[] state = origin.Length > 0 ? [DownloadOriginText.FormatState(model)] : [];
+            Cell[] chance = isEstimated ? [LossProbabilityText.Format(model)] : [];
             Cell[] rest = isWide
                 ?
                 [
@@ -128,7 +129,8 @@ internal sealed class HealthText
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = _reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
-        if (MissingText.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent && !HasFullCommit(model))
+        if (MissingFilesText.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent
+            && !HasFullCommit(model))
             yield return extent;
         foreach (var needed in model.Needed.Where(DependencyText.IsMissing))
             yield return $"cannot run without {DependencyText.FormatName(needed)}: " +
@@ -176,6 +178,6 @@ internal sealed class HealthText
             "operator or site count as one. A model has as many copies as its least replicated part. CHECKED counts " +
             "this node's own copies and recently audited ones. The origin never counts as a copy, so these figures " +
             "would hold if it vanished today.");
-        if (_reply.Lifetime is { } lifetime) text.Sentence(LossText.DescribeBasis(lifetime));
+        if (_reply.Lifetime is { } lifetime) text.Sentence(LossProbabilityText.DescribeBasis(lifetime));
     }
 }

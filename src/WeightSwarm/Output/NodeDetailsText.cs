@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -32,8 +31,8 @@ internal static class NodeDetailsText
         if (reply.Audits is { } audits)
             text.Fact("Audits", $"{audits.CopiesPassed} passed, {audits.CopiesFailed} failed, {audits.CopiesSlow} " +
                 "slow (recent audits of other nodes' copies)");
-        if (reply.Limits is { } limits) text.Fact("Limits", LimitsReport.Format(limits, clock));
-        ReadReport.WriteText(text, reply.Reads, now);
+        if (reply.Limits is { } limits) text.Fact("Limits", BandwidthLimitsReport.Format(limits, clock));
+        ModelLastReadReport.WriteText(text, reply.Reads, now);
         text.Line();
         DonationReport.WriteText(text, reply.Donations);
     }

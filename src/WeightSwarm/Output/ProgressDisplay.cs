@@ -1,6 +1,5 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
-using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -8,10 +7,10 @@ namespace WeightSwarm.Cli.Output;
 internal static class ProgressDisplay
 {
     /// <summary>Reports the current phase, the bytes done and the total bytes.</summary>
-    public delegate void Report(string phase, ulong done, ulong total);
+    public delegate void ProgressCallback(string phase, ulong done, ulong total);
 
     /// <summary>Runs the work and shows its progress. The bar is cleared when the work ends.</summary>
-    public static Task<T> ShowAsync<T>(Terminal terminal, Func<Report, Task<T>> work)
+    public static Task<T> ShowAsync<T>(Terminal terminal, Func<ProgressCallback, Task<T>> work)
     {
         if (!terminal.ErrorIsTerminal) return work((_, _, _) => { });
         var colour = !terminal.NoColour;
@@ -38,7 +37,7 @@ internal static class ProgressDisplay
             : [description, percentage];
     }
 
-    private static Report CreateReporter(ProgressTask task) => (phase, done, total) =>
+    private static ProgressCallback CreateReporter(ProgressTask task) => (phase, done, total) =>
     {
         task.Description = Markup.Escape(DisplayText.ToPrintable(phase));
         task.MaxValue = Math.Max(1, total);

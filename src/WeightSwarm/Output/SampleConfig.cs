@@ -1,4 +1,3 @@
-using System.Text;
 using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Cli.Output;
@@ -31,7 +30,7 @@ internal static class SampleConfig
     private static string FormatSetting(Setting setting)
     {
         var value = setting.Example.Length > 0 ? setting.Example : setting.Default;
-        var isBare = setting.Kind == SettingKind.Port || setting.Kind == SettingKind.Boolean;
+        var isBare = setting.Kind == SettingValueType.Port || setting.Kind == SettingValueType.Boolean;
         var literal = isBare ? value : $"\"{value}\"";
         return $"{setting.Key} = {(setting.IsList ? $"[{literal}]" : literal)}";
     }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
@@ -19,7 +18,7 @@ internal static class StatusText
         DiagnosticReport.WriteActionable(text, diagnostics, now: null);
         text.Line();
         text.Hanging("", FormatStored(reply));
-        if (reply.Unlisted.Count > 0) text.Hanging("", UnlistedText.Summarise((uint)reply.Unlisted.Count));
+        if (reply.Unlisted.Count > 0) text.Hanging("", UncataloguedModelHints.Summarise((uint)reply.Unlisted.Count));
         text.Line();
         text.Fact("Your disk", FormatDisk(reply));
         text.Fact("Now", FormatActivity(reply));
@@ -40,7 +39,7 @@ internal static class StatusText
                 + (reply.Donations.Count == 0 ? "" : " It fetches copies automatically when the network needs them.");
         var kept =
             $"You keep {Plural.Format(reply.ModelsHeld, "model")} alive, {ByteSize.FormatCompact(reply.BytesHeld)}.";
-        return $"{kept} {LastCopyText.Format(reply)}".TrimEnd();
+        return $"{kept} {LastCopyNoticeFormatter.Format(reply)}".TrimEnd();
     }
 
     private static string FormatDisk(StatusReply reply)

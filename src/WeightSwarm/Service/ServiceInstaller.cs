@@ -8,20 +8,20 @@ namespace WeightSwarm.Cli.Service;
 /// Installs and removes the system service. Never changes state, donated data, or the owner and mode of an existing
 /// folder.
 /// </summary>
-internal sealed class ServiceInstaller(Machine machine, Action<string> log, CancellationToken cancellation)
+internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, CancellationToken cancellation)
 {
     /// <summary>The system user and group that the daemon runs as.</summary>
     public const string User = StateFolder.SystemUser;
 
-    private readonly ProgramFiles _program = new(machine, log);
-    private readonly OwnerFolders _folders = new(machine, log, cancellation);
+    private readonly InstalledProgramFiles _program = new(machine, log);
+    private readonly ServiceFolderAccess _folders = new(machine, log, cancellation);
 
     /// <summary>
     /// Path of the systemd unit in effect: the one written by <c>service install</c>, otherwise the package's.
     /// </summary>
-    public string UnitPath => !FileExists(ServiceUnit.Path) && FileExists(ServiceUnit.PackagedPath)
-        ? ServiceUnit.PackagedPath
-        : ServiceUnit.Path;
+    public string UnitPath => !FileExists(SystemdServiceUnit.Path) && FileExists(SystemdServiceUnit.PackagedPath)
+        ? SystemdServiceUnit.PackagedPath
+        : SystemdServiceUnit.Path;
 
     /// <summary>Whether a unit file exists.</summary>
     public bool IsInstalled => FileExists(UnitPath);
@@ -35,7 +35,7 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
     {
         var grants = await ReadGrantsAsync();
         foreach (var path in writable) grants.Add((await _folders.ChooseAsync(path)).Line);
-        foreach (var path in readable) grants.Add(FolderGrants.FormatReadable(path));
+        foreach (var path in readable) grants.Add(ServiceFolderGrants.FormatReadable(path));
         return (await GetUnitAsync(), grants.ToString());
     }
 
@@ -47,11 +47,11 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
         IReadOnlyCollection<string> writable, IReadOnlyCollection<string> readable, bool start)
     {
         RequireRoot("install");
-        var chosen = new List<WritableFolder>();
+        var chosen = new List<ServiceWritableFolder>();
         foreach (var path in writable) chosen.Add(await _folders.ChooseAsync(path));
         await CreateUserAsync();
         await RunAsync(
-            "install", "-d", "-o", User, "-g", User, "-m", "0750", machine.ResolvePath(ServiceUnit.StateFolder));
+            "install", "-d", "-o", User, "-g", User, "-m", "0750", machine.ResolvePath(SystemdServiceUnit.StateFolder));
         var grants = await ReadGrantsAsync();
         foreach (var folder in chosen)
         {
@@ -63,12 +63,12 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
         _program.Copy();
         await WriteUnitAsync();
         WriteSettings();
-        if (!grants.IsEmpty) PublicFiles.Write(machine.ResolvePath(FolderGrants.Path), grants.ToString());
+        if (!grants.IsEmpty) WorldReadableFiles.Write(machine.ResolvePath(ServiceFolderGrants.Path), grants.ToString());
         await RunSystemctlAsync("daemon-reload");
         if (!start) return;
-        await RunSystemctlAsync("enable", ServiceUnit.Name);
+        await RunSystemctlAsync("enable", SystemdServiceUnit.Name);
         // Restart rather than start, so that reinstalling over a running service uses the new program.
-        await RunSystemctlAsync("restart", ServiceUnit.Name);
+        await RunSystemctlAsync("restart", SystemdServiceUnit.Name);
     }
 
     /// <summary>
@@ -78,18 +78,18 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
     public async Task RemoveServiceAsync()
     {
         RequireRoot("uninstall");
-        if (IsInstalled) await RunSystemctlAsync("disable", "--now", ServiceUnit.Name);
-        if (FileExists(ServiceUnit.Path))
+        if (IsInstalled) await RunSystemctlAsync("disable", "--now", SystemdServiceUnit.Name);
+        if (FileExists(SystemdServiceUnit.Path))
         {
-            File.Delete(machine.ResolvePath(ServiceUnit.Path));
-            log($"removed {ServiceUnit.Path}");
+            File.Delete(machine.ResolvePath(SystemdServiceUnit.Path));
+            log($"removed {SystemdServiceUnit.Path}");
             await RunSystemctlAsync("daemon-reload");
         }
-        if (FileExists(ServiceUnit.PackagedPath))
-            log($"{ServiceUnit.PackagedPath} belongs to a package: 'apt remove weightswarm' removes it");
-        var grants = FileExists(FolderGrants.Path) ? $", {FolderGrants.Path}" : "";
-        var settings = FileExists(SettingInput.SystemFile) ? $", {SettingInput.SystemFile}" : "";
-        log($"kept {ServiceUnit.StateFolder}, every donated folder{grants}{settings} and the user '{User}'");
+        if (FileExists(SystemdServiceUnit.PackagedPath))
+            log($"{SystemdServiceUnit.PackagedPath} belongs to a package: 'apt remove weightswarm' removes it");
+        var grants = FileExists(ServiceFolderGrants.Path) ? $", {ServiceFolderGrants.Path}" : "";
+        var settings = FileExists(DaemonSettingInputs.SystemFile) ? $", {DaemonSettingInputs.SystemFile}" : "";
+        log($"kept {SystemdServiceUnit.StateFolder}, every donated folder{grants}{settings} and the user '{User}'");
     }
 
     /// <summary>
@@ -102,51 +102,51 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
     public async Task<string> QueryAsync(string query)
     {
         if (!machine.HasSystemd) return "unknown";
-        var result = await machine.Run("systemctl", [query, ServiceUnit.Name], cancellation);
+        var result = await machine.Run("systemctl", [query, SystemdServiceUnit.Name], cancellation);
         // The output is a single word, or an error message.
         return result.Output.Length == 0 || result.Output.Contains(' ') ? "unknown" : result.Output.Split('\n')[0];
     }
 
     /// <summary>Whether the program was installed by a package that includes its own systemd unit.</summary>
-    private bool UsesPackagedUnit => _program.IsPackaged && FileExists(ServiceUnit.PackagedPath);
+    private bool UsesPackagedUnit => _program.IsPackaged && FileExists(SystemdServiceUnit.PackagedPath);
 
     private bool FileExists(string path) => File.Exists(machine.ResolvePath(path));
 
     private Task<string> GetUnitAsync() => UsesPackagedUnit
-        ? File.ReadAllTextAsync(machine.ResolvePath(ServiceUnit.PackagedPath), cancellation)
-        : Task.FromResult(ServiceUnit.Render(_program.ExecutablePath));
+        ? File.ReadAllTextAsync(machine.ResolvePath(SystemdServiceUnit.PackagedPath), cancellation)
+        : Task.FromResult(SystemdServiceUnit.Render(_program.ExecutablePath));
 
     /// <summary>Writes a sample configuration file unless one exists.</summary>
     private void WriteSettings()
     {
-        if (FileExists(SettingInput.SystemFile)) return;
-        PublicFiles.Write(machine.ResolvePath(SettingInput.SystemFile), SampleConfig.Generate());
-        log($"wrote {SettingInput.SystemFile}, which documents every setting");
+        if (FileExists(DaemonSettingInputs.SystemFile)) return;
+        WorldReadableFiles.Write(machine.ResolvePath(DaemonSettingInputs.SystemFile), SampleConfig.Generate());
+        log($"wrote {DaemonSettingInputs.SystemFile}, which documents every setting");
     }
 
     private async Task WriteUnitAsync()
     {
         if (!UsesPackagedUnit)
         {
-            PublicFiles.Write(machine.ResolvePath(ServiceUnit.Path), await GetUnitAsync());
-            log($"wrote {ServiceUnit.Path}");
+            WorldReadableFiles.Write(machine.ResolvePath(SystemdServiceUnit.Path), await GetUnitAsync());
+            log($"wrote {SystemdServiceUnit.Path}");
         }
-        else if (FileExists(ServiceUnit.Path))
+        else if (FileExists(SystemdServiceUnit.Path))
         {
             // It would override the package's unit and program, including future upgrades.
-            File.Delete(machine.ResolvePath(ServiceUnit.Path));
+            File.Delete(machine.ResolvePath(SystemdServiceUnit.Path));
             _program.RemoveCopy();
-            log($"removed {ServiceUnit.Path}: the package's unit takes its place");
+            log($"removed {SystemdServiceUnit.Path}: the package's unit takes its place");
         }
     }
 
     /// <summary>Reads the folders already granted to the service.</summary>
-    private async Task<FolderGrants> ReadGrantsAsync()
+    private async Task<ServiceFolderGrants> ReadGrantsAsync()
     {
-        var grants = FolderGrants.Parse(FileExists(FolderGrants.Path)
-            ? await File.ReadAllTextAsync(machine.ResolvePath(FolderGrants.Path), cancellation) : "");
-        if (FileExists(ServiceUnit.Path))
-            grants.AddFromUnit(await File.ReadAllTextAsync(machine.ResolvePath(ServiceUnit.Path), cancellation));
+        var grants = ServiceFolderGrants.Parse(FileExists(ServiceFolderGrants.Path)
+            ? await File.ReadAllTextAsync(machine.ResolvePath(ServiceFolderGrants.Path), cancellation) : "");
+        if (FileExists(SystemdServiceUnit.Path))
+            grants.AddFromUnit(await File.ReadAllTextAsync(machine.ResolvePath(SystemdServiceUnit.Path), cancellation));
         return grants;
     }
 
@@ -161,7 +161,7 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> log, Canc
     {
         if ((await machine.Run("getent", ["passwd", User], cancellation)).Code == 0) return;
         await RunAsync("useradd", "--system", "--user-group", "--no-create-home",
-            "--home-dir", ServiceUnit.StateFolder, "--shell", "/usr/sbin/nologin", User);
+            "--home-dir", SystemdServiceUnit.StateFolder, "--shell", "/usr/sbin/nologin", User);
         log($"created the system user '{User}'; members of its group can control the daemon");
     }
 

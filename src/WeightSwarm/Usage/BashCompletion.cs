@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace WeightSwarm.Cli.Usage;
 
 /// <summary>Generates the bash completion script.</summary>
@@ -42,7 +40,7 @@ internal static class BashCompletion
         {
             var statements = GetStatements(usage).ToArray();
             if (statements.Length == 0) continue;
-            script.Append($"      {Shell.Quote(usage.CommandPath)})\n");
+            script.Append($"      {ShellCompletionHelpers.Quote(usage.CommandPath)})\n");
             foreach (var command in statements) script.Append($"        {command}\n");
             script.Append("        ;;\n");
         }
@@ -65,12 +63,13 @@ internal static class BashCompletion
         var words = usage.Subcommands.Select(subcommand => subcommand.Name)
             .Concat(usage.Arguments.SelectMany(a => a.Choices)).ToArray();
         if (words.Length > 0) yield return $"words='{string.Join(' ', words)}'";
-        if (usage.Arguments.Any(argument => argument.IsModel)) yield return $"words=$({Shell.ListModelsCommand})";
+        if (usage.Arguments.Any(argument => argument.IsModel))
+            yield return $"words=$({ShellCompletionHelpers.ListModelsCommand})";
         if (usage.Arguments.Any(argument => argument.IsPath)) yield return "compopt -o default";
     }
 
     /// <summary>Returns every option that takes a value, keyed by its command and name.</summary>
-    private static IEnumerable<(string Key, ValueUsage Value)> GetValueOptions(CommandUsage program) =>
+    private static IEnumerable<(string Key, ArgumentValueUsage Value)> GetValueOptions(CommandUsage program) =>
         from usage in program.All
         from option in usage.Options
         where option.Value is not null
@@ -81,7 +80,8 @@ internal static class BashCompletion
     {
         foreach (var chunk in keys.Chunk(4))
         {
-            var patterns = chunk.Select(key => key[0] == '*' ? $"*{Shell.Quote(key[1..])}" : Shell.Quote(key));
+            var patterns = chunk.Select(key => key[0] == '*' ? $"*{ShellCompletionHelpers.Quote(key[1..])}"
+                : ShellCompletionHelpers.Quote(key));
             script.Append(' ', indent).Append($"{string.Join(" | ", patterns)}) {command} ;;\n");
         }
     }

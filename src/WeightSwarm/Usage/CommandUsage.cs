@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.CommandLine.Completions;
 using System.CommandLine.Help;
 
@@ -12,8 +11,8 @@ namespace WeightSwarm.Cli.Usage;
 /// <param name="Arguments">The arguments, in order.</param>
 /// <param name="Subcommands">The subcommands.</param>
 internal sealed record CommandUsage(
-    string CommandPath, string Description, IReadOnlyList<OptionUsage> Options, IReadOnlyList<ValueUsage> Arguments,
-    IReadOnlyList<CommandUsage> Subcommands)
+    string CommandPath, string Description, IReadOnlyList<OptionUsage> Options,
+    IReadOnlyList<ArgumentValueUsage> Arguments, IReadOnlyList<CommandUsage> Subcommands)
 {
     /// <summary>The last word of the command path.</summary>
     public string Name => CommandPath[(CommandPath.LastIndexOf(' ') + 1)..];
@@ -25,7 +24,7 @@ internal sealed record CommandUsage(
     public static CommandUsage From(Command command, string commandPath = "") => new(
         commandPath, TrimFullStop(command.Description),
         [.. command.Options.Where(option => !option.Hidden).Select(OptionUsage.From)],
-        [.. command.Arguments.Where(argument => !argument.Hidden).Select(ValueUsage.From)],
+        [.. command.Arguments.Where(argument => !argument.Hidden).Select(ArgumentValueUsage.From)],
         [.. command.Subcommands.Where(subcommand => !subcommand.Hidden)
             .Select(subcommand => From(subcommand, $"{commandPath} {subcommand.Name}"))]);
 
@@ -37,13 +36,14 @@ internal sealed record CommandUsage(
 /// <param name="Value">The option's value; null for a switch.</param>
 /// <param name="Description">One sentence without a full stop.</param>
 /// <param name="IsGlobal">Whether every command accepts it.</param>
-internal sealed record OptionUsage(IReadOnlyList<string> Names, ValueUsage? Value, string Description, bool IsGlobal)
+internal sealed record OptionUsage(
+    IReadOnlyList<string> Names, ArgumentValueUsage? Value, string Description, bool IsGlobal)
 {
     public static OptionUsage From(Option option) => new(
         // Omit aliases from other platforms, such as /h and -?.
         [.. option.Aliases.Prepend(option.Name).Distinct().Where(name => name[0] == '-' && name != "-?")
             .OrderByDescending(name => name.Length)],
-        option is HelpOption || option.ValueType == typeof(bool) ? null : ValueUsage.From(option),
+        option is HelpOption || option.ValueType == typeof(bool) ? null : ArgumentValueUsage.From(option),
         CommandUsage.TrimFullStop(option.Description), option.Recursive);
 }
 
@@ -55,7 +55,7 @@ internal sealed record OptionUsage(IReadOnlyList<string> Names, ValueUsage? Valu
 /// <param name="Choices">The allowed values; empty if unrestricted.</param>
 /// <param name="IsOptional">Whether it may be omitted.</param>
 /// <param name="Repeats">Whether it may be repeated.</param>
-internal sealed record ValueUsage(
+internal sealed record ArgumentValueUsage(
     string Name, string Description, IReadOnlyList<string> Choices, bool IsOptional, bool Repeats)
 {
     private static readonly string[] _paths = ["PATH", "DIR", "FILE"];
@@ -67,12 +67,12 @@ internal sealed record ValueUsage(
     /// <summary>Whether the value names a catalogued model, so that the shell can complete model names.</summary>
     public bool IsModel => Name == "MODEL" && !IsPath;
 
-    public static ValueUsage From(Argument argument) => new(
+    public static ArgumentValueUsage From(Argument argument) => new(
         argument.HelpName ?? argument.Name, CommandUsage.TrimFullStop(argument.Description),
         GetLabels(argument.GetCompletions(CompletionContext.Empty)),
         argument.Arity.MinimumNumberOfValues == 0, argument.Arity.MaximumNumberOfValues > 1);
 
-    public static ValueUsage From(Option option)
+    public static ArgumentValueUsage From(Option option)
     {
         var choices = GetLabels(option.GetCompletions(CompletionContext.Empty));
         var name = choices.Length > 0 ? string.Join('|', choices) : option.Name.TrimStart('-').ToUpperInvariant();

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace WeightSwarm.Cli.Usage;
 
 /// <summary>Generates the fish completion script, with descriptions.</summary>
@@ -52,11 +50,11 @@ internal static class FishCompletion
         script.Append(FormatDescription(option.Description));
     }
 
-    private static string FormatValues(ValueUsage value) => value switch
+    private static string FormatValues(ArgumentValueUsage value) => value switch
     {
         { Choices.Count: > 0 } => $" --arguments {Quote(string.Join(' ', value.Choices))}",
         { IsPath: true } => " --force-files",
-        { IsModel: true } => $" --arguments {Quote($"({Shell.ListModelsCommand})")}",
+        { IsModel: true } => $" --arguments {Quote($"({ShellCompletionHelpers.ListModelsCommand})")}",
         _ => "",
     };
 

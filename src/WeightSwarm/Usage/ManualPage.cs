@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace WeightSwarm.Cli.Usage;
 
 /// <summary>Generates the manual page, weightswarm(1), in man(7) format.</summary>

@@ -46,7 +46,8 @@ internal static class BandwidthBench
 
     private static async Task<List<Rate>> MeasureAsync(BenchFiles files, string side, TimeSpan window)
     {
-        var hashed = await new ModelHasher().HashAsync(FolderScan.Run(files.Folder), Path.GetFileName(files.Folder));
+        var hashed = await new ModelHasher()
+            .HashAsync(ModelFolderScanner.Run(files.Folder), Path.GetFileName(files.Folder));
         var metainfo = (hashed.Model ?? throw new InvalidOperationException(hashed.Reason)).MetainfoBytes;
         var target = Directory.CreateTempSubdirectory("weightswarm-bandwidth-").FullName;
         try

@@ -60,17 +60,17 @@ internal static class FloodBench
         }
     }
 
-    private static async Task<Invite> InviteAsync(DaemonProcess daemon)
+    private static async Task<NetworkInvite> InviteAsync(DaemonProcess daemon)
     {
         await daemon.Control.CreateNetworkAsync(
             new CreateNetworkRequest { Name = "bench", Copies = 2, Domains = "node", Pace = "drill" });
         var text = (await daemon.Control.InviteAsync(new InviteRequest())).Invite;
-        return Invite.Parse(text, out var problem) ?? throw new InvalidOperationException(problem);
+        return NetworkInvite.Parse(text, out var problem) ?? throw new InvalidOperationException(problem);
     }
 
     private static async Task<Result> AttackAsync(
-        DaemonProcess daemon, DaemonProcess attacked, Pair pair, Invite invite, BenchOptions options, Phase quiet,
-        TimeSpan window)
+        DaemonProcess daemon, DaemonProcess attacked, Pair pair, NetworkInvite invite, BenchOptions options,
+        Phase quiet, TimeSpan window)
     {
         var (rate, kinds) = ((int)options.GetBytes("rate", 10_000_000), GetKinds(options));
         var peers = Enumerable.Range(0, options.GetNumber("peers", 50)).Select(i => new HostilePeer(
@@ -139,11 +139,11 @@ internal static class FloodBench
             new();
         private int _sentCount;
 
-        private Pair(Invite invite) =>
+        private Pair(NetworkInvite invite) =>
             (_sender, _receiver) = (new HonestPeer(invite.Addresses[0], invite.Network),
                 new HonestPeer(invite.Addresses[0], invite.Network));
 
-        public static async Task<Pair> StartAsync(Invite invite)
+        public static async Task<Pair> StartAsync(NetworkInvite invite)
         {
             var pair = new Pair(invite);
             _ = pair._sender.RunAsync(_ => { });

@@ -69,7 +69,7 @@ internal sealed class HonestPeer : IDisposable
     {
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         _seq = Math.Max(_seq + 1, (ulong)now);
-        var record = EnvelopeCodec.Write(
+        var record = RecordEnvelopeCodec.Write(
             _key, _network, Core.Protocol.Records.RecordKind.Holding,
             Hash256.Compute(BitConverter.GetBytes(number)).ToArray(),
             new Holding { Verified = ByteString.CopyFrom(1) }, _seq, now, TtlMs);

@@ -84,7 +84,7 @@ internal static class IngestBench
 
     private static HashedModel Hash(BenchFiles files, long piece)
     {
-        var scan = FolderScan.Run(files.Folder);
+        var scan = ModelFolderScanner.Run(files.Folder);
         var result = new ModelHasher().HashAsync(scan, "model", null, piece).GetAwaiter().GetResult();
         return result.Model ?? throw new InvalidOperationException(result.Reason);
     }

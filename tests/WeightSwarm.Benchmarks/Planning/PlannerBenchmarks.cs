@@ -22,7 +22,7 @@ public class PlannerBenchmarks
 {
     private const int Slices = 50;
     private readonly Instant _now = new(1_000_000, 1_000_000);
-    private readonly LocalSituation _own = new()
+    private readonly LocalPlannerInput _own = new()
     {
         FreeBytes = 1L << 40,
         DonatedBytes = 1L << 40,
@@ -106,7 +106,7 @@ public class PlannerBenchmarks
     {
         Version = 1,
         Self = CreateId(0),
-        Policy = new Policy(target, Timings.Real, DomainRule.Subnet, 1L << 30),
+        Policy = new Policy(target, Timings.Real, FailureDomainRule.Subnet, 1L << 30),
         EpochSalt = Hash256.Compute("salt"u8),
         Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NodeView
         {

@@ -170,7 +170,7 @@ public sealed class BadLinkTests
         (await node.AskAsync("invite")).GetProperty("invite").GetString()!;
 
     private static string[] ParseAddresses(string invite) =>
-        [.. Invite.Parse(invite, out _)!.Addresses.Select(a => a.Address.ToString())];
+        [.. NetworkInvite.Parse(invite, out _)!.Addresses.Select(a => a.Address.ToString())];
 
     private static async Task<NetworkId> GetNetworkIdAsync(DaemonProcess node)
     {
@@ -180,6 +180,6 @@ public sealed class BadLinkTests
         return id;
     }
 
-    private static string CreateInvite(string address, NetworkId network) => new Invite(
+    private static string CreateInvite(string address, NetworkId network) => new NetworkInvite(
         network, [new IPEndPoint(IPAddress.Parse(address), 6890)]).ToString();
 }

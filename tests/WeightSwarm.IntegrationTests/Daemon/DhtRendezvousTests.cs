@@ -31,7 +31,7 @@ public sealed class DhtRendezvousTests
         var id = created.GetProperty("network").GetProperty("network_id").GetString()!;
         var dead = new IPEndPoint(IPAddress.Parse(PrivateInternet.V4(50)), 6890);
         Assert.True(NetworkId.TryParse(id, out var network), id);
-        await joiner.AskAsync("network", "join", new Invite(network, [dead]).ToString());
+        await joiner.AskAsync("network", "join", new NetworkInvite(network, [dead]).ToString());
 
         await Eventually.True(
             async () => (await joiner.RunAsync("show", Model)).ExitCode == 0, TimeSpan.FromSeconds(60),

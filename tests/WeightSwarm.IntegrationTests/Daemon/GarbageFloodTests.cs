@@ -25,7 +25,7 @@ public sealed class GarbageFloodTests(ITestOutputHelper output)
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 1);
         var victim = swarm[0];
-        var peers = CreateHostilePeers(victim, Invite.Parse(await swarm.InviteAsync(), out _)!.Network);
+        var peers = CreateHostilePeers(victim, NetworkInvite.Parse(await swarm.InviteAsync(), out _)!.Network);
         await AssertRecordPropagatesAsync(swarm, 1, 16);
         var (memory, cpu) = (GetResidentBytes(victim), GetCpuSeconds(victim));
         using var stop = new CancellationTokenSource();
@@ -59,7 +59,7 @@ public sealed class GarbageFloodTests(ITestOutputHelper output)
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var victim = swarm[0];
-        var network = Invite.Parse(await swarm.InviteAsync(), out _)!.Network;
+        var network = NetworkInvite.Parse(await swarm.InviteAsync(), out _)!.Network;
         var address = new IPEndPoint(IPAddress.Loopback, victim.GossipPort);
         using var peer = new HostilePeer(
             address, network, Garbage.ForgedRecords, Seed, BytesPerSecond, Eventually.Every);

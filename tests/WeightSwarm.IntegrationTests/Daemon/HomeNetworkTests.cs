@@ -22,7 +22,8 @@ public sealed class HomeNetworkTests
             "network", "create", "test", "--copies", "1", "--pace", "drill", "--domains", "node");
         var id = created.GetProperty("network").GetProperty("network_id").GetString()!;
         Assert.True(NetworkId.TryParse(id, out var network), id);
-        var invite = new Invite(network, [new IPEndPoint(IPAddress.Parse(HomeNetwork.Outside), 6890)]).ToString();
+        var invite = new NetworkInvite(network, [new IPEndPoint(IPAddress.Parse(HomeNetwork.Outside), 6890)])
+            .ToString();
         DaemonProcess[] nodes = [first, second];
         foreach (var (seed, node) in nodes.Index())
         {

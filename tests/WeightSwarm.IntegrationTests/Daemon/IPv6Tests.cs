@@ -33,7 +33,7 @@ public sealed class IPv6Tests
 
         var id = created.GetProperty("network").GetProperty("network_id").GetString()!;
         Assert.True(NetworkId.TryParse(id, out var network), id);
-        var invite = new Invite(network, [new IPEndPoint(IPAddress.Parse(PrivateInternet.V4(0)), 6890)]);
+        var invite = new NetworkInvite(network, [new IPEndPoint(IPAddress.Parse(PrivateInternet.V4(0)), 6890)]);
         foreach (var joiner in new[] { holder, reader })
             await joiner.AskAsync("network", "join", invite.ToString());
         await Eventually.True(

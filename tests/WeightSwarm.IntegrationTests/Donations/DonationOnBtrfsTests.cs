@@ -19,7 +19,7 @@ public sealed class DonationOnBtrfsTests : IDisposable
     {
         _store = NodeStore.Open(_state, TimeProvider.System);
         _ledger = new DonationLedger(
-            _store.Donations, NodeId.FromPublicKey("self"u8), _state, new LinuxVolumes(), TimeProvider.System);
+            _store.Donations, NodeId.FromPublicKey("self"u8), _state, new LinuxVolumeInspector(), TimeProvider.System);
     }
 
     public void Dispose()

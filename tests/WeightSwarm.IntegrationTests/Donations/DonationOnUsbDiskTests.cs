@@ -21,7 +21,7 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
     [Fact]
     public void Volume_WithBlocksLargerThanFragments_ReportsCorrectSize()
     {
-        var volume = new LinuxVolumes().GetVolume(_disk.Folder)!;
+        var volume = new LinuxVolumeInspector().GetVolume(_disk.Folder)!;
         Assert.Equal(64 * ModelFolder.MiB, volume.TotalBytes);
         Assert.InRange(volume.FreeBytes, 63 * ModelFolder.MiB, 64 * ModelFolder.MiB);
     }
@@ -83,7 +83,8 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         Assert.Contains($"weightswarm donate 0 {donation.Path}", status.Reason, StringComparison.Ordinal);
 
         DonationLedger NewLedger() =>
-            new(store.Donations, NodeId.FromPublicKey("self"u8), state.Path, new LinuxVolumes(), TimeProvider.System);
+            new(store.Donations, NodeId.FromPublicKey("self"u8), state.Path, new LinuxVolumeInspector(),
+                TimeProvider.System);
     }
 
     private async Task AssertWithinQuotaAsync(DaemonProcess node)

@@ -20,11 +20,11 @@ public sealed class StoreOnFullVolumeTests : IDisposable
             File.WriteAllBytes(_volume.At("filler"), new byte[5 << 20]);
             FillVolume();
 
-            var error = Assert.Throws<StoreException>(() => store.Records.Upsert(CreateRecords(100, 4_000)));
+            var error = Assert.Throws<NodeStoreException>(() => store.Records.Upsert(CreateRecords(100, 4_000)));
             Assert.Contains(_volume.At("weightswarm.db"), error.Message, StringComparison.Ordinal);
             Assert.Contains("free space", error.Message, StringComparison.Ordinal);
             Assert.Throws<IOException>(() => store.Content.Put(new byte[1 << 20]));
-            Assert.Throws<StoreException>(() => store.Sequence.Next(9_000_000));
+            Assert.Throws<NodeStoreException>(() => store.Sequence.Next(9_000_000));
             Assert.Equal(100, store.Records.Count());
 
             File.Delete(_volume.At("filler"));
@@ -61,6 +61,6 @@ public sealed class StoreOnFullVolumeTests : IDisposable
     private static IEnumerable<StoredRecord> CreateRecords(int first, int count) =>
         Enumerable.Range(first, count).Select(
         n => new StoredRecord(
-            new RecordRegister(NodeId.FromPublicKey(BitConverter.GetBytes(n)), Kind: 3, Subject: default), Seq: 1,
+            new StoredRecordKey(NodeId.FromPublicKey(BitConverter.GetBytes(n)), Kind: 3, Subject: default), Seq: 1,
             ExpiresMs: 1, new byte[500]));
 }

@@ -20,26 +20,27 @@ internal sealed class OriginRig : IAsyncDisposable
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly TempFolder _folder = new();
-    private readonly WebSeedShim _shim;
-    private readonly OriginLink _link;
+    private readonly WebSeedProxyServer _shim;
+    private readonly OriginWebSeedAttachment _link;
 
     private OriginRig(TestTorrent torrent, OriginUnderTest origin, ITorrentEngine engine)
     {
         (Torrent, Origin, Probe) = (torrent, origin, new EngineProbe(engine));
         var options = new DaemonOptions { StateFolder = _folder.Make("state"), Listen = IPAddress.Loopback };
-        Tracker = new OriginTracker(options, new Clock(TimeProvider.System), NullLogger<OriginTracker>.Instance)
+        Tracker = new DownloadOriginTracker(
+            options, new Clock(TimeProvider.System), NullLogger<DownloadOriginTracker>.Instance)
         {
             Timings = Timings.Drill,
         };
-        _shim = new WebSeedShim(Tracker);
-        _link = new OriginLink(Tracker, _shim, engine);
+        _shim = new WebSeedProxyServer(Tracker);
+        _link = new OriginWebSeedAttachment(Tracker, _shim, engine);
         Content = CreateContent(torrent, origin.Url);
     }
 
     public TestTorrent Torrent { get; }
     public OriginUnderTest Origin { get; }
     public EngineProbe Probe { get; }
-    public OriginTracker Tracker { get; }
+    public DownloadOriginTracker Tracker { get; }
     public ModelContent Content { get; }
 
     public string Folder => _folder.Make("ours");

@@ -25,7 +25,7 @@ public sealed class ForeignPeerTests : IDisposable
     public async Task IndependentPeer_GossipsAndReconcilesWithDaemon()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
-        var network = Invite.Parse(await swarm.InviteAsync(), out _)!.Network;
+        var network = NetworkInvite.Parse(await swarm.InviteAsync(), out _)!.Network;
         using var own = CreateClientCertificate();
         using var server = await GetServerCertificateAsync(swarm[0].GossipPort, own);
         string[] arguments =

@@ -47,13 +47,13 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
             TestTorrent.Create(2, "two", 1 << 18, ("w.bin", Bytes)));
         await using var seeder = await StartSeederAsync(one, two);
         var options = new DaemonOptions { StateFolder = _folder, Listen = IPAddress.Loopback, TorrentPort = 0 };
-        await using var host = new EngineHost(options, new LibtorrentFactory());
+        await using var host = new TorrentEngineHost(options, new LibtorrentEngineFactory());
         using var store = NodeStore.Open(_folder, TimeProvider.System);
         var clock = new Clock(TimeProvider.System);
         var settings = new LiveSettings(
-            NodeSettings.Read(SettingInput.Empty), clock, NullLogger<LiveSettings>.Instance);
+            NodeSettings.Read(DaemonSettingInputs.Empty), clock, NullLogger<LiveSettings>.Instance);
         using var bandwidth = new BandwidthLimiter(host, store, settings, clock);
-        await bandwidth.SetAsync(LimitSchedule.Unlimited.With(new LimitRule([], null, Limit)), default);
+        await bandwidth.SetAsync(RateLimitSchedule.Unlimited.With(new RateLimitRule([], null, Limit)), default);
         await using var guest = await CreateEngineAsync();
         using var membership = await bandwidth.JoinAsync(guest, default);
 

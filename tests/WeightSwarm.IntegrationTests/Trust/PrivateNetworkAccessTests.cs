@@ -59,7 +59,7 @@ public sealed class PrivateNetworkAccessTests
             },
         });
         using var call = new V1.Gossip.GossipClient(channel).Session();
-        Assert.NotNull((await call.ResponseHeadersAsync).Get(DialledCall.ProofHeader));
+        Assert.NotNull((await call.ResponseHeadersAsync).Get(OutboundGossipCall.ProofHeader));
         List<Frame> frames = [];
         try
         {

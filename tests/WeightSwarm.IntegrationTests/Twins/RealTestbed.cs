@@ -174,10 +174,10 @@ internal sealed class RealTestbed : IPlannerTestbed
 
     private string GetDonationFolder(int node) => _work.At($"donation{node}");
 
-    private async Task<Invite> InviteAsync()
+    private async Task<NetworkInvite> InviteAsync()
     {
         var text = (await _machines[0].Control.InviteAsync(new InviteRequest())).Invite;
-        return Invite.Parse(text, out var problem) ?? throw new InvalidOperationException(problem);
+        return NetworkInvite.Parse(text, out var problem) ?? throw new InvalidOperationException(problem);
     }
 
     // Often enough to see every lasting state, but not so often that the queries keep the daemons busy.

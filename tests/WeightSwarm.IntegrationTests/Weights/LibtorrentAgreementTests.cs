@@ -76,10 +76,11 @@ public sealed class LibtorrentAgreementTests : IDisposable
                 File.Copy(Path.Combine(Folder, path), to);
                 File.SetLastWriteTimeUtc(to, DateTime.UnixEpoch.AddDays(seed));
             }
-            var result = await new ModelHasher(workers).HashAsync(FolderScan.Run(folder), "org--model", null, 2 * K);
+            var result = await new ModelHasher(workers)
+                .HashAsync(ModelFolderScanner.Run(folder), "org--model", null, 2 * K);
             torrents.Add(result.Model!.MetainfoBytes.ToArray());
         }
-        var first = await new ModelHasher().HashAsync(FolderScan.Run(Folder), "org--model", null, 2 * K);
+        var first = await new ModelHasher().HashAsync(ModelFolderScanner.Run(Folder), "org--model", null, 2 * K);
         Assert.All(torrents, torrent => Assert.Equal(first.Model!.MetainfoBytes.ToArray(), torrent));
     }
 
@@ -110,7 +111,7 @@ public sealed class LibtorrentAgreementTests : IDisposable
             random.NextBytes(content);
             Write(path, content);
         }
-        var result = await new ModelHasher().HashAsync(FolderScan.Run(Folder), "org--model", null, pieceLength);
+        var result = await new ModelHasher().HashAsync(ModelFolderScanner.Run(Folder), "org--model", null, pieceLength);
         Assert.True(result.Model is not null, result.Reason);
         var ours = result.Model.Metainfo;
         var hashes = $"{Convert.ToHexStringLower(ours.InfoHashV1.AsSpan())} {ours.InfoHashV2}";

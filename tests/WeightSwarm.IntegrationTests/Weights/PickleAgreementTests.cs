@@ -21,9 +21,9 @@ public sealed class PickleAgreementTests : IDisposable
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split('\t')).ToDictionary(parts => parts[0], parts => parts[1]);
         Assert.Equal(Count, expected.Count);
-        var facts = ModelInspector.Inspect(FolderScan.Run(_root));
+        var facts = ModelInspector.Inspect(ModelFolderScanner.Run(_root));
         Assert.Empty(facts.Errors);
-        var dangers = facts.Hazards.Where(h => h.Label == HazardLabels.DangerousPickle)
+        var dangers = facts.Hazards.Where(h => h.Label == ModelSafetyLabels.DangerousPickle)
             .ToDictionary(h => h.File, h => h.Reason);
         Assert.InRange(dangers.Count, Count / 10, Count * 9 / 10);
         foreach (var (file, imports) in expected)

@@ -38,8 +38,8 @@ internal sealed class ChurnNode
     public long OffSinceMs { get; set; }
     /// <summary>Incremented whenever the node goes offline or returns, which invalidates earlier timers.</summary>
     public int Generation { get; set; }
-    /// <summary>Presence as seen by other nodes; <see cref="Presence.Lost"/> once its lease has expired.</summary>
-    public Presence ObservedPresence { get; set; } = Presence.Lost;
+    /// <summary>Presence as seen by other nodes; <see cref="NodePresence.Lost"/> once its lease has expired.</summary>
+    public NodePresence ObservedPresence { get; set; } = NodePresence.Lost;
     /// <summary>Whether it is part of a correlated failure: no longer online, but still recent.</summary>
     public bool IsInCorrelatedFailure { get; set; }
     public bool IsForgotten { get; set; } = true;
@@ -67,7 +67,7 @@ internal sealed class ChurnNode
     /// <summary>Free space as published in its node record.</summary>
     public long PublishedFreeBytes => SizeQuantiser.Quantise(Math.Max(0, FreeBytes));
 
-    public bool IsPresent => ObservedPresence == Presence.Present;
+    public bool IsPresent => ObservedPresence == NodePresence.Present;
 }
 
 /// <summary>A slice being fetched by a node.</summary>

@@ -27,7 +27,7 @@ internal sealed class ChurnWorld
         (Setting, _seed, Random) = (setting, seed, new SplitMix64(SplitMix64.Mix(seed)));
         Slices = [.. Enumerable.Range(0, setting.Slices).Select(_ => new ChurnSlice())];
         Catalogue = new ChurnCatalogue(setting);
-        Breaker = new OutageBreaker(Timings);
+        Breaker = new OutageCircuitBreaker(Timings);
         (_correlatedFailures, Transfers) = (new CorrelatedFailureTracker(this), new ChurnTransfers(this));
         Policy = policy(this);
         for (var slot = 0; slot < setting.Nodes; slot++) Join(slot);
@@ -45,7 +45,7 @@ internal sealed class ChurnWorld
     public ChurnPolicy Policy { get; }
     public ChurnTransfers Transfers { get; }
     public ChurnFigures Figures { get; } = new();
-    public OutageBreaker Breaker { get; }
+    public OutageCircuitBreaker Breaker { get; }
     public bool IsCircuitBreakerOpen { get; private set; }
     public Timings Timings => Setting.Policy.Timings;
     public long NowMs { get; private set; }
@@ -188,13 +188,13 @@ internal sealed class ChurnWorld
 
     private void SwitchOn(ChurnNode node)
     {
-        var was = node.IsForgotten ? Presence.Lost : node.ObservedPresence;
+        var was = node.IsForgotten ? NodePresence.Lost : node.ObservedPresence;
         (node.On, node.OnSinceMs, node.ReportedFreeBytes) = (true, NowMs, node.FreeBytes);
         node.Generation++;
-        if (was > Presence.Recent) _recentNodes++;
-        if (was > Presence.Present) Present.Add(node.Number);
+        if (was > NodePresence.Recent) _recentNodes++;
+        if (was > NodePresence.Present) Present.Add(node.Number);
         var wasForgotten = node.IsForgotten;
-        (node.ObservedPresence, node.IsForgotten) = (Presence.Present, false);
+        (node.ObservedPresence, node.IsForgotten) = (NodePresence.Present, false);
         // After an absence too short to be noticed, interrupted fetches still have claims; they start afresh.
         foreach (var transfer in node.Fetching.ToList()) Transfers.WithdrawClaim(transfer);
         foreach (var number in node.Held)
@@ -202,7 +202,7 @@ internal sealed class ChurnWorld
             var slice = Slices[number];
             if (wasForgotten) slice.Holders.Add(node.Number);
             AdjustReachable(slice, +1);
-            ShiftCounts(slice, was, Presence.Present);
+            ShiftCounts(slice, was, NodePresence.Present);
             Policy.OnSliceChanged(number);
         }
         _correlatedFailures.OnPresenceChanged(node);
@@ -252,7 +252,7 @@ internal sealed class ChurnWorld
     private void MarkOffline(ChurnNode node)
     {
         Present.Remove(node.Number);
-        SetPresence(node, NodeIndex.GetPresence(Setting.NoticeMs, Timings));
+        SetPresence(node, PlannerNodeTable.GetPresence(Setting.NoticeMs, Timings));
         foreach (var transfer in node.Fetching.ToList()) Transfers.WithdrawClaim(transfer);
         node.IsBusy = node.IsFull = false;
         Policy.OnNodeOffline(node);
@@ -261,17 +261,17 @@ internal sealed class ChurnWorld
     private void UpdatePresence(ChurnNode node)
     {
         var absent = NowMs - node.OffSinceMs;
-        var presence = NodeIndex.GetPresence(absent, Timings);
-        SetPresence(node, presence < Presence.OverGrace && absent > Policy.GetGraceMs(node)
-            ? Presence.OverGrace : presence);
+        var presence = PlannerNodeTable.GetPresence(absent, Timings);
+        SetPresence(node, presence < NodePresence.OverGrace && absent > Policy.GetGraceMs(node)
+            ? NodePresence.OverGrace : presence);
     }
 
-    private void SetPresence(ChurnNode node, Presence presence)
+    private void SetPresence(ChurnNode node, NodePresence presence)
     {
         var was = node.ObservedPresence;
         if (presence <= was) return;
         node.ObservedPresence = presence;
-        if (was <= Presence.Recent && presence > Presence.Recent) _recentNodes--;
+        if (was <= NodePresence.Recent && presence > NodePresence.Recent) _recentNodes--;
         foreach (var number in node.Held)
         {
             ShiftCounts(Slices[number], was, presence);
@@ -283,7 +283,7 @@ internal sealed class ChurnWorld
     /// <summary>Drops a node's records when its lease expires.</summary>
     private void Forget(ChurnNode node)
     {
-        SetPresence(node, Presence.Lost);
+        SetPresence(node, NodePresence.Lost);
         node.IsForgotten = true;
         foreach (var number in node.Held)
         {
@@ -294,15 +294,15 @@ internal sealed class ChurnWorld
     }
 
     /// <summary>Moves one replica from one presence level to another in the slice's counts.</summary>
-    private static void ShiftCounts(ChurnSlice slice, Presence from, Presence to)
+    private static void ShiftCounts(ChurnSlice slice, NodePresence from, NodePresence to)
     {
-        slice.Present += GetCountDelta(from, to, Presence.Present);
-        slice.Online += GetCountDelta(from, to, Presence.Online);
-        slice.Recent += GetCountDelta(from, to, Presence.Recent);
-        slice.Durable += GetCountDelta(from, to, Presence.Grace);
+        slice.Present += GetCountDelta(from, to, NodePresence.Present);
+        slice.Online += GetCountDelta(from, to, NodePresence.Online);
+        slice.Recent += GetCountDelta(from, to, NodePresence.Recent);
+        slice.Durable += GetCountDelta(from, to, NodePresence.Grace);
     }
 
-    private static int GetCountDelta(Presence from, Presence to, Presence threshold) =>
+    private static int GetCountDelta(NodePresence from, NodePresence to, NodePresence threshold) =>
         (to <= threshold ? 1 : 0) - (from <= threshold ? 1 : 0);
 
     private void AdjustReachable(ChurnSlice slice, int delta)
@@ -334,7 +334,7 @@ internal sealed class ChurnWorld
         if (!node.IsForgotten) slice.Holders.Add(node.Number);
         if (!node.On) return;
         AdjustReachable(slice, +1);
-        ShiftCounts(slice, Presence.Lost, node.ObservedPresence);
+        ShiftCounts(slice, NodePresence.Lost, node.ObservedPresence);
     }
 
     /// <summary>Removes a replica that an online node has released.</summary>
@@ -346,7 +346,7 @@ internal sealed class ChurnWorld
         slice.Holders.Remove(node.Number);
         node.FreeBytes += ChurnSettings.SliceBytes;
         AdjustReachable(slice, -1);
-        ShiftCounts(slice, node.ObservedPresence, Presence.Lost);
+        ShiftCounts(slice, node.ObservedPresence, NodePresence.Lost);
         Figures.Trimmed++;
         Policy.OnSliceChanged(number);
     }

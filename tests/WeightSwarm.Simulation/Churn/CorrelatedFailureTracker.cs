@@ -15,7 +15,7 @@ internal sealed class CorrelatedFailureTracker(ChurnWorld world)
     /// <summary>Updates the marks after a node's presence has changed.</summary>
     public void OnPresenceChanged(ChurnNode changed)
     {
-        if (changed.ObservedPresence is Presence.Online or Presence.Recent)
+        if (changed.ObservedPresence is NodePresence.Online or NodePresence.Recent)
             _silent.Add((changed.OffSinceMs, changed.Number));
         else
         {
@@ -31,7 +31,8 @@ internal sealed class CorrelatedFailureTracker(ChurnWorld world)
         count = 0;
         foreach (var (_, number) in _silent)
             MarkCorrelated(
-                world.Nodes[number], _correlated[count++] && world.Nodes[number].ObservedPresence == Presence.Recent);
+                world.Nodes[number],
+                _correlated[count++] && world.Nodes[number].ObservedPresence == NodePresence.Recent);
     }
 
     private void MarkCorrelated(ChurnNode node, bool isCorrelated)

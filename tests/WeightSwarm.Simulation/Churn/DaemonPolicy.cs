@@ -14,12 +14,12 @@ namespace WeightSwarm.Simulation.Churn;
 /// <summary>An under-replicated slice and the leading candidates to fetch it.</summary>
 internal sealed class OpenDeficit
 {
-    public required SliceTally Tally { get; set; }
+    public required SliceReplicaTally Tally { get; set; }
     public List<int> Order { get; } = [];
     /// <summary>Number of those candidates that may open a claim.</summary>
     public int AbleCount { get; set; }
     /// <summary>When each candidate first saw the deficit.</summary>
-    public Dictionary<int, FirstSeen> Memory { get; } = [];
+    public Dictionary<int, DeficitWaitState> Memory { get; } = [];
     /// <summary>How far the rendezvous order has been scanned for candidates.</summary>
     public int Scanned { get; set; }
     /// <summary>Since when the slice has had this urgency and a source; null while it has no source.</summary>
@@ -29,9 +29,9 @@ internal sealed class OpenDeficit
 }
 
 /// <summary>
-/// The daemon's policy, built from Core's rules: <see cref="NeedRule"/> for need and urgency, <see cref="Rendezvous"/>
-/// for ranking, <see cref="FetchSelector"/> and <see cref="ClaimBudget"/> for who fetches when, and
-/// <see cref="ReleaseRule"/> for releases. Each node runs its own planner pass once a minute.
+/// The daemon's policy, built from Core's rules: <see cref="ReplicaNeedRule"/> for need and urgency,
+/// <see cref="Rendezvous"/> for ranking, <see cref="FetchSelector"/> and <see cref="FetchClaimBudget"/> for who fetches
+/// when, and <see cref="ReplicaReleaseRule"/> for releases. Each node runs its own planner pass once a minute.
 /// </summary>
 internal sealed class DaemonPolicy : ChurnPolicy
 {
@@ -44,7 +44,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
     private readonly SortedDictionary<int, OpenDeficit> _open = [];
     private readonly RendezvousOrderCache _orders;
     private readonly DaemonReleases _releases;
-    private readonly LocalSituation _situation = new()
+    private readonly LocalPlannerInput _situation = new()
     {
         FreeBytes = 0,
         DonatedBytes = 0,
@@ -61,10 +61,10 @@ internal sealed class DaemonPolicy : ChurnPolicy
     public IReadOnlyDictionary<int, OpenDeficit> Open => _open;
 
     /// <summary>Tallies a slice as Core does, optionally ignoring one node's claim.</summary>
-    public SliceTally GetTally(int number, int without = -1)
+    public SliceReplicaTally GetTally(int number, int without = -1)
     {
         var slice = World.Slices[number];
-        var copies = new CopyCounts(
+        var copies = new ReplicaCounts(
             Target, slice.Durable, slice.Recent, slice.Online, 0, slice.Durable, slice.Recent)
         {
             Correlated = slice.InCorrelatedFailure,
@@ -75,16 +75,17 @@ internal sealed class DaemonPolicy : ChurnPolicy
             if (claim.Fetcher != without && IsValid(claim, timeout))
                 claims++;
         var claimed = copies with { Claims = claims };
-        var (need, before) = (NeedRule.ComputeNeed(claimed), NeedRule.ComputeNeed(copies));
-        return new SliceTally(
-            claimed, need, before, NeedRule.GetUrgency(claimed, need, slice.Durable),
-            NeedRule.GetUrgency(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
+        var (need, before) = (ReplicaNeedRule.ComputeNeed(claimed), ReplicaNeedRule.ComputeNeed(copies));
+        return new SliceReplicaTally(
+            claimed, need, before, ReplicaNeedRule.GetUrgency(claimed, need, slice.Durable),
+            ReplicaNeedRule.GetUrgency(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
     }
 
     private long GetClaimTimeoutMs(int number)
     {
         var slice = World.Slices[number];
-        return World.Timings.GetAcquireDelays(NeedRule.GetClass(Target, slice.Recent - slice.InCorrelatedFailure))
+        return World.Timings.GetAcquireDelays(
+            ReplicaNeedRule.GetClass(Target, slice.Recent - slice.InCorrelatedFailure))
             .ClaimTtlMs;
     }
 
@@ -114,16 +115,16 @@ internal sealed class DaemonPolicy : ChurnPolicy
         Rank(slice, known);
     }
 
-    private void UpdateUnclaimedSince(OpenDeficit deficit, SliceTally tally)
+    private void UpdateUnclaimedSince(OpenDeficit deficit, SliceReplicaTally tally)
     {
         var waits = tally is { Urgency: Urgency.U0, Counts.Claims: 0, Sources: > 0 };
         deficit.UnclaimedSinceMs = waits ? deficit.UnclaimedSinceMs ?? World.NowMs : null;
     }
 
-    private static bool IsSame(SliceTally a, SliceTally b) =>
+    private static bool IsSame(SliceReplicaTally a, SliceReplicaTally b) =>
         (a.Need, a.Urgency, a.Sources > 0) == (b.Need, b.Urgency, b.Sources > 0);
 
-    private void UpdateTally(OpenDeficit deficit, SliceTally tally)
+    private void UpdateTally(OpenDeficit deficit, SliceReplicaTally tally)
     {
         var urgencyChanged = deficit.SinceMs is null || tally.Urgency != deficit.Tally.Urgency;
         deficit.SinceMs = tally.Sources == 0 ? null : urgencyChanged ? World.NowMs : deficit.SinceMs;
@@ -297,7 +298,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
         World.IsCircuitBreakerOpen && step.Urgency > Urgency.U1 ? long.MaxValue
         : World.NowMs + (step.Action == PlanAction.Wait ? step.DueInMs : ChurnSettings.Hour);
 
-    private void Remember(ChurnNode node, List<Deficit> deficits, FetchSelector loop)
+    private void Remember(ChurnNode node, List<ReplicaDeficit> deficits, FetchSelector loop)
     {
         foreach (var deficit in deficits)
             if (loop.StillWaiting.TryGetValue((deficit.Model.ModelId, deficit.Slice), out var seen))
@@ -305,7 +306,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
             else _open[GetSliceNumber(deficit)].Memory.Remove(node.Number);
     }
 
-    private void StartFetch(ChurnNode node, Deficit deficit)
+    private void StartFetch(ChurnNode node, ReplicaDeficit deficit)
     {
         var slice = GetSliceNumber(deficit);
         var since = _open[slice].SinceMs ?? World.NowMs;
@@ -314,22 +315,22 @@ internal sealed class DaemonPolicy : ChurnPolicy
         UpdateBusy(node);
     }
 
-    private int GetSliceNumber(Deficit deficit) =>
+    private int GetSliceNumber(ReplicaDeficit deficit) =>
         World.Catalogue.GetModelNumber(deficit.Model.ModelId) * World.Setting.SlicesPerModel + deficit.Slice;
 
-    private Deficit CreateDeficit(ChurnNode node, int number)
+    private ReplicaDeficit CreateDeficit(ChurnNode node, int number)
     {
         var deficit = _open[number];
         var digest = World.Catalogue.GetOrderDigest(number);
         var rank = deficit.Order.IndexOf(node.Number);
-        return new Deficit
+        return new ReplicaDeficit
         {
             Model = World.Catalogue.GetEntry(number),
             Slice = number % World.Setting.SlicesPerModel,
             Tally = deficit.Tally,
             Bytes = ChurnSettings.SliceBytes,
             Score = Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.PublishedFreeBytes)),
-            Candidates = new CandidateCount(rank, World.Present.Count, 0),
+            Candidates = new FetchCandidateRank(rank, World.Present.Count, 0),
             JitterMs = Rendezvous.GetJitterMs(digest, node.Digest, number % World.Setting.SlicesPerModel,
                 World.Timings.GetAcquireDelays(deficit.Tally.Urgency).StepMs / 5),
             Obstacle = deficit.Tally.Sources == 0 ? "no source"
@@ -337,15 +338,15 @@ internal sealed class DaemonPolicy : ChurnPolicy
         };
     }
 
-    private FetchSelector CreateLoop(ChurnNode node, List<Deficit> deficits)
+    private FetchSelector CreateLoop(ChurnNode node, List<ReplicaDeficit> deficits)
     {
         var own = GetSituation(node);
-        var memory = new SortedDictionary<(Hash256 Model, int Slice), FirstSeen>();
+        var memory = new SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState>();
         foreach (var deficit in deficits)
             if (_open[GetSliceNumber(deficit)].Memory.TryGetValue(node.Number, out var seen))
                 memory[(deficit.Model.ModelId, deficit.Slice)] = seen;
         // Other nodes are never short of space here: each donates several times what it holds.
-        var nodes = new NodeIndex(CreateEmptyView(node), World.Now);
+        var nodes = new PlannerNodeTable(CreateEmptyView(node), World.Now);
         return new FetchSelector(
             nodes, own, CreateBudget(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocation: null);
     }
@@ -363,7 +364,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
         Models = [],
     };
 
-    private LocalSituation GetSituation(ChurnNode node) => _situation with
+    private LocalPlannerInput GetSituation(ChurnNode node) => _situation with
     {
         FreeBytes = node.FreeBytes,
         DonatedBytes = node.DonatedBytes,
@@ -371,9 +372,9 @@ internal sealed class DaemonPolicy : ChurnPolicy
         CircuitBreakerOpen = World.IsCircuitBreakerOpen,
     };
 
-    private ClaimBudget CreateBudget(ChurnNode node)
+    private FetchClaimBudget CreateBudget(ChurnNode node)
     {
-        var budget = new ClaimBudget(World.Setting.Policy, GetSituation(node));
+        var budget = new FetchClaimBudget(World.Setting.Policy, GetSituation(node));
         foreach (var fetch in node.Fetching) budget.Add(ChurnSettings.SliceBytes, fetch.Urgency);
         return budget;
     }

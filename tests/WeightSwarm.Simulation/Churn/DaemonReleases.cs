@@ -8,15 +8,16 @@ namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
 /// Trims as the daemon does. A surplus that a node has seen for a week of uptime becomes a release candidate.
-/// Candidates take turns, and <see cref="ReleaseRule"/> advances each through intent, wait and proofs of possession.
+/// Candidates take turns, and <see cref="ReplicaReleaseRule"/> advances each through intent, wait and proofs of
+/// possession.
 /// </summary>
 internal sealed class DaemonReleases(ChurnWorld world)
 {
     private const int Neighbours = 6;
     private readonly SortedDictionary<int, long> _surplusSince = [];
-    private readonly SortedDictionary<(int Slice, int Node), Release> _releases = [];
+    private readonly SortedDictionary<(int Slice, int Node), SliceReleaseAttempt> _releases = [];
 
-    private int TrimFloor => world.Setting.Policy.Copies + ReleaseRule.TrimMargin;
+    private int TrimFloor => world.Setting.Policy.Copies + ReplicaReleaseRule.TrimMargin;
 
     public void OnSliceChanged(int number)
     {
@@ -59,11 +60,11 @@ internal sealed class DaemonReleases(ChurnWorld world)
         if (_releases.ContainsKey((number, holder))) return;
         var delay = Math.Max(0, slot) * world.Timings.ReleaseStepMs +
             world.Random.NextBelow(world.Timings.ReleaseJitterMs);
-        _releases[(number, holder)] = new Release
+        _releases[(number, holder)] = new SliceReleaseAttempt
         {
             Model = world.Catalogue.GetEntry(number).ModelId,
             Slice = number % world.Setting.SlicesPerModel,
-            Reason = ReleaseReason.Trim,
+            Reason = SliceReleaseReason.Trim,
             DueMs = world.NowMs + delay,
         };
         world.Schedule(world.NowMs + delay, ChurnEventKind.Release, number, holder);
@@ -80,43 +81,43 @@ internal sealed class DaemonReleases(ChurnWorld world)
             return;
         }
         var step = GetNextStep(node, key, release);
-        if (step.Action == ReleaseAction.Challenge)
+        if (step.Action == ReplicaReleaseAction.Challenge)
             step = GetNextStep(node, key, RecordProofs(step.Release, key.Slice));
         _releases[key] = step.Release;
-        if (step.Action is ReleaseAction.Drop or ReleaseAction.Complete) _releases.Remove(key);
-        if (step.Action == ReleaseAction.Withdraw) world.Figures.TrimsWithdrawn++;
-        if (step.Action == ReleaseAction.Complete) world.RemoveCopy(node, key.Slice);
+        if (step.Action is ReplicaReleaseAction.Drop or ReplicaReleaseAction.Complete) _releases.Remove(key);
+        if (step.Action == ReplicaReleaseAction.Withdraw) world.Figures.TrimsWithdrawn++;
+        if (step.Action == ReplicaReleaseAction.Complete) world.RemoveCopy(node, key.Slice);
         if (_releases.ContainsKey(key))
             world.Schedule(
                 Math.Max(step.Release.DueMs, world.NowMs + world.Timings.PlanMs), ChurnEventKind.Release, key.Slice,
                 key.Node);
     }
 
-    private ReleaseStep GetNextStep(ChurnNode node, (int Slice, int Node) key, Release release) =>
-        new ReleaseRule(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
+    private ReplicaReleaseStep GetNextStep(ChurnNode node, (int Slice, int Node) key, SliceReleaseAttempt release) =>
+        new ReplicaReleaseRule(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
 
-    private ReleaseFacts GetFacts((int Slice, int Node) key) => new()
+    private ReplicaReleaseInputs GetFacts((int Slice, int Node) key) => new()
     {
         Target = world.Setting.Policy.Copies,
         Holders = [.. world.Slices[key.Slice].Holders.Where(h => h != key.Node).Select(h => world.Nodes[h])
-            .OrderBy(n => n.Id).Select(n => new ReleaseHolder(n.Id, [], n.IsPresent))],
+            .OrderBy(n => n.Id).Select(n => new OtherSliceHolder(n.Id, [], n.IsPresent))],
         Intents = [.. GetIntents(key.Slice).Where(i => i.Ticket.Node != world.Nodes[key.Node].Id)],
         Wanted = _surplusSince.ContainsKey(key.Slice),
         BlockedReason = world.IsCircuitBreakerOpen ? "circuit breaker is open" : null,
         Neighbours = Neighbours,
     };
 
-    private IEnumerable<SliceIntent> GetIntents(int slice) => world.Slices[slice].Holders
+    private IEnumerable<SliceReleaseIntent> GetIntents(int slice) => world.Slices[slice].Holders
         .Where(h => _releases.TryGetValue((slice, h), out var r) && r.IsPending)
-        .Select(h => new SliceIntent(slice, _releases[(slice, h)].Ticket));
+        .Select(h => new SliceReleaseIntent(slice, _releases[(slice, h)].Ticket));
 
     /// <summary>Records a proof of possession from every running holder.</summary>
-    private Release RecordProofs(Release release, int slice)
+    private SliceReleaseAttempt RecordProofs(SliceReleaseAttempt release, int slice)
     {
         foreach (var holder in world.Slices[slice].Holders)
         {
             var pending = _releases.TryGetValue((slice, holder), out var own) && own.IsPending;
-            release = ReleaseRule.RecordProof(
+            release = ReplicaReleaseRule.RecordProof(
                 release, world.Nodes[holder].Id,
                 world.Nodes[holder].On ? ChallengeOutcome.Proven : ChallengeOutcome.Offline,
                 pending ? own!.Ticket.IssuedMs : 0);

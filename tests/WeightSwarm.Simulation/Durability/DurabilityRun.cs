@@ -51,6 +51,6 @@ internal static class DurabilityRun
     private static string FormatRepairDays(DurabilitySettings setting, DurabilityResult result) =>
         "     days to one more, table and measured: " + string.Join("; ", Enumerable.Range(1, setting.Copies)
             .Select(k => string.Create(CultureInfo.InvariantCulture,
-                $"at {k} {RepairTimes.GetMeanDays(setting.Copies, k):0.##} " +
+                $"at {k} {ReplicaRepairTimes.GetMeanDays(setting.Copies, k):0.##} " +
                 $"{result.ReplicaDurations.GetMeanRepairDays(k):0.00}")));
 }

@@ -18,14 +18,15 @@ internal sealed record DurabilitySettings(int Copies, int LifeDays, int Days, in
         SlicesPerModel = 1,
         Days = Days,
         LifeDays = LifeDays,
-        Policy = new Policy(Copies, Timings.Real, DomainRule.Node, ChurnSettings.SliceBytes),
+        Policy = new Policy(Copies, Timings.Real, FailureDomainRule.Node, ChurnSettings.SliceBytes),
     };
 }
 
 /// <summary>Counted and predicted slice losses.</summary>
 /// <param name="Counted">Mean over the seeds.</param>
 /// <param name="PlusMinus">Half-width of the 95 % confidence interval of that mean.</param>
-/// <param name="PredictedFromTable">The prediction that health reports, based on <see cref="RepairTimes"/>.</param>
+/// <param name="PredictedFromTable">The prediction that health reports, based on
+/// <see cref="ReplicaRepairTimes"/>.</param>
 /// <param name="PredictedFromMeasured">The prediction based on measured repair times, including surplus
 /// replicas.</param>
 /// <param name="ReplicaDurations">The measured repair times.</param>
@@ -70,7 +71,7 @@ internal static class DurabilityTrial
             : Math.Sqrt(runs.Sum(r => (r.Lost - mean) * (r.Lost - mean)) / (runs.Count - 1) / runs.Count);
         return new DurabilityResult(
             mean, spread * (runs.Count < 2 ? 1 : runs.Count - 2 < _t.Length ? _t[runs.Count - 2] : 2),
-            PredictLosses(setting, k => RepairTimes.GetMeanDays(setting.Copies, k), setting.Copies),
+            PredictLosses(setting, k => ReplicaRepairTimes.GetMeanDays(setting.Copies, k), setting.Copies),
             PredictLosses(setting, durations.GetMeanRepairDays, ReplicaDurations.MaxCopies), durations);
     }
 

@@ -26,14 +26,14 @@ internal sealed class FuzzCore(FuzzRecords records)
         push.Envelopes.AddRange(envelopes.Select(e => ByteString.CopyFrom(e)));
         var id = ByteString.CopyFrom(new byte[Hash256.Size]);
         var index = new RecordIndex();
-        index.Add(new IndexItem(1, Hash256.Compute([1])));
+        index.Add(new RecordIndexItem(1, Hash256.Compute([1])));
         V1.Frame[] frames =
         [
             CreateHello(), new() { Push = push }, new() { Push = new V1.Push { Envelopes = { push.Envelopes[1] } } },
             new() { IHave = new V1.IHave { Ids = { 1, 2, 3 } } }, new() { Graft = new V1.Graft { Ids = { 1, 2 } } },
             new() { Prune = new V1.Prune() }, new() { Ping = new V1.Ping { Nonce = 1 } },
             new() { Pong = new V1.Pong { Nonce = 1, UnixMs = 2 } },
-            new() { Reconcile = new Reconciler(index).Start(1, new byte[16]) },
+            new() { Reconcile = new RecordSetReconciler(index).Start(1, new byte[16]) },
             new() { Want = new V1.Want { Ids = id } }, new() { ContentGet = new V1.ContentGet { Hash = id } },
             new() { ContentPart = new V1.ContentPart { Hash = id, Total = 5, Data = id } },
             new() { Neighbour = new V1.Neighbour { Active = true, Urgent = true } },

@@ -24,10 +24,10 @@ internal sealed class FuzzModel
         Metainfo = result.Metainfo ?? throw new InvalidOperationException(result.Reason);
         Torrent = torrent;
         Manifest = Manifest.Create(Metainfo, [Hash256.Compute(small), Hash256.Compute(large)]);
-        Leaves = SliceLeafMap.Create(Metainfo, Metainfo.Pieces);
+        Leaves = SliceMerkleLeafMap.Create(Metainfo, Metainfo.Pieces);
         Entry = CreateEntry();
         Challenge = new PossessionChallenge(new Nonce(default), Metainfo.InfoHashV2, 0, 1);
-        var place = LeafDraw.Select(Leaves, Challenge.Nonce, Challenge.Model, 0, 1)[0];
+        var place = ChallengeLeafSelector.Select(Leaves, Challenge.Nonce, Challenge.Model, 0, 1)[0];
         byte[][] pieces = [small, large[..PieceBytes], large[PieceBytes..]];
         Proof = PossessionProof.Prove(Metainfo, Leaves, place, pieces[Leaves.GetPieceIndex(place)]);
     }
@@ -35,10 +35,10 @@ internal sealed class FuzzModel
     public Metainfo Metainfo { get; }
     public byte[] Torrent { get; }
     public Manifest Manifest { get; }
-    public SliceLeafMap Leaves { get; }
+    public SliceMerkleLeafMap Leaves { get; }
     public Entry Entry { get; }
     public PossessionChallenge Challenge { get; }
-    public LeafProof Proof { get; }
+    public MerkleLeafProof Proof { get; }
 
     private Entry CreateEntry() => new()
     {

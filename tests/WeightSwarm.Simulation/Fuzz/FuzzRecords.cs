@@ -21,7 +21,7 @@ internal sealed class FuzzRecords(FuzzModel model)
         var slice = RecordBodies.CreateSliceSubject(model.Entry.ModelId, 0);
         var node = new V1.Node { DonatedBytes = 1 << 30, FreeBytes = 1 << 30, Operator = "o", Site = "s" };
         node.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, 9, 1), GossipPort = 7000 });
-        var rules = Policy.Default with { Timings = Timings.Drill, Domains = DomainRule.Node };
+        var rules = Policy.Default with { Timings = Timings.Drill, Domains = FailureDomainRule.Node };
         yield return (RecordKind.Charter, [], RecordBodies.MapCharter("x", rules));
         yield return (RecordKind.Entry, modelSubject, RecordBodies.MapEntry(model.Entry));
         yield return (RecordKind.Node, [], node);
@@ -29,7 +29,7 @@ internal sealed class FuzzRecords(FuzzModel model)
         yield return (RecordKind.Claim, slice, new V1.Claim { Score = 1, ProgressPercent = 5 });
         yield return (RecordKind.ReleaseIntent, slice, new V1.ReleaseIntent { TicketMs = 1, Reason = "r" });
         yield return (RecordKind.Observation, modelSubject, new V1.Observation { Down = true, SinceMs = 1 });
-        yield return (RecordKind.Renewal, [], Renewals.Write([1, 1UL << 63]));
+        yield return (RecordKind.Renewal, [], LeaseRenewalCodec.Write([1, 1UL << 63]));
         yield return (RecordKind.AuditReport, [], new V1.AuditReport
         {
             Passes = { new V1.AuditPass { Copy = 1, Slices = ByteString.CopyFrom(1), Ago = 2 } },
@@ -45,7 +45,7 @@ internal sealed class FuzzRecords(FuzzModel model)
     }
 
     /// <summary>Creates an envelope of each kind, signed by the founder.</summary>
-    public List<byte[]> CreateEnvelopes() => [.. CreateBodies().Select(b => EnvelopeCodec.Write(
+    public List<byte[]> CreateEnvelopes() => [.. CreateBodies().Select(b => RecordEnvelopeCodec.Write(
         Founder, Network, b.Kind, b.Subject, b.Body, 1, Now.UnixMs, 20_000).Bytes.ToArray())];
 
     /// <summary>
@@ -53,7 +53,7 @@ internal sealed class FuzzRecords(FuzzModel model)
     /// </summary>
     public static bool Read(byte[] bytes)
     {
-        if (EnvelopeCodec.Read(bytes, Network) is not { } record) return false;
+        if (RecordEnvelopeCodec.Read(bytes, Network) is not { } record) return false;
         if (!RecordBodies.IsWellFormed(record)) return false;
         switch (record.Kind)
         {
@@ -65,10 +65,10 @@ internal sealed class FuzzRecords(FuzzModel model)
                 && RecordBodies.GetSlice(record) >= 0;
             case RecordKind.ReleaseIntent: return RecordBodies.ReadReleaseIntent(record) is not null;
             case RecordKind.Observation: return RecordBodies.ReadObservation(record) is not null;
-            case RecordKind.Renewal: return Renewals.GetListedIds(record).Length >= 0;
+            case RecordKind.Renewal: return LeaseRenewalCodec.GetListedIds(record).Length >= 0;
             case RecordKind.Proposal: return RecordBodies.MapProposal(record) is not null;
             case RecordKind.Refusal: return RecordBodies.ReadRefusal(record) is not null;
-            case RecordKind.OriginReport: return OriginReports.Read(record) is not null;
+            case RecordKind.OriginReport: return DownloadOriginReportCodec.Read(record) is not null;
             default: return true;
         }
     }

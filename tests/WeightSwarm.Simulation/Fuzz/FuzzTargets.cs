@@ -44,11 +44,11 @@ internal static class FuzzTargets
     {
         IPEndPoint[] addresses = [new(IPAddress.Parse("203.0.113.7"), 9), new(IPAddress.Parse("2001:db8::1"), 65535)];
         return [.. Enumerable.Range(0, 3).Select(count => Encoding.ASCII.GetBytes(
-            new Invite(FuzzRecords.Network, [.. addresses.Take(count)]).ToString()))];
+            new NetworkInvite(FuzzRecords.Network, [.. addresses.Take(count)]).ToString()))];
     }
 
     private static bool ParseInviteText(byte[] bytes) =>
-        Invite.Parse(Encoding.Latin1.GetString(bytes), out _) is not null;
+        NetworkInvite.Parse(Encoding.Latin1.GetString(bytes), out _) is not null;
 
     /// <summary>Returns an invite's payload: the bytes after "wsw1", without the checksum.</summary>
     private static byte[] GetInvitePayload(byte[] text)
@@ -59,23 +59,24 @@ internal static class FuzzTargets
     }
 
     private static bool ParseInvitePayload(byte[] bytes) =>
-        Invite.Parse("wsw1" + Base32.Encode([.. bytes, .. Hash256.Compute(bytes).ToArray()[..4]]), out _) is not null;
+        NetworkInvite.Parse(
+            "wsw1" + Base32.Encode([.. bytes, .. Hash256.Compute(bytes).ToArray()[..4]]), out _) is not null;
 
     private static FuzzTarget CreateRangesTarget()
     {
         RecordIndex mine = new(), theirs = new();
         for (var i = 0; i < 300; i++)
         {
-            var item = new IndexItem((uint)(20_000 + i / 100), Hash256.Compute([(byte)i, (byte)(i >> 8)]));
+            var item = new RecordIndexItem((uint)(20_000 + i / 100), Hash256.Compute([(byte)i, (byte)(i >> 8)]));
             if (i % 10 > 0) mine.Add(item);
             if (i % 7 > 0) theirs.Add(item);
         }
-        var first = new Reconciler(theirs).Start(1, new byte[16]);
-        var second = new Reconciler(mine).Handle(first).Reply!;
+        var first = new RecordSetReconciler(theirs).Start(1, new byte[16]);
+        var second = new RecordSetReconciler(mine).Handle(first).Reply!;
         return new FuzzTarget("ranges", [first.ToByteArray(), second.ToByteArray()], bytes =>
         {
             if (TryParse(V1.Reconcile.Parser, bytes) is not { } message) return false;
-            var asked = new Reconciler(mine);
+            var asked = new RecordSetReconciler(mine);
             asked.Start(1, new byte[16]);
             return asked.Handle(message).Outcome is not ReconcileOutcome.Malformed;
         });
@@ -84,10 +85,10 @@ internal static class FuzzTargets
     private static FuzzTarget CreateAnswerTarget(FuzzModel model)
     {
         var (key, verifier) = (new SimKey(80, 0), new AcceptAllVerifier());
-        var answer = PossessionAnswer.Create(
+        var answer = PossessionChallengeAnswer.Create(
             key, FuzzRecords.Network, model.Challenge, V1.AnswerState.Held, [model.Proof], 0);
         return new FuzzTarget("answer", [answer.ToByteArray()], bytes =>
-            TryParse(V1.Answer.Parser, bytes) is { } read && PossessionAnswer.Check(
+            TryParse(V1.Answer.Parser, bytes) is { } read && PossessionChallengeAnswer.Check(
                 read, key.Id, FuzzRecords.Network, verifier, model.Challenge, model.Leaves).Fault.Length == 0);
     }
 

@@ -40,7 +40,7 @@ internal sealed class SybilNode : IHostile
     public void Publish(RecordKind kind, byte[] subject, IMessage body, long ttlMs)
     {
         _seq = Math.Max(_seq + 1, (ulong)UnixMs);
-        var record = EnvelopeCodec.Write(_key, _world.Network, kind, subject, body, _seq, UnixMs, ttlMs);
+        var record = RecordEnvelopeCodec.Write(_key, _world.Network, kind, subject, body, _seq, UnixMs, ttlMs);
         _published[record.Key] = record;
         foreach (var session in _open.Keys) Push(session, [record]);
     }

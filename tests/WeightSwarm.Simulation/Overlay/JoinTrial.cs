@@ -55,9 +55,9 @@ internal static class JoinTrial
     {
         var kept = CreateRecords(world, seed, member, 30 * Day, buckets).ToList();
         var issuedMs = world.Now.UnixMs - world.Random.NextBelow(Day);
-        var renewal = EnvelopeCodec.Write(
+        var renewal = RecordEnvelopeCodec.Write(
             new WideKey(seed, member), world.Network, RecordKind.Renewal, [],
-            Renewals.Write(kept.Select(r => r.Id.Prefix)), (ulong)issuedMs, issuedMs, Timings.Real.LeaseTtlMs);
+            LeaseRenewalCodec.Write(kept.Select(r => r.Id.Prefix)), (ulong)issuedMs, issuedMs, Timings.Real.LeaseTtlMs);
         return [renewal, .. kept];
     }
 

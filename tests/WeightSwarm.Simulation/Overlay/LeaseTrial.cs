@@ -89,9 +89,10 @@ internal static class LeaseTrial
             return records;
         }
 
-        public Record CreateRenewal(long unixMs) => EnvelopeCodec.Write(
+        public Record CreateRenewal(long unixMs) => RecordEnvelopeCodec.Write(
             world.Nodes[number].Key, world.Network, RecordKind.Renewal, [],
-            Renewals.Write(Newest.Values.Where(r => Renewals.MayRenew(r.Kind)).Select(r => r.Id.Prefix)),
+            LeaseRenewalCodec.Write(
+                Newest.Values.Where(r => LeaseRenewalCodec.MayRenew(r.Kind)).Select(r => r.Id.Prefix)),
             (ulong)unixMs, unixMs, Timings.Real.LeaseTtlMs);
     }
 }

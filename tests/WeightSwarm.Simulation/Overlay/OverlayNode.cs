@@ -15,10 +15,10 @@ namespace WeightSwarm.Simulation.Overlay;
 /// A node of an overlay run: the real gossip layer and record set, driven as by <see cref="SwarmCore"/> and its driver,
 /// but without liveness, planning or disks.
 /// </summary>
-internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
+internal sealed class OverlayNode(OverlayWorld world, int number) : IMembershipQueries
 {
-    private readonly Outbox _outbox = new();
-    private GossipState? _gossip;
+    private readonly CoreOutbox _outbox = new();
+    private GossipCoordinator? _gossip;
     private DeadlineTimer? _tick, _broadcast;
     private long _wakeMs, _firstTickMs;
 
@@ -33,17 +33,17 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
     public HashSet<NodeId> MonitoringLinks { get; } = [];
     /// <summary>Number of protocol violations that it has recorded for its peers.</summary>
     public long Violations => _gossip?.Admission.Violations.Values.Sum() ?? 0;
-    public IEnumerable<PeerSession> Peers => _gossip?.Peers ?? [];
+    public IEnumerable<ConnectedPeerInfo> Peers => _gossip?.Peers ?? [];
 
-    IReadOnlyList<NodeId> IMembers.OwnMonitors => Monitors;
+    IReadOnlyList<NodeId> IMembershipQueries.OwnMonitors => Monitors;
 
-    bool IMembers.IsMember(NodeId node) => true;
+    bool IMembershipQueries.IsMember(NodeId node) => true;
 
-    bool IMembers.IsAdmitted(NodeId node) => true;
+    bool IMembershipQueries.IsAdmitted(NodeId node) => true;
 
-    bool IMembers.IsOnProbation(NodeId node) => false;
+    bool IMembershipQueries.IsOnProbation(NodeId node) => false;
 
-    bool IMembers.HasMonitoringLink(NodeId peer) => MonitoringLinks.Contains(peer);
+    bool IMembershipQueries.HasMonitoringLink(NodeId peer) => MonitoringLinks.Contains(peer);
 
     /// <summary>Starts the node with its current records and the addresses of some members.</summary>
     public void Start(IEnumerable<Record> members, IEnumerable<IPEndPoint> invited)
@@ -53,7 +53,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
         random.Fill(secret);
         _firstTickMs = world.NowMs + random.NextBelow(world.Timings.TickMs);
         (_tick, _broadcast) = (new DeadlineTimer(2 * number, Tick), new DeadlineTimer(2 * number + 1, Broadcast));
-        _gossip = new GossipState(new GossipDependencies(Key.Id, Records, _outbox, random, secret, this,
+        _gossip = new GossipCoordinator(new GossipDependencies(Key.Id, Records, _outbox, random, secret, this,
             new LivenessState(Key.Id, startedMs: 0), new ClockMonitor(), new SilenceTimeout()))
         { Handshake = { GossipPort = 7000 } };
         foreach (var member in members) _gossip.Addresses.Learn(member, null, world.Now);

@@ -91,7 +91,7 @@ internal sealed class OverlayWorld
     public Record CreateCharter()
     {
         var charter = new Charter("simulation", [], Policy.Default);
-        return EnvelopeCodec.Write(Founder, Network, RecordKind.Charter, [], RecordBodies.MapCharter(charter), 1,
+        return RecordEnvelopeCodec.Write(Founder, Network, RecordKind.Charter, [], RecordBodies.MapCharter(charter), 1,
             Now.UnixMs, RecordSet.CatalogueTtlMs);
     }
 

@@ -51,23 +51,23 @@ internal static class ReconcileTrial
         figures[$"{name}, messages"] = cost.Messages;
     }
 
-    private static IndexItem CreateItem(SplitMix64 random, uint day)
+    private static RecordIndexItem CreateItem(SplitMix64 random, uint day)
     {
         var id = new byte[32];
         random.Fill(id);
-        return new IndexItem(day, new Hash256(id));
+        return new RecordIndexItem(day, new Hash256(id));
     }
 
     private static long CompareTwice(RecordIndex ours, RecordIndex theirs)
     {
-        var (initiator, responder) = (new Reconciler(ours), new Reconciler(theirs));
+        var (initiator, responder) = (new RecordSetReconciler(ours), new RecordSetReconciler(theirs));
         Exchange(initiator, responder, 1);
         return Exchange(initiator, responder, 2).Bytes;
     }
 
     private static (long Bytes, int Messages) Compare(RecordIndex ours, RecordIndex theirs)
     {
-        var (initiator, responder) = (new Reconciler(ours), new Reconciler(theirs));
+        var (initiator, responder) = (new RecordSetReconciler(ours), new RecordSetReconciler(theirs));
         var (bytes, messages) = (0L, 0);
         // Run as many sessions as needed.
         for (ulong session = 1; ; session++)
@@ -78,9 +78,10 @@ internal static class ReconcileTrial
         }
     }
 
-    private static (long Bytes, int Messages) Exchange(Reconciler initiator, Reconciler responder, ulong session)
+    private static (long Bytes, int Messages) Exchange(
+        RecordSetReconciler initiator, RecordSetReconciler responder, ulong session)
     {
-        var message = initiator.Start(session, FingerprintKey.DeriveSalt(new byte[32], session));
+        var message = initiator.Start(session, RangeFingerprintKey.DeriveSalt(new byte[32], session));
         var (bytes, messages) = (0L, 0);
         while (true)
         {

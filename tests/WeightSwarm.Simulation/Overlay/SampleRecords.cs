@@ -33,7 +33,8 @@ internal static class SampleRecords
             },
         };
         body.Buckets.AddRange(buckets ?? []);
-        return EnvelopeCodec.Write(key, network, RecordKind.Node, [], body, seq, issuedMs, Timings.Real.LeaseTtlMs);
+        return RecordEnvelopeCodec.Write(
+            key, network, RecordKind.Node, [], body, seq, issuedMs, Timings.Real.LeaseTtlMs);
     }
 
     /// <summary>Creates a holding for some slices of a model with 256 slices.</summary>
@@ -43,7 +44,7 @@ internal static class SampleRecords
         for (var at = 0; at < verified.Length; at++) verified[at] = (byte)SplitMix64.Mix(seq + (ulong)at);
         var subject = Hash256.Compute(BitConverter.GetBytes(model)).ToArray();
         var body = new V1.Holding { Verified = ByteString.CopyFrom(verified), LastScrubDay = 20_000 };
-        return EnvelopeCodec.Write(
+        return RecordEnvelopeCodec.Write(
             key, network, RecordKind.Holding, subject, body, seq, issuedMs, Timings.Real.LeaseTtlMs);
     }
 
@@ -58,13 +59,13 @@ internal static class SampleRecords
             ClaimedMs = (ulong)issuedMs,
             Parts = ByteString.CopyFrom([.. Enumerable.Repeat((byte)0xF0, 8)]),
         };
-        return EnvelopeCodec.Write(
+        return RecordEnvelopeCodec.Write(
             key, network, RecordKind.Claim, subject, body, seq, issuedMs, Timings.Real.U2.ClaimTtlMs);
     }
 
     /// <summary>Creates a monitor's observation that a node is back online.</summary>
     public static Record CreateObservation(NetworkId network, WideKey key, WideKey subject, ulong seq, long issuedMs) =>
-        EnvelopeCodec.Write(
+        RecordEnvelopeCodec.Write(
             key, network, RecordKind.Observation, subject.Id.Hash.ToArray(),
             new V1.Observation { SinceMs = (ulong)issuedMs }, seq, issuedMs, Timings.Real.LeaseTtlMs);
 
@@ -79,7 +80,7 @@ internal static class SampleRecords
                 Slices = ByteString.CopyFrom([1]),
                 Ago = (uint)(copy % 12),
             });
-        return EnvelopeCodec.Write(
+        return RecordEnvelopeCodec.Write(
             key, network, RecordKind.AuditReport, [], body, seq, issuedMs, Timings.Real.LeaseTtlMs);
     }
 }

@@ -48,7 +48,7 @@ internal static class StateTrial
             new CoreDependencies(network, own, own, new Counter(), seed, new byte[32]), new Instant(Day, unixMs));
         core.Handle(new CoreInput.RecordsRestored(records), new Instant(Day, unixMs));
         core.Handle(
-            new CoreInput.DescriptionChanged(new SelfDescription(
+            new CoreInput.DescriptionChanged(new NodeSelfDescription(
                 [(IPAddress.Parse("198.51.100.1"), 7000, 7001)], "", "", false, "sim", unixMs)),
             new Instant(Day, unixMs));
         core.Handle(new CoreInput.StartupLoadCompleted(), new Instant(Day, unixMs));
@@ -64,7 +64,7 @@ internal static class StateTrial
         var models = Math.Max(1, nodes / MembersPerModel);
         List<Record> records =
         [
-            EnvelopeCodec.Write(
+            RecordEnvelopeCodec.Write(
                 founder, network, RecordKind.Charter, [],
                 RecordBodies.MapCharter(new Charter("simulation", [], Policy.Default)), 1, unixMs,
                 RecordSet.CatalogueTtlMs),
@@ -72,7 +72,7 @@ internal static class StateTrial
         for (var model = 0; model < models; model++)
         {
             var entry = CreateEntry(model);
-            records.Add(EnvelopeCodec.Write(
+            records.Add(RecordEnvelopeCodec.Write(
                 founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), 1, unixMs,
                 RecordSet.CatalogueTtlMs));
         }
@@ -97,8 +97,9 @@ internal static class StateTrial
             if (nodes < MinShardedNodes || Bucket.Compute(holding, Bucket.MaxBits) < Buckets)
                 yield return holding;
         var renewedMs = unixMs - random.NextBelow(Day);
-        yield return EnvelopeCodec.Write(
-            key, network, RecordKind.Renewal, [], Renewals.Write(holdings.Prepend(node).Select(r => r.Id.Prefix)),
+        yield return RecordEnvelopeCodec.Write(
+            key, network, RecordKind.Renewal, [],
+            LeaseRenewalCodec.Write(holdings.Prepend(node).Select(r => r.Id.Prefix)),
             (ulong)renewedMs, renewedMs, Timings.Real.LeaseTtlMs);
     }
 
@@ -124,7 +125,7 @@ internal static class StateTrial
         };
     }
 
-    private sealed class Counter : ISequence
+    private sealed class Counter : ISequenceNumberSource
     {
         public ulong Last { get; private set; }
 

@@ -24,15 +24,15 @@ internal sealed class ProofModel
         var v1 = new byte[20 * _contents.Sum(c => (c.Length + PieceBytes - 1) / PieceBytes)];
         var result = MetainfoBuilder.Build("model", PieceBytes, files, v1, out _);
         Metainfo = result.Metainfo ?? throw new InvalidOperationException(result.Reason);
-        Leaves = SliceLeafMap.Create(Metainfo, PiecesPerSlice);
+        Leaves = SliceMerkleLeafMap.Create(Metainfo, PiecesPerSlice);
     }
 
     public Metainfo Metainfo { get; }
-    public SliceLeafMap Leaves { get; }
+    public SliceMerkleLeafMap Leaves { get; }
     public Hash256 Id => Metainfo.InfoHashV2;
 
     /// <summary>Returns the proof an honest holder sends for a leaf.</summary>
-    public LeafProof Prove(LeafPosition position)
+    public MerkleLeafProof Prove(MerkleLeafPosition position)
     {
         var file = Metainfo.Files[position.File];
         var piece = Leaves.GetPieceIndex(position);

@@ -38,14 +38,14 @@ internal sealed class ProofTally
     {
         var slice = (int)random.NextBelow(model.Leaves.Slices);
         var nonce = new Nonce(new UInt128(random.Next(), random.Next()));
-        var drawn = LeafDraw.Select(model.Leaves, nonce, model.Id, slice, 1);
+        var drawn = ChallengeLeafSelector.Select(model.Leaves, nonce, model.Id, slice, 1);
         var proof = model.Prove(drawn[0]);
         var fault = PossessionProof.FindFault(model.Leaves, drawn, [proof]);
         var lost = random.NextBelow(100) < LostPercent;
         var outcome = lost ? ChallengeOutcome.Offline : fault is null
             ? ChallengeOutcome.Proven : ChallengeOutcome.Failed;
         var copy = new CopyKey(new NodeId(model.Id), model.Id, (int)random.NextBelow(Holders));
-        tracker.RecordOutcome(copy, outcome, 1, new AuditContext(trial, true, 0, false), Timings.Real);
+        tracker.RecordOutcome(copy, outcome, 1, new AuditOutcomeContext(trial, true, 0, false), Timings.Real);
         var falseFailure = fault is not null || !tracker.Failed.IsEmpty;
         var accepted = PossessionProof.FindFault(model.Leaves, drawn, Mutate(proof, model, drawn, random)) is null;
         Trials++;
@@ -55,8 +55,8 @@ internal sealed class ProofTally
         if (falseFailure || accepted) FirstWrong ??= trial;
     }
 
-    private static LeafProof[] Mutate(
-        LeafProof proof, ProofModel model, ImmutableArray<LeafPosition> drawn, SplitMix64 random)
+    private static MerkleLeafProof[] Mutate(
+        MerkleLeafProof proof, ProofModel model, ImmutableArray<MerkleLeafPosition> drawn, SplitMix64 random)
     {
         var (block, uncles) = (proof.Block.ToArray(), proof.Uncles);
         switch (random.NextBelow(Kinds))
@@ -74,18 +74,18 @@ internal sealed class ProofTally
             // The parent of the leaf and its sibling, passed off as a leaf.
             case 7 when uncles.Length > 0:
                 byte[] pair = [.. MerkleTree.HashLeaf(block).ToArray(), .. uncles[0].ToArray()];
-                return [new LeafProof(pair, uncles[1..])];
+                return [new MerkleLeafProof(pair, uncles[1..])];
             default:
                 block[random.NextBelow(block.Length)] ^= (byte)(1 << (int)random.NextBelow(8));
                 return [proof with { Block = block }];
         }
     }
 
-    private static LeafPosition? PickOtherLeaf(ProofModel model, LeafPosition drawn, SplitMix64 random)
+    private static MerkleLeafPosition? PickOtherLeaf(ProofModel model, MerkleLeafPosition drawn, SplitMix64 random)
     {
         var runs = model.Leaves.GetRuns((int)random.NextBelow(model.Leaves.Slices));
         var run = runs[(int)random.NextBelow(runs.Length)];
-        var position = new LeafPosition(run.File, run.FirstLeaf + random.NextBelow(run.Leaves));
+        var position = new MerkleLeafPosition(run.File, run.FirstLeaf + random.NextBelow(run.Leaves));
         return position == drawn ? null : position;
     }
 

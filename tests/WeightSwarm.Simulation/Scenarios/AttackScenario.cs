@@ -10,7 +10,7 @@ namespace WeightSwarm.Simulation.Scenarios;
 /// </summary>
 internal abstract class AttackScenario(int perHonest) : RealScenario
 {
-    protected override Policy Policy => base.Policy with { Domains = DomainRule.Subnet };
+    protected override Policy Policy => base.Policy with { Domains = FailureDomainRule.Subnet };
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace)
     {

@@ -15,7 +15,7 @@ internal sealed class DrainThirty : Scenario
     public override string Description =>
         "30 % drain together, including all holders of a slice; one does not wait for proofs";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -32,7 +32,7 @@ internal sealed class DrainThirty : Scenario
         foreach (var node in leaving) node.UpdateDescription(draining: true);
         var forced = leaving[0];
         foreach (var node in leaving)
-            node.DemandRelease(ReleaseReason.Drain, long.MaxValue, node == forced ? node.Now.UnixMs : null);
+            node.DemandRelease(SliceReleaseReason.Drain, long.MaxValue, node == forced ? node.Now.UnixMs : null);
         figures["ms to empty donations"] = world.RunUntil("the drained nodes hold nothing", 10 * Minute, Second,
             () => leaving.All(n => n.Disk.Intact.Count == 0),
             () => string.Join("\n  ", leaving.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}"))));

@@ -13,7 +13,7 @@ internal sealed class Draining : Scenario
     public override string Description =>
         "nine nodes, drill timings, 3 copies of 12 slices; three drain together and end up empty";
     public override int DefaultNodes => 9;
-    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -40,6 +40,7 @@ internal sealed class Draining : Scenario
         var held = node.Disk.Intact.Keys.GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         node.Handle(new CoreInput.ReleaseDemanded(
-            [new ReleaseDemand("donation", ReleaseReason.Drain, long.MaxValue, null, held)]), EventKind.Start);
+            [new SpaceReleaseRequest("donation", SliceReleaseReason.Drain, long.MaxValue, null, held)]),
+            EventKind.Start);
     }
 }

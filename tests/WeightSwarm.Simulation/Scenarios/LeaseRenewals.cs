@@ -50,6 +50,7 @@ internal sealed class LeaseRenewals : RealScenario
     }
 
     private static int CountRenewedRecords(SimNode node) => node.Core.Records.Count(
-        r => Renewals.MayRenew(r.Kind) && r.IssuedMs + r.TtlMs + node.Core.Charter!.Policy.Timings.ClockSkewMs <
+        r => LeaseRenewalCodec.MayRenew(r.Kind)
+        && r.IssuedMs + r.TtlMs + node.Core.Charter!.Policy.Timings.ClockSkewMs <
             node.Now.UnixMs);
 }

@@ -20,11 +20,11 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
     public override string Name => name;
     public override string Description => $"40 models in 8 buckets, sharded above {above} nodes; a get; 30 % die";
     public override int DefaultNodes => 64;
-    protected override Policy Policy => new(Copies, Timings.Real, DomainRule.Node, 128 * MiB);
+    protected override Policy Policy => new(Copies, Timings.Real, FailureDomainRule.Node, 128 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
-        Buckets = new BucketRules(above, below, 3),
+        Buckets = new CatalogueShardingRules(above, below, 3),
         FetchStepMs = 10 * Second,
         FetchTimeoutMs = 5 * Minute,
         DownBytesPerSecond = 25_000_000,

@@ -16,11 +16,11 @@ internal sealed class ShardingThreshold : Scenario
     public override string Description =>
         $"a network grows above {Above} nodes and shrinks below {Below}, twice; 8 buckets";
     public override int DefaultNodes => 32;
-    protected override Policy Policy => new(Copies, Timings.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(Copies, Timings.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
-        Buckets = new BucketRules(Above, Below, 3),
+        Buckets = new CatalogueShardingRules(Above, Below, 3),
     };
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)

@@ -14,7 +14,7 @@ internal sealed class Trimming : Scenario
     public override string Description =>
         "ten nodes, drill timings, 7 copies of 12 slices; the target drops to 2 and 4 remain";
     public override int DefaultNodes => 10;
-    protected override Policy Policy => new(2, Timings.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(2, Timings.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -24,7 +24,7 @@ internal sealed class Trimming : Scenario
         var entry = world.AddModel(0, 1, 12, 64 * MiB, copies: 7);
         WaitForCopies(world, 7, 3 * Minute);
         world.ChangeCopies(0, entry.ModelId, 2);
-        var floor = 2 + ReleaseRule.TrimMargin;
+        var floor = 2 + ReplicaReleaseRule.TrimMargin;
         figures["ms to the margin"] = world.RunUntil("surplus is trimmed", 20 * Minute, Second,
             () => AssertMinCopies(world, floor) == floor && GetMaxCopies(world, entry) == floor,
             () => world.DescribeCopies() + "\n  " + string.Join("\n  ",

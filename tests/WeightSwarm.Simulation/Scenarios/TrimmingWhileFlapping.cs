@@ -16,7 +16,7 @@ internal sealed class TrimmingWhileFlapping : Scenario
     public override string Description =>
         "eleven nodes, drill timings, 8 copies of 12 slices; the target drops to 2 while partitions flap";
     public override int DefaultNodes => 11;
-    protected override Policy Policy => new(2, Timings.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(2, Timings.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -36,7 +36,7 @@ internal sealed class TrimmingWhileFlapping : Scenario
             world.Net.Partition(_ => 0);
             world.RunFor(world.Random.NextBelow(6 * Second));
             var minCopies = world.GetMinCopies();
-            if (minCopies < 2 + ReleaseRule.TrimMargin)
+            if (minCopies < 2 + ReplicaReleaseRule.TrimMargin)
                 throw new ScenarioFailedException(
                     $"round {round}: trims left {minCopies} copies: {world.DescribeCopies()}");
         }

@@ -9,18 +9,18 @@ namespace WeightSwarm.Simulation.Trims;
 internal sealed class TrimHolder
 {
     public required int Number { get; init; }
-    public required ReleaseHolder Public { get; init; }
-    public required ReleaseRule Rule { get; init; }
-    public required ReleaseReason Reason { get; init; }
+    public required OtherSliceHolder Public { get; init; }
+    public required ReplicaReleaseRule Rule { get; init; }
+    public required SliceReleaseReason Reason { get; init; }
     public required bool Alive { get; init; }
     /// <summary>The holder's side of a partition.</summary>
     public required int Side { get; init; }
     public required long ClockMs { get; init; }
-    public required Release Release { get; set; }
+    public required SliceReleaseAttempt Release { get; set; }
     public bool Holds { get; set; } = true;
     public long GoneAtMs { get; set; } = long.MaxValue;
     /// <summary>The latest intent: publication time, ticket and withdrawal time.</summary>
-    public (long AtMs, ReleaseTicket Ticket, long WithdrawnMs)? Intent { get; set; }
+    public (long AtMs, ReplicaReleaseTicket Ticket, long WithdrawnMs)? Intent { get; set; }
 
     public bool Pending => Holds && Release.IsPending;
 

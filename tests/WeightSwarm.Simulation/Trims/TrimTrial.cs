@@ -18,8 +18,8 @@ internal sealed class TrimTrial
 {
     private const long Never = long.MaxValue;
 
-    private static readonly ImmutableArray<ReleaseHolder> _public =
-        [.. Enumerable.Range(0, 64).Select(n => new ReleaseHolder(CreateNodeId(n), [], Counts: true))];
+    private static readonly ImmutableArray<OtherSliceHolder> _public =
+        [.. Enumerable.Range(0, 64).Select(n => new OtherSliceHolder(CreateNodeId(n), [], Counts: true))];
 
     private readonly TrimSetting _setting;
     private readonly SplitMix64 _random;
@@ -34,7 +34,7 @@ internal sealed class TrimTrial
     {
         _setting = setting;
         _random = new SplitMix64(SplitMix64.Mix(seed));
-        var count = setting.Copies + ReleaseRule.TrimMargin + 1 + (int)_random.NextBelow(setting.MaxSurplus);
+        var count = setting.Copies + ReplicaReleaseRule.TrimMargin + 1 + (int)_random.NextBelow(setting.MaxSurplus);
         _holders = new TrimHolder[count];
         for (var n = 0; n < count; n++) _holders[n] = CreateHolder(n);
         _delays = new long[count, count];
@@ -57,7 +57,7 @@ internal sealed class TrimTrial
     {
         // The floor is N if any holder drains, and N + h if all trim.
         var required = _setting.Copies +
-            (_holders.All(h => h.Reason == ReleaseReason.Trim) ? ReleaseRule.TrimMargin : 0);
+            (_holders.All(h => h.Reason == SliceReleaseReason.Trim) ? ReplicaReleaseRule.TrimMargin : 0);
         var floor = Math.Min(Intact, required);
         foreach (var holder in _holders.Where(h => h.Alive))
             ScheduleAt(_random.NextBelow(_setting.StartMs + 1), () => Start(holder));
@@ -76,12 +76,14 @@ internal sealed class TrimTrial
         {
             Number = number,
             Public = _public[number],
-            Rule = new ReleaseRule(id, _setting.Timings, _random.Split()),
-            Reason = _random.NextBelow(100) < _setting.DrainPercent ? ReleaseReason.Drain : ReleaseReason.Trim,
+            Rule = new ReplicaReleaseRule(id, _setting.Timings, _random.Split()),
+            Reason = _random.NextBelow(100) < _setting.DrainPercent
+                ? SliceReleaseReason.Drain : SliceReleaseReason.Trim,
             Alive = _random.NextBelow(100) >= _setting.DeadPercent,
             Side = (int)_random.NextBelow(2),
             ClockMs = _random.NextBelow(_setting.SkewMs + 1),
-            Release = new Release { Model = default, Slice = 0, Reason = ReleaseReason.Trim, DueMs = 0 },
+            Release = new SliceReleaseAttempt { Model = default, Slice = 0, Reason = SliceReleaseReason.Trim,
+                DueMs = 0 },
         };
     }
 
@@ -106,7 +108,7 @@ internal sealed class TrimTrial
     private void DecideNaively(TrimHolder holder)
     {
         var facts = GetFacts(holder);
-        if (ReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason)) ReleaseReplica(holder);
+        if (ReplicaReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason)) ReleaseReplica(holder);
     }
 
     private void Step(TrimHolder holder)
@@ -117,18 +119,19 @@ internal sealed class TrimTrial
         holder.Release = next;
         switch (act)
         {
-            case ReleaseAction.Announce: holder.Intent = (_now, next.Ticket, Never); break;
-            case ReleaseAction.Withdraw: holder.Intent = holder.Intent!.Value with { WithdrawnMs = _now }; break;
-            case ReleaseAction.Challenge:
+            case ReplicaReleaseAction.Announce: holder.Intent = (_now, next.Ticket, Never); break;
+            case ReplicaReleaseAction.Withdraw: holder.Intent = holder.Intent!.Value with { WithdrawnMs = _now }; break;
+            case ReplicaReleaseAction.Challenge:
                 foreach (var asked in next.Challenged) Challenge(holder, _holders.First(h => h.Public.Node == asked));
                 break;
-            case ReleaseAction.Complete:
+            case ReplicaReleaseAction.Complete:
                 ReleaseReplica(holder);
                 return;
         }
         if (next.Phase != before) WakeAt(holder, next.DueMs);
         // Re-evaluate halfway through the wait; the product does so on every tick.
-        if (act == ReleaseAction.Announce) ScheduleAt(_now + _setting.Timings.ReleaseWaitMs / 2, () => Step(holder));
+        if (act == ReplicaReleaseAction.Announce)
+            ScheduleAt(_now + _setting.Timings.ReleaseWaitMs / 2, () => Step(holder));
     }
 
     private void WakeAt(TrimHolder holder, long dueMs) =>
@@ -152,10 +155,10 @@ internal sealed class TrimTrial
     }
 
     private void Receive(
-        TrimHolder challenger, ReleaseTicket ticket, TrimHolder holder, ChallengeOutcome outcome, long ticketMs)
+        TrimHolder challenger, ReplicaReleaseTicket ticket, TrimHolder holder, ChallengeOutcome outcome, long ticketMs)
     {
         if (!challenger.Holds || challenger.Release.Ticket != ticket) return;
-        challenger.Release = ReleaseRule.RecordProof(challenger.Release, holder.Public.Node, outcome, ticketMs);
+        challenger.Release = ReplicaReleaseRule.RecordProof(challenger.Release, holder.Public.Node, outcome, ticketMs);
         Step(challenger);
     }
 
@@ -169,10 +172,10 @@ internal sealed class TrimTrial
         _minCopies = Math.Min(_minCopies, Intact);
     }
 
-    private ReleaseFacts GetFacts(TrimHolder viewer)
+    private ReplicaReleaseInputs GetFacts(TrimHolder viewer)
     {
-        var holders = new List<ReleaseHolder>(_holders.Length);
-        var intents = new List<SliceIntent>();
+        var holders = new List<OtherSliceHolder>(_holders.Length);
+        var intents = new List<SliceReleaseIntent>();
         var reached = 0;
         foreach (var other in _holders)
         {
@@ -181,9 +184,10 @@ internal sealed class TrimTrial
             if (GetArrivalMs(other, viewer, other.GoneAtMs) > _now) holders.Add(other.Public);
             if (other.Intent is not { } intent || GetArrivalMs(other, viewer, intent.AtMs) > _now) continue;
             if (GetArrivalMs(other, viewer, intent.WithdrawnMs) <= _now) continue;
-            if (_now < intent.AtMs + _setting.Timings.IntentTtlMs) intents.Add(new SliceIntent(0, intent.Ticket));
+            if (_now < intent.AtMs + _setting.Timings.IntentTtlMs)
+                intents.Add(new SliceReleaseIntent(0, intent.Ticket));
         }
-        var facts = new ReleaseFacts
+        var facts = new ReplicaReleaseInputs
         {
             Target = _setting.Copies,
             Holders = ImmutableCollectionsMarshal.AsImmutableArray(holders.ToArray()),
@@ -191,7 +195,7 @@ internal sealed class TrimTrial
             MonitorsUnreachable = 2 * reached < _holders.Length - 1,
             Neighbours = reached,
         };
-        return facts with { Wanted = ReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(viewer.Reason) };
+        return facts with { Wanted = ReplicaReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(viewer.Reason) };
     }
 
     private bool CanReach(TrimHolder one, TrimHolder other, long atMs) =>

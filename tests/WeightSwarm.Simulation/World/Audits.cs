@@ -65,7 +65,7 @@ internal sealed class Audits(SimWorld world)
     }
 
     /// <summary>Completed timed challenges by outcome.</summary>
-    public SortedDictionary<TimedOutcome, long> TimedOutcomes { get; } = [];
+    public SortedDictionary<TimedHashOutcome, long> TimedOutcomes { get; } = [];
 
     /// <summary>Nodes that respond with data fetched from others: correctly, but slowly.</summary>
     public SortedSet<int> Outsourcers { get; } = [];
@@ -86,7 +86,7 @@ internal sealed class Audits(SimWorld world)
         world.In(HashMs, () =>
         {
             var outcome = GetTimedOutcome(challenger, world.GetNode(request.Copy.Holder), request.Copy);
-            world.In(outcome == TimedOutcome.Unknown ? request.TimeoutMs : HashMs, () =>
+            world.In(outcome == TimedHashOutcome.Unknown ? request.TimeoutMs : HashMs, () =>
             {
                 if (challenger.Incarnation != incarnation) return;
                 TimedOutcomes[outcome] = TimedOutcomes.GetValueOrDefault(outcome) + 1;
@@ -95,16 +95,16 @@ internal sealed class Audits(SimWorld world)
         });
     }
 
-    private TimedOutcome GetTimedOutcome(SimNode challenger, SimNode holder, CopyKey copy)
+    private TimedHashOutcome GetTimedOutcome(SimNode challenger, SimNode holder, CopyKey copy)
     {
-        if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number)) return TimedOutcome.Unknown;
+        if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number)) return TimedHashOutcome.Unknown;
         if (!challenger.Disk.Has(copy.Model, copy.Slice) || challenger.Faults.IsUndetected(copy.Model, copy.Slice))
-            return holder.Disk.Has(copy.Model, copy.Slice) ? TimedOutcome.Different : TimedOutcome.Unknown;
-        if (Outsourcers.Contains(holder.Number)) return TimedOutcome.Slow;
-        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return TimedOutcome.Different;
+            return holder.Disk.Has(copy.Model, copy.Slice) ? TimedHashOutcome.Different : TimedHashOutcome.Unknown;
+        if (Outsourcers.Contains(holder.Number)) return TimedHashOutcome.Slow;
+        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return TimedHashOutcome.Different;
         var held = holder.Disk.Has(copy.Model, copy.Slice) &&
             holder.Core.Held.TryGetValue(copy.Model, out var slices) && slices.Contains(copy.Slice);
-        return held ? TimedOutcome.InTime : TimedOutcome.NotHeld;
+        return held ? TimedHashOutcome.InTime : TimedHashOutcome.NotHeld;
     }
 
     private int NextDelayMs() => 5 + (int)_random.NextBelow(ProofMs);

@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Simulation.World;
 
 /// <summary>Cache of validated records shared by all nodes, keyed by the array that holds their bytes.</summary>
-internal sealed class KnownRecords : IKnownRecords
+internal sealed class KnownRecords : IVerifiedRecordCache
 {
     private readonly Dictionary<byte[], Record> _records = new(ReferenceEqualityComparer.Instance);
 

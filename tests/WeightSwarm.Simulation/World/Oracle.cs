@@ -66,7 +66,7 @@ internal sealed class Oracle
 
     private void OnRenewed(SimNode node, Record renewal)
     {
-        foreach (var shortId in Renewals.GetListedIds(renewal))
+        foreach (var shortId in LeaseRenewalCodec.GetListedIds(renewal))
         {
             var key = (renewal.Author, shortId);
             _renewedUntil[key] = Math.Max(GetExpiryMs(renewal), _renewedUntil.GetValueOrDefault(key));

@@ -10,7 +10,7 @@ namespace WeightSwarm.Simulation.World;
 /// A node's persistent state (sequence number, records and slices), and the effect of losing power or the database. The
 /// database and the files can disagree: a slice may be recorded as verified but missing, or present but unrecorded.
 /// </summary>
-internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
+internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequenceNumberSource
 {
     private const int MaxReached = 64;
 
@@ -20,7 +20,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     private readonly Dictionary<NodeId, long> _firstSeenMs = [];
     private Record?[] _records = [];
     private SavedPeerState _savedPeers = new();
-    private readonly List<Anchor> _reached = [];
+    private readonly List<RememberedPeer> _reached = [];
     private readonly SortedDictionary<(Hash256 Model, int Slice), long> _verifiedMs = [];
     private LyingCache? _lyingFiles, _lyingStore;
     private bool _lostPower;
@@ -38,10 +38,11 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         Reached = [.. _reached.AsEnumerable().Reverse()],
     };
 
-    public void Save(IReadOnlyList<Anchor> anchors) => _savedPeers = _savedPeers with { Anchors = [.. anchors] };
+    public void Save(IReadOnlyList<RememberedPeer> anchors) =>
+        _savedPeers = _savedPeers with { Anchors = [.. anchors] };
 
     /// <summary>Records a reached peer. Keeps the last 64, oldest first.</summary>
-    public void AddReached(Anchor peer)
+    public void AddReached(RememberedPeer peer)
     {
         if (_reached.FindIndex(r => r.Node == peer.Node) is >= 0 and var known) _reached.RemoveAt(known);
         else if (_reached.Count == MaxReached) _reached.RemoveAt(0);
@@ -51,7 +52,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     public void AddKnown(NodeId node, long unixMs) => _firstSeenMs.TryAdd(node, unixMs);
 
     /// <summary>Audit results.</summary>
-    public SortedDictionary<CopyKey, CopyAudits> Audits { get; } = [];
+    public SortedDictionary<CopyKey, ReplicaAuditHistory> Audits { get; } = [];
 
     public void Save(CoreOutput.SaveAudits kept)
     {
@@ -93,7 +94,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         LastSeq = Math.Max(LastSeq, seq);
     }
 
-    ulong ISequence.Last => LastSeq;
+    ulong ISequenceNumberSource.Last => LastSeq;
 
     public void RewindTo(ulong seq)
     {

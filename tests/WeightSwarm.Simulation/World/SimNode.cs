@@ -177,19 +177,19 @@ internal sealed class SimNode
     }
 
     /// <summary>Sends the release demand that the daemon sends on behalf of an owner or a volume.</summary>
-    public void DemandRelease(ReleaseReason reason, long bytes, long? deadlineUnixMs = null)
+    public void DemandRelease(SliceReleaseReason reason, long bytes, long? deadlineUnixMs = null)
     {
         var held = Disk.Recorded.Where(k => Disk.Intact.Contains(k) && Disk.Intact[k] > 0).GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         Handle(new CoreInput.ReleaseDemanded(bytes <= 0 || held.IsEmpty ? []
-            : [new ReleaseDemand("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
+            : [new SpaceReleaseRequest("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
     }
 
     public void UpdateDescription(bool draining = false)
     {
         var port = _world.Net.Topology.BehindNat[Number] ? 0 : 7000;
         var address = _world.Net.GetAddress(Number).Address;
-        Handle(new CoreInput.DescriptionChanged(new SelfDescription(
+        Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
             [(address, port, 7001)], "", "", draining, "sim", Now.UnixMs)
         {
             Asn = Asn,

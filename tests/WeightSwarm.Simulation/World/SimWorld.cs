@@ -45,7 +45,7 @@ internal sealed class SimWorld : IDisposable
     public Policy Policy { get; }
     public Timings Timings => Policy.Timings;
     /// <summary>Whether anyone may join. Nodes then remember their peers across restarts.</summary>
-    public bool IsOpen => Policy.Domains == DomainRule.Subnet;
+    public bool IsOpen => Policy.Domains == FailureDomainRule.Subnet;
     public SplitMix64 Random { get; }
     public NetworkId Network { get; }
     public SimNode[] Nodes { get; }
@@ -63,7 +63,7 @@ internal sealed class SimWorld : IDisposable
     /// <summary>Interval between core ticks.</summary>
     public long TickMs { get; init; }
     /// <summary>Thresholds for sharding the network into buckets.</summary>
-    public BucketRules Buckets { get; init; } = BucketRules.Default;
+    public CatalogueShardingRules Buckets { get; init; } = CatalogueShardingRules.Default;
     /// <summary>Time at which the run stops, even if the scenario has not finished.</summary>
     public long EndMs { get; set; } = long.MaxValue;
     /// <summary>Whether cores are ticked at every interval, not only when they have work due.</summary>
@@ -204,7 +204,7 @@ internal sealed class SimWorld : IDisposable
     {
         var now = Nodes[at].Now;
         _lastSeq = Math.Max(_lastSeq + 1, (ulong)now.UnixMs);
-        var record = EnvelopeCodec.Write(
+        var record = RecordEnvelopeCodec.Write(
             key, Network, kind, subject, body, _lastSeq, now.UnixMs, RecordSet.CatalogueTtlMs);
         Nodes[at].Handle(new CoreInput.Publish(record), EventKind.Publish);
     }

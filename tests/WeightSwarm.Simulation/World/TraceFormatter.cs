@@ -32,7 +32,7 @@ internal static class TraceFormatter
                 return $" {FormatNode(world, new NodeId(new Hash256(record.Subject)))} " +
                     $"{(observation.Down ? "down" : "up")}";
             case RecordKind.Node: return $" free {RecordBodies.ReadNode(record).FreeBytes >> 20} MiB";
-            case RecordKind.Renewal: return $" of {Renewals.GetListedIds(record).Length}";
+            case RecordKind.Renewal: return $" of {LeaseRenewalCodec.GetListedIds(record).Length}";
             default: return "";
         }
     }

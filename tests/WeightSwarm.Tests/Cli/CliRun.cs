@@ -20,7 +20,7 @@ internal sealed class CliRun
 
     public Dictionary<string, string> Variables { get; init; } = [];
 
-    public Machine Machine { get; init; } = FakeMachine.CreateEmpty();
+    public HostMachine Machine { get; init; } = FakeMachine.CreateEmpty();
 
     public Func<DaemonOptions, CancellationToken, Task<int>> Daemon { get; init; } = (_, _) => Task.FromResult(0);
 

@@ -15,16 +15,16 @@ internal sealed class FakeMachine : IDisposable
 
     public string Root { get; }
 
-    public Machine Machine { get; init; }
+    public HostMachine Machine { get; init; }
 
     /// <summary>The command line of every program run.</summary>
     public List<string> Runs { get; } = [];
 
     /// <summary>Program results by command-line prefix. Programs without an entry succeed.</summary>
-    public Dictionary<string, ProgramResult> Results { get; } = [];
+    public Dictionary<string, ExternalProgramResult> Results { get; } = [];
 
     /// <summary>Returns a machine that has no files and cannot run programs.</summary>
-    public static Machine CreateEmpty() => new()
+    public static HostMachine CreateEmpty() => new()
     {
         Root = "/nonexistent",
         IsRoot = false,
@@ -43,12 +43,12 @@ internal sealed class FakeMachine : IDisposable
         return folder.FullName;
     }
 
-    private Task<ProgramResult> RunAsync(
+    private Task<ExternalProgramResult> RunAsync(
         string program, IReadOnlyList<string> arguments, CancellationToken cancellation)
     {
         var line = $"{program} {string.Join(' ', arguments)}".Replace(Root, "", StringComparison.Ordinal);
         Runs.Add(line);
         var result = Results.FirstOrDefault(pair => line.StartsWith(pair.Key, StringComparison.Ordinal)).Value;
-        return Task.FromResult(result ?? new ProgramResult(0, ""));
+        return Task.FromResult(result ?? new ExternalProgramResult(0, ""));
     }
 }

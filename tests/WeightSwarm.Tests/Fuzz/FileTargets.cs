@@ -28,7 +28,8 @@ internal static class FileTargets
     public static IEnumerable<FuzzTarget> Create(string folder)
     {
         var vector = Vectors.Load("commits");
-        var (proof, manifest) = (CommitProof.Parse(vector.Bytes("proof"))!, Manifest.Parse(vector.Bytes("manifest")));
+        var (proof, manifest) =
+            (GitCommitProof.Parse(vector.Bytes("proof"))!, Manifest.Parse(vector.Bytes("manifest")));
         byte[] numpy = [0x93, .. "NUMPY"u8, 1, 0, 34, 0, .. "{'descr': '|O', 'shape': (2, 3), }"u8, .. "}."u8];
         var sha256 = Hash256.Compute([1]);
         return
@@ -38,12 +39,13 @@ internal static class FileTargets
                 Tokens = ["99999999999999999999", "-", "\n", "<", ">", "gpgsig ", "parent "],
             },
             new("git-tree", [.. proof.Trees.Select(tree => tree.ToArray())], bytes => GitTree.Parse(bytes) is not null),
-            new("commit-proof", [proof.ToBytes()], bytes => CommitProof.Parse(bytes) is { } read
-                && CommitProofVerifier.Verify(read, GitObject.ComputeId("commit", read.Commit.Span), manifest.Manifest!)
+            new("commit-proof", [proof.ToBytes()], bytes => GitCommitProof.Parse(bytes) is { } read
+                && GitCommitProofVerifier.Verify(
+                    read, GitObject.ComputeId("commit", read.Commit.Span), manifest.Manifest!)
                     .Chain != null),
             new("git-index", [[.. "DIRC"u8, 0, 0, 0, 2, 0, 0, 0, 1, .. new byte[62], .. "a.bin"u8, .. new byte[25]]],
-                bytes => GitClone.ParseIndex(bytes) is not null),
-            new("published-torrent", [new FuzzModel().Torrent], b => PublishedTorrent.Parse(b, out _) is not null),
+                bytes => GitCloneReader.ParseIndex(bytes) is not null),
+            new("published-torrent", [new FuzzModel().Torrent], b => ThirdPartyTorrent.Parse(b, out _) is not null),
             Text("model-card", ReadCard,
                 "---\nlicense:\n  - other\nlicense_name: 'own'\nbase_model: [org/a, \"org/b\"] # x\n"
                     + "tags:\n- lora\n---\n"),
@@ -75,7 +77,7 @@ internal static class FileTargets
     private static bool Inspect(string path, byte[] bytes)
     {
         ToolStores.Write(path, bytes);
-        return FolderScan.Run(path) is { Outcome: ScanOutcome.Complete } scan
+        return ModelFolderScanner.Run(path) is { Outcome: FolderScanOutcome.Complete } scan
             && ModelInspector.Inspect(scan).Errors.IsEmpty;
     }
 
@@ -93,7 +95,8 @@ internal static class FileTargets
     private static bool ReadOllama(string folder, byte[] bytes)
     {
         ToolStores.Write(Path.Combine(folder, "manifests/registry.ollama.ai/library/m/latest"), bytes);
-        return OllamaStore.Read(new ModelStore("Ollama", folder), folder).Single() is { Problem: "", Bytes: >= 0 };
+        return OllamaModelStore.Read(new ToolModelFolder("Ollama", folder), folder)
+            .Single() is { Problem: "", Bytes: >= 0 };
     }
 
     private static bool ReadCacheTree(string folder, byte[] bytes)
@@ -101,7 +104,8 @@ internal static class FileTargets
         var (repository, weights) = (Path.Combine(folder, "models--org--m"), $"snapshots/{Commit}/w.bin");
         if (!File.Exists(Path.Combine(repository, weights))) ToolStores.Write(Path.Combine(repository, weights), [1]);
         ToolStores.Write(Path.Combine(repository, "trees", $"{Commit}.json"), bytes);
-        return FolderReader.Read(new ModelStore("", folder), Path.Combine(repository, "snapshots", Commit), default)
+        return ModelFolderReader.Read(
+            new ToolModelFolder("", folder), Path.Combine(repository, "snapshots", Commit), default)
             .Revision != Commit;
     }
 

@@ -30,9 +30,9 @@ internal static class HubTargets
     ];
 
     private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
-    private static readonly HubModelReference _reference = new(Hub.Public, "org/m", "");
+    private static readonly HuggingFaceModelReference _reference = new(Hub.Public, "org/m", "");
     private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
-    private static readonly HubAddRequest _request = new("org/m", "", "", "", [], "", 0, false, "");
+    private static readonly HuggingFaceAddRequest _request = new("org/m", "", "", "", [], "", 0, false, "");
 
     public static IEnumerable<FuzzTarget> Create() =>
     [
@@ -42,7 +42,7 @@ internal static class HubTargets
         Url("redirect", ReadRedirect, "https://cdn.example/a?X-Amz-Expires=3600&Expires=1", "/b?se=2030-01-01", "//c"),
         Url("magnet", text => MagnetLink.Parse(text) is not null,
             $"magnet:?xt=urn:btih:{Commit}&tr=http%3A%2F%2Ft.example%2Fa&x.pe=10.0.0.1:6881&x.pe=[::1]:1"),
-        Url("endpoint-request", text => HubTarget.Parse(text) is not null,
+        Url("endpoint-request", text => HuggingFaceRequestPath.Parse(text) is not null,
             "/org/m/resolve/refs%2Fpr%2F1/a/b.bin?x=1", "/api/models/org/m/tree/main/a"),
         Url("range-request", text => ByteRange.Parse(text, 1000) is not null, "bytes=0-99", "bytes=-5", "bytes=9-"),
         Url("origin-headers", ReadHeaders,
@@ -67,7 +67,7 @@ internal static class HubTargets
     private static FuzzTarget Json(string name, Action<JsonElement> read, string sample) =>
         new(name, [Encoding.UTF8.GetBytes(sample)], bytes => Accepts(() =>
         {
-            using var json = HubJson.Parse(bytes);
+            using var json = HuggingFaceJsonParser.Parse(bytes);
             read(json.RootElement);
         }))
         {
@@ -90,8 +90,8 @@ internal static class HubTargets
 
     private static bool ReadModelUrl(string text) => Accepts(() =>
     {
-        _ = HubNames.IsModelReference(text);
-        var choice = HubModelReference.Parse(text, "", "", _options, ownPort: 1);
+        _ = HuggingFaceReferenceText.IsModelReference(text);
+        var choice = HuggingFaceModelReference.Parse(text, "", "", _options, ownPort: 1);
         _ = choice.Hub.GetInfoUrl(choice.Model, choice.Revision).IdnHost;
         _ = choice.FilterToken("token");
     });
@@ -99,9 +99,9 @@ internal static class HubTargets
     private static bool ReadOrigin(string text) => Origin.Parse(text, out _) is { } origin
         && (origin.GetFileUrl("a b/c").IdnHost + origin.Host + origin.Server + origin.GetWebSeedUrl("main")).Length > 0;
 
-    private static bool ReadRedirect(string text) => RedirectRule.GetTarget(_from, text, out _) is { } to
+    private static bool ReadRedirect(string text) => HttpRedirectPolicy.GetTarget(_from, text, out _) is { } to
         && (to.IdnHost + to.PathAndQuery + to.GetLeftPart(UriPartial.Authority)).Length > 0
-        && RedirectRule.GetLifetimeMs(to, 0) > 0;
+        && HttpRedirectPolicy.GetLifetimeMs(to, 0) > 0;
 
     private static bool ReadHeaders(string text)
     {
@@ -109,18 +109,19 @@ internal static class HubTargets
         foreach (var header in text.Split('\n').Select(line => line.Split(": ", 2)).Where(parts => parts.Length == 2))
             _ = response.Headers.TryAddWithoutValidation(header[0], header[1])
                 || response.Content.Headers.TryAddWithoutValidation(header[0], header[1]);
-        _ = RetryAfter.GetDelayMs(response.Headers, DateTimeOffset.UnixEpoch);
+        _ = RetryAfterParser.GetDelayMs(response.Headers, DateTimeOffset.UnixEpoch);
         var range = new ByteRange(0, 99);
-        return Accepts(() => HubClient.GetNextPageUrl(response, _from))
-            && RangeResponseValidator.Validate(response, range, "w.bin", 1000, DateTimeOffset.UnixEpoch) is null
-            && RangeResponseValidator.GetLastOffset(response, range) <= range.Last;
+        return Accepts(() => HuggingFaceClient.GetNextPageUrl(response, _from))
+            && HttpRangeResponseValidator.Validate(response, range, "w.bin", 1000, DateTimeOffset.UnixEpoch) is null
+            && HttpRangeResponseValidator.GetLastOffset(response, range) <= range.Last;
     }
 
-    private static void ReadModel(JsonElement json) => HubPlan.Create(
+    private static void ReadModel(JsonElement json) => HuggingFaceAddPlan.Create(
         _request, _reference,
-        HubJson.ReadModel(json, _reference, hasToken: true) with { Files = [new("w.bin", 1, "", "")] });
+        HuggingFaceJsonParser.ReadModel(json, _reference, hasToken: true) with { Files = [new("w.bin", 1, "", "")] });
 
     private static void ReadFiles(JsonElement json) =>
-        HubPlan.Create(
-            _request, _reference, new HubModel("org/m", Commit, [], "", false, HubJson.ReadFiles(json, _reference)));
+        HuggingFaceAddPlan.Create(
+            _request, _reference,
+            new HuggingFaceModel("org/m", Commit, [], "", false, HuggingFaceJsonParser.ReadFiles(json, _reference)));
 }

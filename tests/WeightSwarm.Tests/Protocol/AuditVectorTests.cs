@@ -28,7 +28,7 @@ public sealed class AuditVectorTests
         {
             Version = 1,
             Self = members[0],
-            Policy = Policy.Default with { Domains = DomainRule.Node },
+            Policy = Policy.Default with { Domains = FailureDomainRule.Node },
             EpochSalt = default,
             Nodes = members.ToImmutableSortedDictionary(
                 m => m, m => new NodeView { Id = m, DonatedBytes = 0, FreeBytes = 0 }),
@@ -53,8 +53,9 @@ public sealed class AuditVectorTests
         Assert.True(Nonce.TryRead(_file.Bytes("nonce"), out var nonce));
         foreach (var vector in _file.All("draws"))
             Assert.Equal(
-                vector.All("drawn").Select(place => new LeafPosition(place.Int("file"), place.Int("leaf"))),
-                LeafDraw.Select(_model.Leaves, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("leaves")));
+                vector.All("drawn").Select(place => new MerkleLeafPosition(place.Int("file"), place.Int("leaf"))),
+                ChallengeLeafSelector.Select(
+                    _model.Leaves, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("leaves")));
     }
 
     [Fact]
@@ -66,11 +67,11 @@ public sealed class AuditVectorTests
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var signer = new ReplaySigner(answer);
             var proofs = answer.State == V1.AnswerState.Held ? _held : [];
-            var created = PossessionAnswer.Create(
+            var created = PossessionChallengeAnswer.Create(
                 signer, _network, challenge, answer.State, proofs, (long)vector.Number("ticket_ms"));
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = created }.ToByteArray());
-            var verdict = PossessionAnswer.Check(
+            var verdict = PossessionChallengeAnswer.Check(
                 answer, NodeId.FromPublicKey(signer.PublicKey), _network, new EcdsaVerifier(), challenge,
                 _model.Leaves);
             Assert.Equal(new ChallengeVerdict(
@@ -80,7 +81,7 @@ public sealed class AuditVectorTests
     }
 
     // Slice 0 starts with a one-byte file, whose only leaf is its root.
-    private static readonly LeafProof[] _held = [new(new TestModel().Contents[0], [])];
+    private static readonly MerkleLeafProof[] _held = [new(new TestModel().Contents[0], [])];
 
     private static ChallengeOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
     {

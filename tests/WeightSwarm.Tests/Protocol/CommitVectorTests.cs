@@ -10,12 +10,12 @@ public sealed class CommitVectorTests
     public void CommitProof_YieldsTheFilesInTheVector()
     {
         var vector = Vectors.Load("commits");
-        var proof = CommitProof.Parse(vector.Bytes("proof"))!;
+        var proof = GitCommitProof.Parse(vector.Bytes("proof"))!;
         Assert.Equal(vector.Bytes("proof"), proof.ToBytes());
         Assert.Equal(vector.Hash("proof_hash"), Hash256.Compute(proof.ToBytes()));
 
         var manifest = Manifest.Parse(vector.Bytes("manifest")).Manifest!;
-        var (chain, problem) = CommitProofVerifier.Verify(proof, vector.Text("revision"), manifest);
+        var (chain, problem) = GitCommitProofVerifier.Verify(proof, vector.Text("revision"), manifest);
 
         Assert.Equal("", problem);
         Assert.Equal(

@@ -50,8 +50,8 @@ public sealed class KeyVectorTests
         {
             IPEndPoint[] addresses =
                 [.. vector.All("addresses").Select(a => new IPEndPoint(new IPAddress(a.Bytes("ip")), a.Int("port")))];
-            Assert.Equal(vector.Text("text"), new Invite(Network, [.. addresses]).ToString());
-            var read = Invite.Parse(vector.Text("text"), out var problem);
+            Assert.Equal(vector.Text("text"), new NetworkInvite(Network, [.. addresses]).ToString());
+            var read = NetworkInvite.Parse(vector.Text("text"), out var problem);
             Assert.Equal("", problem);
             Assert.Equal(Network, read!.Network);
             Assert.Equal(addresses, read.Addresses.ToArray());

@@ -55,7 +55,7 @@ public sealed class ModelVectorTests
         foreach (var (slice, number) in _model.Vector.All("slices").Select((slice, number) => (slice, number)))
             Assert.Equal(
                 slice.EnumerateArray().Select(
-                    run => new LeafRun(run.Int("file"), run.Int("first_leaf"), run.Int("leaves"))),
+                    run => new MerkleLeafRange(run.Int("file"), run.Int("first_leaf"), run.Int("leaves"))),
                 _model.Leaves.GetRuns(number).ToArray());
         Assert.Equal(leaves.Length, _model.Leaves.Slices);
     }
@@ -65,14 +65,14 @@ public sealed class ModelVectorTests
     {
         foreach (var vector in _model.Vector.All("proofs"))
         {
-            var place = new LeafPosition(vector.Int("file"), vector.Int("leaf"));
+            var place = new MerkleLeafPosition(vector.Int("file"), vector.Int("leaf"));
             var proof = PossessionProof.Prove(_model.Metainfo, _model.Leaves, place, GetPiece(place));
             Assert.Equal(vector.Bytes("uncles"), proof.Uncles.SelectMany(uncle => uncle.ToArray()).ToArray());
             Assert.Null(PossessionProof.FindFault(_model.Leaves, [place], [proof]));
         }
     }
 
-    private ReadOnlyMemory<byte> GetPiece(LeafPosition place)
+    private ReadOnlyMemory<byte> GetPiece(MerkleLeafPosition place)
     {
         var from = (int)place.Leaf * PieceLength.LeafBytes / _model.PieceLength * _model.PieceLength;
         var content = _model.Contents[place.File];

@@ -21,10 +21,10 @@ public sealed class ProgressVectorTests
         {
             var parts = SliceProgressMap.FromBitmap(vector.Bytes("parts"));
             Assert.Equal(vector.Bytes("parts"), parts.ToArray());
-            var drawn = LeafDraw.SelectWithin(
+            var drawn = ChallengeLeafSelector.SelectWithin(
                 CreateLayout(vector.Int("pieces_per_slice")), nonce, _file.Hash("model"), vector.Int("slice"), parts);
-            LeafPosition[] one = drawn is { } place ? [place] : [];
-            Assert.Equal(vector.All("drawn").Select(d => new LeafPosition(d.Int("file"), d.Int("leaf"))), one);
+            MerkleLeafPosition[] one = drawn is { } place ? [place] : [];
+            Assert.Equal(vector.All("drawn").Select(d => new MerkleLeafPosition(d.Int("file"), d.Int("leaf"))), one);
         }
     }
 
@@ -35,9 +35,9 @@ public sealed class ProgressVectorTests
         foreach (var vector in _file.All("answers"))
         {
             var message = V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge;
-            var challenge = ProgressChallenge.Read(message)!;
+            var challenge = FetchProgressChallenge.Read(message)!;
             Assert.Null(PossessionChallenge.Read(message));
-            Assert.Null(TimedChallenge.Read(message));
+            Assert.Null(TimedHashChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var signer = new ReplaySigner(answer);
@@ -45,17 +45,17 @@ public sealed class ProgressVectorTests
                 ? PossessionProof.Prove(model.Metainfo, model.Leaves, challenge.SelectLeaf(model.Leaves)!.Value,
                     model.Contents[0])
                 : null;
-            var created = ProgressAnswer.Create(signer, _network, challenge, answer.State, proof);
+            var created = FetchProgressAnswer.Create(signer, _network, challenge, answer.State, proof);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = created }.ToByteArray());
             Assert.Equal(
                 GetExpectedOutcome(vector),
-                ProgressAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
+                FetchProgressAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
                 new EcdsaVerifier(), challenge, model.Leaves).Outcome);
         }
     }
 
-    private static SliceLeafMap CreateLayout(int piecesPerSlice)
+    private static SliceMerkleLeafMap CreateLayout(int piecesPerSlice)
     {
         var manifest = new V1.Manifest();
         manifest.Files.AddRange(_file.GetProperty("sizes").EnumerateArray().Select((size, i) => new V1.ManifestFile
@@ -65,7 +65,7 @@ public sealed class ProgressVectorTests
             Sha256 = ByteString.CopyFrom(new byte[Hash256.Size]),
             PiecesRoot = ByteString.CopyFrom(new byte[Hash256.Size]),
         }));
-        return SliceLeafMap.Create(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
+        return SliceMerkleLeafMap.Create(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
         {
             PieceLength = _file.Int("piece_length"),
             PiecesPerSlice = piecesPerSlice,

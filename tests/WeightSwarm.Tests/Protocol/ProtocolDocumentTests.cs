@@ -32,7 +32,7 @@ public sealed class ProtocolDocumentTests
 
     [Fact]
     public void Document_HasEveryVerdictAndViolation() => AssertHas(
-        Enum.GetNames<Acceptance>().Concat(Enum.GetNames<Violation>()).Select(name => $"`{name}`"));
+        Enum.GetNames<RecordAcceptance>().Concat(Enum.GetNames<ProtocolViolation>()).Select(name => $"`{name}`"));
 
     [Fact]
     public void Document_HasEveryFieldOfTheBodies() => AssertHas(
@@ -52,19 +52,21 @@ public sealed class ProtocolDocumentTests
     [
         $"| {FormatKib(AdmissionLimits.BulkFrameBytes)}; {FormatKib(AdmissionLimits.FrameBytes)}; "
             + $"{FormatKib(AdmissionLimits.BulkFrameBytes)} |",
-        $"| {FormatKib(EnvelopeCodec.MaxBytes)}; {EnvelopeCodec.MaxSubjectBytes}; {EnvelopeCodec.MaxAuthorBytes}; " +
+        $"| {FormatKib(RecordEnvelopeCodec.MaxBytes)}; {RecordEnvelopeCodec.MaxSubjectBytes}; " +
+        $"{RecordEnvelopeCodec.MaxAuthorBytes}; " +
         "128 |",
         $"| {FormatNumber(ReconcileLimits.MaxMessageBytes)}; {FormatNumber(ReconcileLimits.MaxRanges)}; " +
         $"{FormatNumber(ReconcileLimits.MaxListedIds)} |",
         $"| {ReconcileLimits.MaxRounds}; {FormatNumber(ReconcileLimits.MaxPushPerStep)} |",
-        $"| {RecordBodies.MaxCurators}; {Proposal.MaxPerProposer}; 4 |",
-        $"| {FormatNumber(Renewals.MaxListed)}; {Renewals.MaxPages} |",
-        $"at most {DeclineRule.MaxRules} rules, {FormatNumber(DeclineRule.MaxBytes)}",
+        $"| {RecordBodies.MaxCurators}; {CatalogueProposal.MaxPerProposer}; 4 |",
+        $"| {FormatNumber(LeaseRenewalCodec.MaxListed)}; {LeaseRenewalCodec.MaxPages} |",
+        $"at most {ModelDeclineRule.MaxRules} rules, {FormatNumber(ModelDeclineRule.MaxBytes)}",
         $"| {Manifest.MaxBytes >> 20} MiB; {FormatNumber(Metainfo.MaxFiles)}; {FormatNumber(SliceLayout.MaxSlices)}; " +
         "2^50 |",
-        $"| {LeafDraw.MaxLeaves}; 8 |",
-        $"| {SpanDraw.MaxSpans}; {SpanDraw.LeavesPerSpan}; {FormatNumber(SliceProgressMap.MaxParts)} |",
-        $"| 6; 12; 24; {Monitors.PerNode} |",
+        $"| {ChallengeLeafSelector.MaxLeaves}; 8 |",
+        $"| {TimedHashSpanSelector.MaxSpans}; {TimedHashSpanSelector.LeavesPerSpan}; " +
+        $"{FormatNumber(SliceProgressMap.MaxParts)} |",
+        $"| 6; 12; 24; {MonitorSelector.PerNode} |",
         $"| {Timings.Real.ClockSkewMs / 60_000} min ({Timings.Drill.ClockSkewMs / 1000} s) |",
     ]);
 

@@ -12,13 +12,13 @@ public sealed class ReconciliationVectorTests
 {
     private static readonly JsonElement _file = Vectors.Load("reconciliation");
 
-    private static IndexItem Item(int number) =>
+    private static RecordIndexItem Item(int number) =>
         new(20_800 + (uint)number / 200, Hash256.Compute(Encoding.ASCII.GetBytes($"weightswarm item {number}")));
 
     [Fact]
     public void KeyFromSalt_MatchesVector()
     {
-        var key = FingerprintKey.From(_file.Bytes("salt"));
+        var key = RangeFingerprintKey.From(_file.Bytes("salt"));
         Assert.Equal(BinaryPrimitives.ReadUInt128BigEndian(_file.Bytes("y")), key.Y);
         Assert.Equal(BinaryPrimitives.ReadUInt128BigEndian(_file.Bytes("z")), key.Z);
     }
@@ -26,7 +26,7 @@ public sealed class ReconciliationVectorTests
     [Fact]
     public void Fingerprints_MatchVectors()
     {
-        var key = FingerprintKey.From(_file.Bytes("salt"));
+        var key = RangeFingerprintKey.From(_file.Bytes("salt"));
         foreach (var vector in _file.All("fingerprints"))
         {
             var index = Items.CreateIndex(Enumerable.Range(0, vector.Int("items")).Select(Item));
@@ -39,8 +39,8 @@ public sealed class ReconciliationVectorTests
     {
         foreach (var vector in _file.All("transcripts"))
         {
-            var initiator = new Reconciler(BuildIndex(vector, lacking: "only_responder"));
-            var responder = new Reconciler(BuildIndex(vector, lacking: "only_initiator"));
+            var initiator = new RecordSetReconciler(BuildIndex(vector, lacking: "only_responder"));
+            var responder = new RecordSetReconciler(BuildIndex(vector, lacking: "only_initiator"));
             var next = initiator.Start(vector.Number("session"), vector.Bytes("salt"));
             foreach (var step in vector.All("steps"))
             {

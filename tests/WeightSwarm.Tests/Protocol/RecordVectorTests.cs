@@ -36,13 +36,13 @@ public sealed class RecordVectorTests
         foreach (var vector in Accepted)
         {
             var signer = new ReplaySigner(vector);
-            var record = EnvelopeCodec.Write(
+            var record = RecordEnvelopeCodec.Write(
                 signer, _network, (RecordKind)vector.Int("kind"), vector.Bytes("subject"), GetBody(vector),
                 vector.Number("seq"), (long)vector.Number("issued_ms"), vector.Int("ttl_s") * 1000L);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Hash("id"), record.Id);
             Assert.Equal(vector.Bytes("envelope"), record.Bytes.ToArray());
-            Assert.True(EnvelopeCodec.IsSigned(record, _network, new EcdsaVerifier()), vector.Text("name"));
+            Assert.True(RecordEnvelopeCodec.IsSigned(record, _network, new EcdsaVerifier()), vector.Text("name"));
         }
     }
 
@@ -90,7 +90,7 @@ public sealed class RecordVectorTests
             foreach (var vector in Vectors.Load(file).All("accepted"))
             {
                 var verdict = set.Offer(vector.Bytes("envelope"), GetNow(file), out _);
-                Assert.True(verdict == Acceptance.Accepted, $"'{vector.Text("name")}' is {verdict}");
+                Assert.True(verdict == RecordAcceptance.Accepted, $"'{vector.Text("name")}' is {verdict}");
             }
         return (set, GetNow("node-records"));
     }

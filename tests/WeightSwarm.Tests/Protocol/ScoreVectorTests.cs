@@ -63,7 +63,7 @@ public sealed class ScoreVectorTests
         foreach (var vector in _file.All("monitors"))
             Assert.Equal(
                 vector.All("monitors").Select(ReadNodeId),
-                Monitors.Select(new NodeId(vector.Hash("subject")), members));
+                MonitorSelector.Select(new NodeId(vector.Hash("subject")), members));
     }
 
     private static NodeId ReadNodeId(JsonElement id) => new(new Hash256(Vectors.Bytes(id)));

@@ -21,7 +21,7 @@ internal sealed class TestModel
         Metainfo = result.Metainfo ?? throw new InvalidOperationException(result.Reason);
         Torrent = bytes;
         Manifest = Manifest.Create(Metainfo, [.. Contents.Select(content => Hash256.Compute(content))]);
-        Leaves = SliceLeafMap.Create(Metainfo, PiecesPerSlice);
+        Leaves = SliceMerkleLeafMap.Create(Metainfo, PiecesPerSlice);
     }
 
     public JsonElement Vector { get; }
@@ -31,7 +31,7 @@ internal sealed class TestModel
     public Metainfo Metainfo { get; }
     public byte[] Torrent { get; }
     public Manifest Manifest { get; }
-    public SliceLeafMap Leaves { get; }
+    public SliceMerkleLeafMap Leaves { get; }
 
     private static byte[] Content(uint seed, int length)
     {

@@ -22,8 +22,10 @@ public sealed class TimedVectorTests
         var layout = CreateLayout([.. _file.GetProperty("sizes").EnumerateArray().Select(s => s.GetInt64())]);
         foreach (var vector in _file.All("draws"))
             Assert.Equal(
-                vector.All("runs").Select(r => new LeafRun(r.Int("file"), r.Int("first_leaf"), r.Int("leaves"))),
-                SpanDraw.Select(layout, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("spans")));
+                vector.All("runs")
+                    .Select(r => new MerkleLeafRange(r.Int("file"), r.Int("first_leaf"), r.Int("leaves"))),
+                TimedHashSpanSelector.Select(
+                    layout, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("spans")));
     }
 
     [Fact]
@@ -33,33 +35,34 @@ public sealed class TimedVectorTests
         foreach (var vector in _file.All("answers"))
         {
             var message = V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge;
-            var challenge = TimedChallenge.Read(message)!;
+            var challenge = TimedHashChallenge.Read(message)!;
             Assert.Null(PossessionChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var expected = ComputeExpectedHash(model, challenge);
             var signer = new ReplaySigner(answer);
             var held = answer.State == V1.AnswerState.Held;
-            var created = TimedAnswer.Create(signer, _network, challenge, answer.State, held ? expected : null);
+            var created = TimedHashAnswer.Create(signer, _network, challenge, answer.State, held ? expected : null);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = created }.ToByteArray());
             Assert.Equal(
-                GetExpectedOutcome(vector), TimedAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
+                GetExpectedOutcome(vector),
+                TimedHashAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
                 new EcdsaVerifier(), challenge, expected, isLate: false));
         }
     }
 
-    private static Hash256 ComputeExpectedHash(TestModel model, TimedChallenge challenge)
+    private static Hash256 ComputeExpectedHash(TestModel model, TimedHashChallenge challenge)
     {
         List<byte> hashed = [.. challenge.Nonce.ToArray()];
-        foreach (var run in SpanDraw.Select(
+        foreach (var run in TimedHashSpanSelector.Select(
             model.Leaves, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans))
             hashed.AddRange(model.Contents[run.File]
                 .Skip((int)run.FirstLeaf * PieceLength.LeafBytes).Take((int)run.Leaves * PieceLength.LeafBytes));
         return Hash256.Compute([.. hashed]);
     }
 
-    private static SliceLeafMap CreateLayout(ImmutableArray<long> sizes)
+    private static SliceMerkleLeafMap CreateLayout(ImmutableArray<long> sizes)
     {
         var manifest = new V1.Manifest();
         manifest.Files.AddRange(sizes.Select((size, i) => new V1.ManifestFile
@@ -69,18 +72,18 @@ public sealed class TimedVectorTests
             Sha256 = ByteString.CopyFrom(new byte[Hash256.Size]),
             PiecesRoot = ByteString.CopyFrom(new byte[Hash256.Size]),
         }));
-        return SliceLeafMap.Create(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
+        return SliceMerkleLeafMap.Create(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
         {
             PieceLength = _file.Int("piece_length"),
             PiecesPerSlice = _file.Int("pieces_per_slice"),
         });
     }
 
-    private static TimedOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
+    private static TimedHashOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
     {
-        1 => TimedOutcome.InTime,
-        3 => TimedOutcome.NotHeld,
-        _ => TimedOutcome.Unknown,
+        1 => TimedHashOutcome.InTime,
+        3 => TimedHashOutcome.NotHeld,
+        _ => TimedHashOutcome.Unknown,
     };
 
     private sealed class ReplaySigner(V1.Answer answer) : ISigner

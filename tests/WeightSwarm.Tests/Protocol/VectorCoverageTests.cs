@@ -95,7 +95,8 @@ public sealed class VectorCoverageTests
     [Fact]
     public void RejectionVectors_CoverEveryVerdict() => Assert.Equal(
         // NotSubscribed depends on the receiving node, not on the record.
-        Enum.GetNames<Acceptance>().Except([nameof(Acceptance.NotSubscribed)]).Order(StringComparer.Ordinal),
+        Enum.GetNames<RecordAcceptance>().Except([nameof(RecordAcceptance.NotSubscribed)])
+            .Order(StringComparer.Ordinal),
         Vectors.LoadSection("refusals", "offered").EnumerateArray().Select(vector => vector.Text("verdict")).Distinct()
             .Order(StringComparer.Ordinal));
 }

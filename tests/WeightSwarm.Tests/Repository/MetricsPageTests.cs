@@ -19,7 +19,7 @@ public class MetricsPageTests
     [Fact]
     public void Page_ListsAllMetrics()
     {
-        var expected = MetricTable.All.Select(metric => $"| `{metric.Name}`{Labels(metric)} | {metric.Unit} | "
+        var expected = MetricDefinitions.All.Select(metric => $"| `{metric.Name}`{Labels(metric)} | {metric.Unit} | "
             + $"{metric.Meaning} |");
         var actual = RepositoryFiles.Lines(Page)
             .Where(line => line.StartsWith("| `weightswarm_", StringComparison.Ordinal));
@@ -28,14 +28,14 @@ public class MetricsPageTests
 
     [Fact]
     public void ReleasedMetrics_StillExist() =>
-        Assert.Empty(_released.Except(MetricTable.All.Select(metric => metric.Name)));
+        Assert.Empty(_released.Except(MetricDefinitions.All.Select(metric => metric.Name)));
 
     [Fact]
     public void AlertRules_UseExistingMetrics() => RepositoryFiles.AssertNone(
         "an alert rule uses a metric that does not exist, so it never fires",
         Regex.Matches(RepositoryFiles.Text(Rules), @"\bweightswarm_\w+").Select(match => match.Value)
-            .Except(MetricTable.All.Select(metric => metric.Name)));
+            .Except(MetricDefinitions.All.Select(metric => metric.Name)));
 
-    private static string Labels(Metric metric) =>
+    private static string Labels(MetricDefinition metric) =>
         metric.Label.Length == 0 ? "" : $" ({string.Join(", ", metric.Label.Split(", ").Select(l => $"`{l}`"))})";
 }

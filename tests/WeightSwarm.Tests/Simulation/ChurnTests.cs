@@ -74,7 +74,7 @@ public sealed class ChurnTests
     private static int Compare(ChurnWorld world, DaemonPolicy policy)
     {
         var view = BuildView(world);
-        var counter = new SliceCounter(view, world.Now);
+        var counter = new SliceReplicaCounter(view, world.Now);
         var orders = new RendezvousOrderCache(world);
         foreach (var model in view.Models)
             for (var slice = 0; slice < model.Entry.Slices; slice++)
@@ -94,19 +94,19 @@ public sealed class ChurnTests
         var order = orders.GetOrder(number).Where(n => policy.IsEligible(world.Nodes[n], number)).Take(3).ToList();
         for (var rank = 0; rank < order.Count; rank++)
         {
-            var own = new LocalSituation
+            var own = new LocalPlannerInput
             {
                 FreeBytes = world.Nodes[order[rank]].FreeBytes,
                 DonatedBytes = world.Nodes[order[rank]].DonatedBytes,
                 Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
                 Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
             };
-            var index = new NodeIndex(view with { Self = world.Nodes[order[rank]].Id }, world.Now);
+            var index = new PlannerNodeTable(view with { Self = world.Nodes[order[rank]].Id }, world.Now);
             var entry = world.Catalogue.GetEntry(number);
             var model = view.Models.Single(m => m.Entry.ModelId == entry.ModelId);
             var slice = number % world.Setting.SlicesPerModel;
-            new ModelTally(index, model).Count(slice, withOwnClaim: false);
-            var takers = new CandidateRanking(index, own);
+            new ModelReplicaCounter(index, model).Count(slice, withOwnClaim: false);
+            var takers = new FetchCandidateRanker(index, own);
             takers.SelectGroup(entry, slice);
             Assert.Equal(rank, takers.Count(ChurnSettings.SliceBytes).Rank);
         }
@@ -140,7 +140,7 @@ public sealed class ChurnTests
             .GroupBy(h => world.Nodes[h.Holder].Id).OrderBy(g => g.Key)
             .Select(g => new Holder(g.Key, SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, InPlace: false));
         var claims = slices.SelectMany(s => world.Slices[first + s].Claims
-            .Select(c => new SliceClaim(world.Nodes[c.Fetcher].Id, s, 0, c.Score, c.Percent,
+            .Select(c => new SliceFetchClaim(world.Nodes[c.Fetcher].Id, s, 0, c.Score, c.Percent,
                 c.Source >= 0 ? world.NowMs : c.ProgressAtMs))
             .OrderBy(c => c.Node));
         return new ModelView(entry, [.. holders], [.. claims]);

@@ -15,7 +15,7 @@ public sealed class TimedHashTests
     [Fact]
     public void HonestHoldersAreInTime_OutsourcersAreSlow_AndCorruptionFailsTheLeafAudit()
     {
-        using var world = new SimWorld(1, 4, new Policy(4, Timings.Drill, DomainRule.Node, 64 * MiB), null);
+        using var world = new SimWorld(1, 4, new Policy(4, Timings.Drill, FailureDomainRule.Node, 64 * MiB), null);
         foreach (var node in world.Nodes) node.Disk.QuotaBytes = 4096 * MiB;
         world.Start(0);
         world.PublishCharter(0);
@@ -26,8 +26,8 @@ public sealed class TimedHashTests
             () => world.Nodes.All(n => n.Disk.Intact.Count == 4 || n.Number == 0));
         world.RunFor(2 * Timings.Drill.TimedChallengeMs);
         // 12 pairs, 4 slices, 2 periods.
-        Assert.InRange(world.Audits.TimedOutcomes.GetValueOrDefault(TimedOutcome.InTime), 80, 110);
-        Assert.Equal([TimedOutcome.InTime], world.Audits.TimedOutcomes.Keys);
+        Assert.InRange(world.Audits.TimedOutcomes.GetValueOrDefault(TimedHashOutcome.InTime), 80, 110);
+        Assert.Equal([TimedHashOutcome.InTime], world.Audits.TimedOutcomes.Keys);
 
         world.Audits.Outsourcers.Add(2);
         world.RunFor(Timings.Drill.TimedChallengeMs + 5_000);

@@ -119,7 +119,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
         var key = await leecher.AddAndCheckAsync(Spec("leecher"));
 
         await leecher.Engine.ConnectPeerAsync(key, liar.Address, default);
-        await leecher.WaitForAsync<PieceFailed>("piece 3 to fail", static failed => failed.Piece == 3);
+        await leecher.WaitForAsync<PieceHashFailed>("piece 3 to fail", static failed => failed.Piece == 3);
 
         Assert.Empty(leecher.Verified(key));
         Assert.Equal(Pieces(), await leecher.Engine.GetPiecesAsync(key, default));

@@ -81,7 +81,7 @@ internal sealed class SimulatedTorrent
         if (!Metainfo.MatchesHash(piece, bytes))
         {
             Rejected.Add((peer, piece));
-            _publish(new PieceFailed(Key, piece));
+            _publish(new PieceHashFailed(Key, piece));
             return;
         }
         if (!TryWrite(piece, bytes))

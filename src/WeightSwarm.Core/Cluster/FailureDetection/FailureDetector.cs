@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Cluster.FailureDetection;
 /// returns. A node that has just started, is degraded or hears from no peer reports nobody as down, because the fault
 /// is probably its own. A new subject gets a full timeout, since it has yet to connect.
 /// </summary>
-internal sealed class FailureDetector(NodeId self, LivenessState liveness, SilenceTimeout timeout, Members members)
+internal sealed class FailureDetector(NodeId self, LivenessState liveness, SilenceTimeout timeout, MemberTable members)
 {
     // The last observation published about each node, and when.
     private readonly SortedDictionary<NodeId, (bool Down, long AtMs)> _last = [];

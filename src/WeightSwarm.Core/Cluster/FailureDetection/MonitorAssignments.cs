@@ -10,9 +10,9 @@ namespace WeightSwarm.Core.Cluster.FailureDetection;
 /// </summary>
 internal sealed class MonitorAssignments(NodeId self)
 {
-    private readonly Monitors.Member _self = new(self);
-    private readonly List<Monitors.Member> _members = [];
-    // For each subject, the number of monitors ranked ahead of this node; less than Monitors.PerNode.
+    private readonly MonitorSelector.Member _self = new(self);
+    private readonly List<MonitorSelector.Member> _members = [];
+    // For each subject, the number of monitors ranked ahead of this node; less than MonitorSelector.PerNode.
     private readonly SortedDictionary<NodeId, int> _ahead = [];
     private bool _isMember;
 
@@ -23,28 +23,28 @@ internal sealed class MonitorAssignments(NodeId self)
 
     /// <summary>Returns the nodes assigned to monitor the given node, highest rendezvous score first.</summary>
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject) =>
-        Monitors.Select(subject, CollectionsMarshal.AsSpan(_members));
+        MonitorSelector.Select(subject, CollectionsMarshal.AsSpan(_members));
 
     /// <summary>Recomputes the set of nodes that this node monitors.</summary>
     public void Rebuild(IEnumerable<NodeId> nodes, IReadOnlyCollection<NodeId> reachable)
     {
         _members.Clear();
-        _members.AddRange(reachable.Select(n => new Monitors.Member(n)));
+        _members.AddRange(reachable.Select(n => new MonitorSelector.Member(n)));
         _isMember = reachable.Contains(self);
         _ahead.Clear();
         foreach (var node in nodes) Consider(node);
     }
 
     /// <summary>Applies a node that joined or gained an address; returns false if a rebuild is needed.</summary>
-    public bool TryApply(Arrival arrival)
+    public bool TryApply(MemberArrival arrival)
     {
         if (arrival.Node == self && arrival.GainedAddress) return false;
-        if (arrival.GainedAddress) AddMember(new Monitors.Member(arrival.Node));
+        if (arrival.GainedAddress) AddMember(new MonitorSelector.Member(arrival.Node));
         if (arrival.IsNew) Consider(arrival.Node);
         return true;
     }
 
-    private void AddMember(Monitors.Member member)
+    private void AddMember(MonitorSelector.Member member)
     {
         _members.Add(member);
         List<NodeId>? behind = null;
@@ -52,14 +52,14 @@ internal sealed class MonitorAssignments(NodeId self)
             if (member.Node != subject && member.IsAhead(subject, _self))
                 (behind ??= []).Add(subject);
         foreach (var subject in behind ?? [])
-            if (++_ahead[subject] == Monitors.PerNode)
+            if (++_ahead[subject] == MonitorSelector.PerNode)
                 _ahead.Remove(subject);
     }
 
     private void Consider(NodeId subject)
     {
         if (!_isMember || subject == self) return;
-        var ahead = Monitors.CountAhead(subject, _self, CollectionsMarshal.AsSpan(_members));
-        if (ahead < Monitors.PerNode) _ahead[subject] = ahead;
+        var ahead = MonitorSelector.CountAhead(subject, _self, CollectionsMarshal.AsSpan(_members));
+        if (ahead < MonitorSelector.PerNode) _ahead[subject] = ahead;
     }
 }

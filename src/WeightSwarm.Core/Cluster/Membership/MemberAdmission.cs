@@ -22,7 +22,7 @@ internal sealed class MemberAdmission(NodeId self)
     private Policy? _policy;
     private long? _joinedMs;
 
-    private bool IsOpen => _policy is { Domains: DomainRule.Subnet };
+    private bool IsOpen => _policy is { Domains: FailureDomainRule.Subnet };
 
     /// <summary>Number of members that exceed the limit of their address range.</summary>
     public int OverLimitCount => _caps.OverLimitCount;

@@ -6,17 +6,17 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// <summary>The records about one model, from which its view is built.</summary>
 internal sealed class ModelRecords
 {
-    public SortedDictionary<NodeId, CuratedEntry> Entries { get; } = [];
+    public SortedDictionary<NodeId, AuthoredCatalogueEntry> Entries { get; } = [];
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
     /// <summary>The active fetch claims, by slice and claimant.</summary>
-    public SortedDictionary<(int Slice, NodeId Node), SliceClaim> Claims { get; } = [];
+    public SortedDictionary<(int Slice, NodeId Node), SliceFetchClaim> Claims { get; } = [];
     /// <summary>The progress that this node has observed for each fetch claim, including cancelled ones.</summary>
-    public SortedDictionary<(int Slice, NodeId Node), ClaimAttempt> Attempts { get; } = [];
-    public SortedDictionary<(int Slice, NodeId Node), SliceIntent> Intents { get; } = [];
+    public SortedDictionary<(int Slice, NodeId Node), FetchClaimAttempt> Attempts { get; } = [];
+    public SortedDictionary<(int Slice, NodeId Node), SliceReleaseIntent> Intents { get; } = [];
     /// <summary>
     /// Each node's report on whether the model is still at its download URL, whether or not it holds the model.
     /// </summary>
-    public SortedDictionary<NodeId, OriginFinding> OriginReports { get; } = [];
+    public SortedDictionary<NodeId, DownloadOriginCheckResult> OriginReports { get; } = [];
     /// <summary>The cached view; null after a change.</summary>
     public ModelView? View { get; set; }
     /// <summary>The catalogue shard (bucket) that contains the model, computed on first use.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -79,7 +78,7 @@ public sealed record NodeView
     /// <summary>Whether the node takes no new slices.</summary>
     public bool AcceptsNothingNew { get; init; }
     /// <summary>The rules that select the models which the node refuses to store.</summary>
-    public DeclineRuleSet Declines { get; init; } = DeclineRuleSet.None;
+    public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
     /// <summary>
     /// The catalogue shards (buckets) that the node subscribes to, in ascending order; empty means all.
     /// </summary>
@@ -112,13 +111,13 @@ public sealed record NodeView
 /// <param name="Entry">The entry.</param>
 /// <param name="Holders">Nodes with a live holding, including this one, ordered by node id.</param>
 /// <param name="Claims">Active claims, including this node's, ordered by slice and then node id.</param>
-public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, ImmutableArray<SliceClaim> Claims)
+public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, ImmutableArray<SliceFetchClaim> Claims)
 {
     /// <summary>
     /// Current announcements that a node, this one included, intends to delete a replica, ordered by slice and then
     /// node id.
     /// </summary>
-    public ImmutableArray<SliceIntent> Intents { get; init; } = [];
+    public ImmutableArray<SliceReleaseIntent> Intents { get; init; } = [];
     /// <summary>When a curator last changed the model's catalogue entry, in Unix milliseconds; 0 if unknown.</summary>
     public long ChangedMs { get; init; }
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>
@@ -128,7 +127,7 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
     /// <summary>Whether the viewing node tracks this model's holders. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
     /// <summary>The holders' verdict on whether the model is still available at its download URL.</summary>
-    public OriginView Origin { get; init; } = OriginView.Unwatched;
+    public DownloadOriginVerdict Origin { get; init; } = DownloadOriginVerdict.Unwatched;
 
     /// <summary>
     /// Returns the replica target per slice from the catalogue entry, or the network's default if it has none.
@@ -174,7 +173,7 @@ public sealed record Holder(NodeId Node, SliceSet Verified, SliceSet Releasing, 
 /// <param name="ProgressPercent">0 to 100.</param>
 /// <param name="ProgressAtMs">When the accepted progress last reached a new maximum, or else when the attempt was first
 /// seen, on the viewer's monotonic clock.</param>
-public sealed record SliceClaim(
+public sealed record SliceFetchClaim(
     NodeId Node, int Slice, ulong Epoch, ulong Score, int ProgressPercent, long ProgressAtMs)
 {
     /// <summary>When the viewing node first saw this attempt to fetch the slice, on its own monotonic clock.</summary>
@@ -190,6 +189,6 @@ public sealed record SliceClaim(
     /// Whether this fetch claim takes precedence over another. The order, by (epoch, score, node), is total and the
     /// same on every node.
     /// </summary>
-    public bool IsBetterThan(SliceClaim other) =>
+    public bool IsBetterThan(SliceFetchClaim other) =>
         (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -17,18 +16,18 @@ namespace WeightSwarm.Core.Cluster.Views;
 internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 {
     private readonly SortedDictionary<Hash256, ModelRecords> _models = [];
-    private readonly ClaimTracker _claims = new(self);
+    private readonly FetchClaimTracker _claims = new(self);
     private ImmutableSortedDictionary<CopyKey, long> _failedAudits = ImmutableSortedDictionary<CopyKey, long>.Empty;
     private Charter? _charter;
     private NodeId _founder;
-    private Curation? _curation;
+    private CuratorBudgetLedger? _curation;
     private IReadOnlySet<int>? _watched;
     private long _version;
 
     /// <summary>Increases with every change.</summary>
     public long Version => _version;
 
-    public Members Members { get; } = new(self, salt);
+    public MemberTable Members { get; } = new(self, salt);
 
     /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
     internal int BucketBits { get; init; } = Bucket.MaxBits;
@@ -71,7 +70,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 ApplyIntent(record);
                 break;
             case RecordKind.OriginReport:
-                ApplyOriginReport(record, OriginReports.Read(record));
+                ApplyOriginReport(record, DownloadOriginReportCodec.Read(record));
                 break;
         }
     }
@@ -93,7 +92,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 GetForUpdate(record).Holdings.Remove(record.Author);
                 break;
             case RecordKind.Claim:
-                ClaimTracker.End(GetForUpdate(record), record, now);
+                FetchClaimTracker.End(GetForUpdate(record), record, now);
                 break;
             case RecordKind.ReleaseIntent:
                 GetForUpdate(record).Intents.Remove((RecordBodies.GetSlice(record), record.Author));
@@ -142,13 +141,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>Finds the progress that this node has observed for a fetch claim; null if there is none.</summary>
-    internal ClaimAttempt? FindAttempt(CopyKey claim) => FindModel(claim) is { } parts &&
+    internal FetchClaimAttempt? FindAttempt(CopyKey claim) => FindModel(claim) is { } parts &&
         parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
     /// <summary>Marks a fetch claim as suspect, so that only progress that the claimant proves counts.</summary>
     internal void RequireProof(CopyKey claim, long ttlMs, Instant now)
     {
-        if (FindModel(claim) is { } parts && ClaimTracker.RequireProof(parts, claim, ttlMs, now)) Invalidate(parts);
+        if (FindModel(claim) is { } parts && FetchClaimTracker.RequireProof(parts, claim, ttlMs, now))
+            Invalidate(parts);
     }
 
     /// <summary>
@@ -170,22 +170,23 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>Each curator's catalogue entries and remaining storage budget.</summary>
-    public Curation Curation => _curation ??=
-        Curation.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
+    public CuratorBudgetLedger Curation => _curation ??=
+        CuratorBudgetLedger.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
     /// <summary>Returns every author's catalogue entry for a model, withdrawals included, ordered by author.</summary>
-    internal IReadOnlyCollection<CuratedEntry> GetEntries(Hash256 model) =>
+    internal IReadOnlyCollection<AuthoredCatalogueEntry> GetEntries(Hash256 model) =>
         _models.TryGetValue(model, out var parts) ? parts.Entries.Values : [];
 
     /// <summary>
     /// Finds the entry that adds a model to the catalogue, or failing that the one that withdraws it; null if neither
     /// exists.
     /// </summary>
-    internal CuratedEntry? FindDecidingEntry(Hash256 model)
+    internal AuthoredCatalogueEntry? FindDecidingEntry(Hash256 model)
     {
         if (!_models.TryGetValue(model, out var parts)) return null;
         var entries = parts.Entries;
-        if (EffectiveEntry.Select(entries.Values, _founder, Curation) is { } choice) return entries[choice.Author];
+        if (EffectiveCatalogueEntry.Select(entries.Values, _founder, Curation) is { } choice)
+            return entries[choice.Author];
         return entries.GetValueOrDefault(_founder) ?? entries.Values.FirstOrDefault(e => !e.Entry.Active);
     }
 
@@ -248,13 +249,13 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         var body = RecordBodies.ReadReleaseIntent(record);
         var key = (RecordBodies.GetSlice(record), record.Author);
         if (body.Cancelled) intents.Remove(key);
-        else intents[key] = new SliceIntent(
-            key.Item1, new ReleaseTicket((long)body.TicketMs, record.Author));
+        else intents[key] = new SliceReleaseIntent(
+            key.Item1, new ReplicaReleaseTicket((long)body.TicketMs, record.Author));
     }
 
-    private void ApplyOriginReport(Record record, OriginFinding? finding)
+    private void ApplyOriginReport(Record record, DownloadOriginCheckResult? finding)
     {
-        if (!OriginReports.IsAboutModel(record)) return;
+        if (!DownloadOriginReportCodec.IsAboutModel(record)) return;
         var known = _models.GetValueOrDefault(RecordBodies.GetModel(record))?.OriginReports;
         if (finding == known?.GetValueOrDefault(record.Author)) return;
         if (finding is null) GetForUpdate(record).OriginReports.Remove(record.Author);
@@ -264,7 +265,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private ModelView? GetView(ModelRecords parts)
     {
         if (parts.View is not null) return UpdateWatched(parts.View, parts);
-        if (EffectiveEntry.Select(parts.Entries.Values, _founder, Curation) is not { } choice) return null;
+        if (EffectiveCatalogueEntry.Select(parts.Entries.Values, _founder, Curation) is not { } choice) return null;
         var entry = choice.Entry;
         var holders = parts.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();
@@ -280,12 +281,12 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return UpdateWatched(parts.View, parts);
     }
 
-    private OriginView CreateOriginView(Hash256 model, ModelRecords parts, ImmutableArray<Holder> holders)
+    private DownloadOriginVerdict CreateOriginView(Hash256 model, ModelRecords parts, ImmutableArray<Holder> holders)
     {
-        if (parts.OriginReports.Count == 0) return OriginView.Unwatched;
+        if (parts.OriginReports.Count == 0) return DownloadOriginVerdict.Unwatched;
         var reports = holders.Where(h => !h.Verified.IsEmpty && parts.OriginReports.ContainsKey(h.Node))
-            .Select(h => new OriginWatcher(h.Node, parts.OriginReports[h.Node]));
-        return OriginView.FromReports(model, reports, Timings);
+            .Select(h => new DownloadOriginWatcher(h.Node, parts.OriginReports[h.Node]));
+        return DownloadOriginVerdict.FromReports(model, reports, Timings);
     }
 
     private ModelView UpdateWatched(ModelView view, ModelRecords parts)

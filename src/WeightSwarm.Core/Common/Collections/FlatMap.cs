@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Common.Collections;
 /// </summary>
 internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEquatable<TKey>
 {
-    private readonly SlotIndex _index = new();
+    private readonly HashSlotIndex _index = new();
     private (TKey Key, TValue Value)[] _slots = new (TKey, TValue)[4];
 
     public int Count { get; private set; }
@@ -85,7 +85,7 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
 
     private int FindSlot(TKey key, uint hash)
     {
-        SlotIndex.Cursor cursor = default;
+        HashSlotIndex.Cursor cursor = default;
         for (int slot; (slot = _index.FindNext(hash, ref cursor)) >= 0;)
             if (_slots[slot].Key.Equals(key))
                 return slot;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace WeightSwarm.Core.Common.Names;
 
 /// <summary>Suggests known names for a mistyped one.</summary>

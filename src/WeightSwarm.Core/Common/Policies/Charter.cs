@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Common.Policies;

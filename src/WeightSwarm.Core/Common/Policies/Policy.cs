@@ -1,7 +1,7 @@
 namespace WeightSwarm.Core.Common.Policies;
 
 /// <summary>The rule that decides whether two copies are independent.</summary>
-public enum DomainRule
+public enum FailureDomainRule
 {
     /// <summary>Counts at most one copy per operator, site and subnet (/24 or /48).</summary>
     Subnet = 0,
@@ -14,11 +14,11 @@ public enum DomainRule
 /// <param name="Timings">The timing profile.</param>
 /// <param name="Domains">The failure domain rule.</param>
 /// <param name="SliceBytes">Target size of a slice in bytes, 1 MiB to 1 TiB.</param>
-public sealed record Policy(int Copies, Timings Timings, DomainRule Domains, long SliceBytes)
+public sealed record Policy(int Copies, Timings Timings, FailureDomainRule Domains, long SliceBytes)
 {
     /// <summary>Whether the network's torrents stay off the public DHT, peer exchange and local discovery.</summary>
     public bool IsPrivate { get; init; }
 
     /// <summary>The default rules: five copies, production timings, one copy per subnet and 1 GiB slices.</summary>
-    public static Policy Default { get; } = new(5, Timings.Real, DomainRule.Subnet, 1L << 30);
+    public static Policy Default { get; } = new(5, Timings.Real, FailureDomainRule.Subnet, 1L << 30);
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// Parses the counts, key-value pairs and tensors of a GGUF header, versions 1 to 3, in either byte order
 /// (ggml/docs/gguf.md). Strings may be as long as ggml allows; one tokenizer is stored as a single 17 MB string.
 /// </summary>
-public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, MaxItemBytes)
+public sealed class GgufParser(string file, long fileBytes) : StreamingFileParser(file, MaxItemBytes)
 {
     /// <summary>Maximum number of keys.</summary>
     public const int MaxKeys = 100_000;
@@ -28,12 +28,12 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
 
     private bool _bigEndian;
     private ulong _tensorCount;
-    private GgufKeys? _keys;
-    private GgufTensors? _tensors;
+    private GgufMetadataParser? _keys;
+    private GgufTensorListParser? _tensors;
 
     /// <summary>The tensor totals. Also set if the file is truncated after its header.</summary>
     public TensorTotals Totals { get; private set; } = TensorTotals.None;
-    /// <summary>The value of general.architecture, or empty. See <see cref="WeightFacts"/>.</summary>
+    /// <summary>The value of general.architecture, or empty. See <see cref="ModelWeightMetadata"/>.</summary>
     public string Architecture => _keys?.Architecture ?? "";
     /// <summary>Whether the file is an adapter for another model rather than a standalone model.</summary>
     public bool IsAdapter => _keys?.Type == "adapter";
@@ -58,7 +58,7 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
             : _tensors is null ? ReadKeys(_keys, ref cursor) : ReadTensor(_tensors, ref cursor);
         if (IsDone || _keys is not { IsDone: true }) return consumed;
         var skipped = _tensors is null ? _keys.BytesToSkip : 0;
-        _tensors ??= new GgufTensors(_tensorCount, IsWide, _keys.Alignment, fileBytes);
+        _tensors ??= new GgufTensorListParser(_tensorCount, IsWide, _keys.Alignment, fileBytes);
         if (_tensors.Remaining == 0) Finish(_tensors, Position + consumed + skipped);
         return consumed;
     }
@@ -85,11 +85,11 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
             return 0;
         if (tensors > MaxTensors) Fail(8, $"it claims {tensors} tensors; {MaxTensors} is the limit");
         if (keys > MaxKeys) Fail(8, $"it claims {keys} keys; {MaxKeys} is the limit");
-        (_tensorCount, _keys) = (tensors, new GgufKeys(keys, IsWide));
+        (_tensorCount, _keys) = (tensors, new GgufMetadataParser(keys, IsWide));
         return 8 + cursor.Position;
     }
 
-    private int ReadKeys(GgufKeys keys, ref ByteCursor cursor)
+    private int ReadKeys(GgufMetadataParser keys, ref ByteCursor cursor)
     {
         var consumed = keys.Consume(ref cursor, fileBytes - Position);
         if (keys.Error is { } error) Fail(Position, error);
@@ -97,14 +97,14 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
         return consumed;
     }
 
-    private int ReadTensor(GgufTensors tensors, ref ByteCursor cursor)
+    private int ReadTensor(GgufTensorListParser tensors, ref ByteCursor cursor)
     {
         var consumed = tensors.Consume(ref cursor);
         if (tensors.Error is { } error) Fail(tensors.IsTruncated ? fileBytes : Position, error);
         return consumed;
     }
 
-    private void Finish(GgufTensors tensors, long headerEnd)
+    private void Finish(GgufTensorListParser tensors, long headerEnd)
     {
         if (tensors.ValidateFileEnd(headerEnd) is { } error) Fail(fileBytes, error);
         Totals = tensors.Totals;

@@ -1,10 +1,9 @@
-using System.Text;
 using System.Text.Json;
 
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>A streaming JSON parser. Only the longest token has to fit in memory.</summary>
-public abstract class JsonChunkParser : ChunkParser
+public abstract class JsonChunkParser : StreamingFileParser
 {
     /// <summary>Maximum length of a string or number, in bytes.</summary>
     public const int MaxTokenBytes = 16 << 20;

@@ -40,7 +40,7 @@ public static class ModelFileClassifier
 {
     /// <summary>Determines a file's kind.</summary>
     /// <param name="path">Relative path.</param>
-    /// <param name="head">Its first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter. Empty to classify
+    /// <param name="head">Its first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if shorter. Empty to classify
     /// by name.</param>
     public static ModelFileKind Classify(string path, ReadOnlySpan<byte> head)
     {
@@ -50,10 +50,10 @@ public static class ModelFileClassifier
         if (head.IsEmpty || kindByName is ModelFileKind.Safetensors or ModelFileKind.Gguf or ModelFileKind.ShardIndex
             or ModelFileKind.Config
             or ModelFileKind.Onnx) return kindByName;
-        if (FileSignature.DetectKind(head, IsPickleExtension(GetExtension(joinedPath))) is { } kind) return kind;
+        if (FileTypeSniffer.DetectKind(head, IsPickleExtension(GetExtension(joinedPath))) is { } kind) return kind;
         // Flax's msgpack files have no signature.
         if (kindByName is ModelFileKind.PossiblePickle || GetExtension(joinedPath) == ".msgpack") return kindByName;
-        if (!FileSignature.IsHarmless(joinedPath, head)) return ModelFileKind.Unknown;
+        if (!FileTypeSniffer.IsHarmless(joinedPath, head)) return ModelFileKind.Unknown;
         return kindByName is ModelFileKind.OtherWeights ? kindByName : ModelFileKind.Other;
     }
 
@@ -76,10 +76,10 @@ public static class ModelFileClassifier
     /// used for text.
     /// </summary>
     /// <param name="path">Relative path.</param>
-    /// <param name="head">Its first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter.</param>
+    /// <param name="head">Its first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if shorter.</param>
     public static bool IsTextInWeightsFile(string path, ReadOnlySpan<byte> head)
     {
-        if (head.IsEmpty || !PlainText.IsTextInAnyEncoding(head)) return false;
+        if (head.IsEmpty || !PlainTextDetector.IsTextInAnyEncoding(head)) return false;
         var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();
         return GetExtension(name) is ".ckpt" or ".pth" or ".h5" or ".pdparams" or ".msgpack" or ".tflite"
             || GetExtension(name) == ".bin" && (name.StartsWith("model", StringComparison.Ordinal)
@@ -104,7 +104,7 @@ public static class ModelFileClassifier
     private static ModelFileKind ClassifyByName(string path)
     {
         var name = path[(path.LastIndexOf('/') + 1)..];
-        if (ShardName.Parse(name) is { StartsWithZero: true }) return ModelFileKind.Unknown;
+        if (ShardFileName.Parse(name) is { StartsWithZero: true }) return ModelFileKind.Unknown;
         var extension = GetExtension(name);
         return extension switch
         {

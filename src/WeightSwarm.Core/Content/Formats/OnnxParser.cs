@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Text;
 using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
@@ -10,7 +8,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 /// <param name="file">Relative path, for error messages.</param>
 /// <param name="fileBytes">The file's size.</param>
-public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, MaxItemBytes)
+public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParser(file, MaxItemBytes)
 {
     /// <summary>Maximum number of external files tracked.</summary>
     public const int MaxFiles = 10_000;

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>The kind of argument that follows a pickle opcode.</summary>
-internal enum PickleArgument
+internal enum PickleArgumentKind
 {
     /// <summary>Not a valid opcode.</summary>
     Unknown,
@@ -29,18 +29,18 @@ internal static class PickleOpcode
         Tuple3 = 0x87, Long1 = 0x8A, Long4 = 0x8B, ShortBinUnicode = 0x8C, BinUnicode8 = 0x8D, AddItems = 0x90,
         FrozenSet = 0x91, NewObjEx = 0x92, StackGlobal = 0x93, Memoize = 0x94, Frame = 0x95, ReadOnlyBuffer = 0x98;
 
-    public static PickleArgument GetArgumentKind(byte opcode) => opcode switch
+    public static PickleArgumentKind GetArgumentKind(byte opcode) => opcode switch
     {
         Mark or Stop or Pop or PopMark or Dup or Reduce or BinPersId or Append or Build or Dict or Appends or List
             or Obj or SetItem or Tuple or SetItems or (byte)'N' or (byte)'}' or (byte)']' or (byte)')' or NewObj
-            or (>= Tuple1 and <= 0x89) or (>= 0x8F and <= Memoize) or 0x97 or ReadOnlyBuffer => PickleArgument.None,
+            or (>= Tuple1 and <= 0x89) or (>= 0x8F and <= Memoize) or 0x97 or ReadOnlyBuffer => PickleArgumentKind.None,
         (byte)'J' or (byte)'K' or (byte)'M' or (byte)'G' or BinGet or LongBinGet or BinPut or LongBinPut or Proto
-            or (>= Ext1 and <= Ext4) or Frame => PickleArgument.Fixed,
+            or (>= Ext1 and <= Ext4) or Frame => PickleArgumentKind.Fixed,
         ShortBinString or Long1 or ShortBinUnicode or (byte)'C' or BinString or (byte)'B' or BinUnicode or 0x8B
-            or BinUnicode8 or 0x8E or 0x96 => PickleArgument.LengthPrefixed,
+            or BinUnicode8 or 0x8E or 0x96 => PickleArgumentKind.LengthPrefixed,
         (byte)'F' or (byte)'I' or (byte)'L' or (byte)'P' or String or Unicode or Get or Put or Global or Inst =>
-            PickleArgument.Lines,
-        _ => PickleArgument.Unknown,
+            PickleArgumentKind.Lines,
+        _ => PickleArgumentKind.Unknown,
     };
 
     /// <summary>Returns the size in bytes of a fixed argument or length prefix, or the number of lines.</summary>

@@ -1,8 +1,5 @@
 using System.Buffers.Binary;
-using System.Collections.Immutable;
-using System.Globalization;
 using System.Numerics;
-using System.Text;
 
 namespace WeightSwarm.Core.Content.Formats;
 
@@ -14,7 +11,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <param name="fileBytes">The file's size; omit for a pickle inside an archive.</param>
 /// <param name="start">File offset at which the pickle starts.</param>
 public sealed class PickleParser(string file, long fileBytes = long.MaxValue, long start = 0)
-    : ChunkParser(file, MaxItemBytes, start)
+    : StreamingFileParser(file, MaxItemBytes, start)
 {
     private const int MaxItemBytes = 1 << 20;
     private const int MaxTextBytes = 128;
@@ -23,7 +20,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     private const ulong MaxFirstFrameBytes = 1UL << 32;
 
     private readonly long _start = start;
-    private readonly PickleMachine _machine = new();
+    private readonly PickleStackSimulator _machine = new();
     private int _pickles;
     private long _opcodeOffset;
     private bool _isTorch;
@@ -95,10 +92,11 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         var size = PickleOpcode.GetArgumentSize(opcode);
         switch (PickleOpcode.GetArgumentKind(opcode))
         {
-            case PickleArgument.None: return ReadPlainOpcode(opcode);
-            case PickleArgument.Fixed: return ReadFixedArgument(opcode, bytes[1..], size);
-            case PickleArgument.LengthPrefixed: return ReadLengthPrefixedArgument(opcode, bytes[1..], size, out skip);
-            case PickleArgument.Lines: return ReadLineArgument(opcode, bytes[1..], size);
+            case PickleArgumentKind.None: return ReadPlainOpcode(opcode);
+            case PickleArgumentKind.Fixed: return ReadFixedArgument(opcode, bytes[1..], size);
+            case PickleArgumentKind.LengthPrefixed: return ReadLengthPrefixedArgument(
+                opcode, bytes[1..], size, out skip);
+            case PickleArgumentKind.Lines: return ReadLineArgument(opcode, bytes[1..], size);
             default:
                 Fail(_opcodeOffset, $"0x{opcode:X2} is not a pickle opcode");
                 return 0;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using System.Text.Json;
 
 namespace WeightSwarm.Core.Content.Formats;
@@ -12,16 +11,16 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <param name="file">Relative path, for error messages.</param>
 /// <param name="fileBytes">The file's size.</param>
 /// <param name="quantisation">How parameters are packed into elements; null if they are not.</param>
-public sealed class SafetensorsParser(string file, long fileBytes, Quantisation? quantisation = null)
+public sealed class SafetensorsParser(string file, long fileBytes, QuantisationConfig? quantisation = null)
     : JsonChunkParser(file)
 {
     /// <summary>Maximum header size in bytes, as in the reference implementation.</summary>
     public const long MaxHeaderBytes = 100_000_000;
 
-    private readonly Quantisation _quantisation = quantisation ?? new Quantisation();
-    private readonly TensorTally _tally = new();
-    private readonly TensorLayout _layout = new();
-    private SafetensorsEntry _tensor = new();
+    private readonly QuantisationConfig _quantisation = quantisation ?? new QuantisationConfig();
+    private readonly TensorTotalsBuilder _tally = new();
+    private readonly TensorRangeValidator _layout = new();
+    private SafetensorsTensorEntry _tensor = new();
     private TensorField _field;
     private long _jsonEnd;
     private bool _inMetadata;
@@ -89,7 +88,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, Quantisation?
     {
         var name = ReadText(ref reader, at);
         _inMetadata = name.SequenceEqual("__metadata__"u8);
-        _tensor = new SafetensorsEntry
+        _tensor = new SafetensorsTensorEntry
         {
             NameOffset = at,
             Name = Abbreviate(name),

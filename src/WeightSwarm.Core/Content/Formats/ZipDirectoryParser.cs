@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using System.Collections.Immutable;
-using System.Text;
 
 namespace WeightSwarm.Core.Content.Formats;
 
@@ -16,7 +14,8 @@ public sealed record ZipMember(string Name, long Offset, long Bytes, int Method,
 /// Parses a zip archive's central directory. Checks that members are within the file, and keeps only those that may
 /// contain pickles or settings.
 /// </summary>
-public sealed class ZipDirectoryParser(string file, ZipEndRecord end) : ChunkParser(file, MaxItemBytes, end.Offset)
+public sealed class ZipDirectoryParser(string file, ZipEndRecord end)
+    : StreamingFileParser(file, MaxItemBytes, end.Offset)
 {
     /// <summary>Maximum number of members inspected.</summary>
     public const int MaxMembers = 10_000;

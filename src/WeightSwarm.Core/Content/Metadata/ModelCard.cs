@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using System.Text;
-
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Metadata;
@@ -41,17 +40,17 @@ public sealed class ModelFileFilter
     public FileSkipReason? GetSkipReason(string path)
     {
         if (IsExcluded(path)) return FileSkipReason.Excluded;
-        var kind = SkippedNames.GetSkipReason(path[(path.LastIndexOf('/') + 1)..]);
+        var kind = SkippedFileNames.GetSkipReason(path[(path.LastIndexOf('/') + 1)..]);
         return kind is not null && IsIncluded(path) ? null : kind;
     }
 
     /// <summary>Whether the name of the file or of a parent folder suggests a secret.</summary>
     public static bool IsSecret(string path) =>
-        path.Split('/').Any(name => SkippedNames.GetSkipReason(name) == FileSkipReason.Secret);
+        path.Split('/').Any(name => SkippedFileNames.GetSkipReason(name) == FileSkipReason.Secret);
 
     /// <summary>Whether the name of the file or of a parent folder causes it to be skipped by default.</summary>
     public static bool IsSkippedByDefault(string path) =>
-        path.Split('/').Any(name => SkippedNames.GetSkipReason(name) is not null);
+        path.Split('/').Any(name => SkippedFileNames.GetSkipReason(name) is not null);
 
     /// <summary>Whether an exclude pattern matches the path or a parent folder.</summary>
     public bool IsExcluded(string path) => MatchesAny(_excluded, path);

@@ -16,13 +16,13 @@ internal sealed class RelatedModelsBuilder(string self)
     /// <summary>Records that a component of this model comes from another model, if the text is a model name.</summary>
     public void AddRequired(string text, string part)
     {
-        if (RepositoryName.Parse(text) is { } model) _needed.Add((model, part));
+        if (HuggingFaceNameParser.Parse(text) is { } model) _needed.Add((model, part));
     }
 
     /// <summary>Records a model that this one was derived from, if the text names one.</summary>
     public void AddDerivedFrom(string text)
     {
-        if (RepositoryName.Parse(text) is { } model) _madeFrom.Add(model);
+        if (HuggingFaceNameParser.Parse(text) is { } model) _madeFrom.Add(model);
     }
 
     /// <summary>Returns the distinct models in order of first mention.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Formats;
 
@@ -46,7 +45,7 @@ public sealed record Entry
     public string Origin { get; init; } = "";
     /// <summary>
     /// SHA-256 of the commit proof that binds the files to the revision, or null if there is none. See
-    /// <see cref="Provenance.CommitProof"/>.
+    /// <see cref="Provenance.GitCommitProof"/>.
     /// </summary>
     public Hash256? ProofHash { get; init; }
     /// <summary>Target number of copies; 0 means the network's default.</summary>
@@ -56,7 +55,7 @@ public sealed record Entry
     /// <summary>The size of each slice's file data, as a number of 16 KiB Merkle leaves, rounded up.</summary>
     public required ImmutableArray<int> SliceLeaves { get; init; }
     /// <summary>Metadata from the weight files' headers; null if they were not inspected.</summary>
-    public WeightFacts? Facts { get; init; }
+    public ModelWeightMetadata? Facts { get; init; }
 
     /// <summary>Number of slices.</summary>
     public int Slices => SliceLeaves.Length;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Text;
 using System.Text.RegularExpressions;
 using WeightSwarm.Core.Common.Names;
 
@@ -12,8 +10,8 @@ namespace WeightSwarm.Core.Content.Models;
 public static partial class LicenceNameParser
 {
     /// <summary>
-    /// Hugging Face identifiers that differ from both SPDX and <see cref="LicenceList.WeightLicences"/>. Family names
-    /// such as "bsd" keep their own name, because no specific member can be assumed.
+    /// Hugging Face identifiers that differ from both SPDX and <see cref="SpdxLicenceList.WeightLicences"/>. Family
+    /// names such as "bsd" keep their own name, because no specific member can be assumed.
     /// </summary>
     private const string HubAliases =
         """
@@ -69,11 +67,11 @@ public static partial class LicenceNameParser
     private static readonly SortedDictionary<string, string> _hubAliases = ParseTable(HubAliases);
     private static readonly SortedDictionary<string, string> _known = BuildKnownByKey();
 
-    /// <summary>Returns the intended licence, or an error as <see cref="Licences.Check"/> does.</summary>
-    public static LicenceResult Parse(string text)
+    /// <summary>Returns the intended licence, or an error as <see cref="SpdxLicenceValidator.Check"/> does.</summary>
+    public static LicenceParseResult Parse(string text)
     {
-        var strict = Licences.Check(text);
-        if (strict.Licence is not null || text.Length > Licences.MaxLength) return strict;
+        var strict = SpdxLicenceValidator.Check(text);
+        if (strict.Licence is not null || text.Length > SpdxLicenceValidator.MaxLength) return strict;
         var plain = text.Trim().Trim('"', '\'', '.', ',').Trim();
         if (plain.Length == 0) return strict;
         if ((_hubAliases.GetValueOrDefault(plain) ?? FindByUrl(plain)) is { } identifier) return Accept(identifier);
@@ -89,7 +87,7 @@ public static partial class LicenceNameParser
     /// <summary>
     /// Parses "MIT and Apache 2.0" or "Apache 2.0 with LLVM exception". Returns null if a part is ambiguous.
     /// </summary>
-    private static LicenceResult? ParseCompound(string text)
+    private static LicenceParseResult? ParseCompound(string text)
     {
         if (text.AsSpan().ContainsAny('(', ')') || OperatorRegex().Match(text) is not { Success: true } operatorMatch)
             return null;
@@ -98,7 +96,7 @@ public static partial class LicenceNameParser
         if (Parse(left).Licence is not { } first) return null;
         var second = isException ? right.Replace(' ', '-') : Parse(right).Licence;
         return second is not null
-            && Licences.Check($"{first}{operatorMatch.Value}{second}") is { Licence: not null } combined
+            && SpdxLicenceValidator.Check($"{first}{operatorMatch.Value}{second}") is { Licence: not null } combined
             ? combined
             : null;
     }
@@ -109,7 +107,7 @@ public static partial class LicenceNameParser
     /// </summary>
     /// <param name="licences">The card's "license" values; not empty.</param>
     /// <param name="name">Its "license_name"; may be empty.</param>
-    public static LicenceResult ParseCard(IReadOnlyList<string> licences, string name)
+    public static LicenceParseResult ParseCard(IReadOnlyList<string> licences, string name)
     {
         var isOther = licences is [var only] && (only.Equals("other", StringComparison.OrdinalIgnoreCase) ||
             only.Equals("unknown", StringComparison.OrdinalIgnoreCase));
@@ -120,7 +118,7 @@ public static partial class LicenceNameParser
         return Accept(all is [var one] ? one : string.Join(" AND ", all.Select(Parenthesise)));
     }
 
-    private static LicenceResult ParseCustomName(string name)
+    private static LicenceParseResult ParseCustomName(string name)
     {
         if (Parse(name) is { Licence: not null } known) return known;
         var letters = new StringBuilder();
@@ -128,7 +126,7 @@ public static partial class LicenceNameParser
             if (char.IsAsciiLetterOrDigit(c) || c == '.') letters.Append(c);
             else if (letters.Length > 0 && letters[^1] != '-') letters.Append('-');
         var reference = letters.ToString().Trim('-', '.');
-        return Licences.Check(reference.Length == 0 ? "LicenseRef-other" : $"LicenseRef-{reference}");
+        return SpdxLicenceValidator.Check(reference.Length == 0 ? "LicenseRef-other" : $"LicenseRef-{reference}");
     }
 
     private static string Parenthesise(string licence) =>
@@ -149,7 +147,7 @@ public static partial class LicenceNameParser
             : null;
     }
 
-    private static LicenceResult SuggestAlternatives(string text, string key, LicenceResult strict)
+    private static LicenceParseResult SuggestAlternatives(string text, string key, LicenceParseResult strict)
     {
         // A name such as "cc-by-nc" lacks a version; the newest is the most likely.
         var family = _known.Where(pair => pair.Key.StartsWith(key + "-", StringComparison.Ordinal) &&
@@ -158,13 +156,13 @@ public static partial class LicenceNameParser
         // The strict parser's suggestions use only the first word, unless SPDX operators join the words.
         var isExpression = OperatorRegex().IsMatch(text) || !text.Contains(' ', StringComparison.Ordinal);
         if (family.Count == 0 && isExpression && !strict.Suggestions.IsEmpty) return strict;
-        return CreateUnknownError(text, family.Count > 0 ? [.. family] : Licences.Check(key).Suggestions);
+        return CreateUnknownError(text, family.Count > 0 ? [.. family] : SpdxLicenceValidator.Check(key).Suggestions);
     }
 
-    private static LicenceResult CreateUnknownError(string text, ImmutableArray<string> suggestions)
+    private static LicenceParseResult CreateUnknownError(string text, ImmutableArray<string> suggestions)
     {
         const string Remedy = "for any other licence, use LicenseRef-NAME";
-        return new LicenceResult(
+        return new LicenceParseResult(
             null, $"'{text}' is not a known licence; {NameSuggestions.FormatQuestion(suggestions)}{Remedy}",
             suggestions);
     }
@@ -196,7 +194,7 @@ public static partial class LicenceNameParser
     {
         var known = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var ambiguous = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var identifier in Split(LicenceList.Identifiers).Concat(Split(LicenceList.WeightLicences)))
+        foreach (var identifier in Split(SpdxLicenceList.Identifiers).Concat(Split(SpdxLicenceList.WeightLicences)))
         {
             var key = NormaliseKey(identifier.Replace("LicenseRef-", "", StringComparison.Ordinal));
             if (key.Length == 0 || !known.TryAdd(key, identifier)) ambiguous.Add(key);
@@ -217,7 +215,7 @@ public static partial class LicenceNameParser
 
     private static string[] Split(string text) => text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 
-    private static LicenceResult Accept(string licence) => new(licence, "", []);
+    private static LicenceParseResult Accept(string licence) => new(licence, "", []);
 
     [GeneratedRegex(@"\s(and|or|with)\s", RegexOptions.IgnoreCase)]
     private static partial Regex OperatorRegex();

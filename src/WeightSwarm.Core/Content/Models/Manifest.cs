@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
@@ -16,7 +15,7 @@ public sealed record ManifestFile(string Path, long Bytes, Hash256 Sha256, Hash2
 /// <summary>The result of parsing a manifest.</summary>
 /// <param name="Manifest">The manifest, or null on failure.</param>
 /// <param name="Reason">Why it was rejected; empty on success.</param>
-public sealed record ManifestResult(Manifest? Manifest, string Reason);
+public sealed record ManifestParseResult(Manifest? Manifest, string Reason);
 
 /// <summary>
 /// The immutable list of a model's files in torrent order, with everything that audits and restores need. The
@@ -63,7 +62,7 @@ public sealed class Manifest
     }
 
     /// <summary>Parses and validates an untrusted manifest of at most <see cref="MaxBytes"/>.</summary>
-    public static ManifestResult Parse(ReadOnlyMemory<byte> bytes)
+    public static ManifestParseResult Parse(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length > MaxBytes) return Reject($"it has {bytes.Length} bytes; {MaxBytes} is the limit");
         try
@@ -72,7 +71,7 @@ public sealed class Manifest
             if (files is null) return Reject(reason);
             var manifest = Create(files.Value);
             return manifest._bytes.AsSpan().SequenceEqual(bytes.Span)
-                ? new ManifestResult(manifest, "")
+                ? new ManifestParseResult(manifest, "")
                 : Reject("it is not in canonical form");
         }
         catch (Exception e) when (ProtobufErrors.IsMalformed(e))
@@ -120,7 +119,7 @@ public sealed class Manifest
         var input = new CodedInputStream(bytes.ToArray());
         var parser = V1.ManifestFile.Parser.WithDiscardUnknownFields(true);
         var files = ImmutableArray.CreateBuilder<ManifestFile>();
-        var paths = new PathSet();
+        var paths = new PathCollisionDetector();
         reason = "it has no files";
         while (!input.IsAtEnd)
         {
@@ -132,7 +131,8 @@ public sealed class Manifest
         return files.Count == 0 ? null : files.DrainToImmutable();
     }
 
-    private static string? ReadFile(V1.ManifestFile file, ImmutableArray<ManifestFile>.Builder files, PathSet paths)
+    private static string? ReadFile(
+        V1.ManifestFile file, ImmutableArray<ManifestFile>.Builder files, PathCollisionDetector paths)
     {
         if (ModelPath.Validate(file.Path) is { } error) return $"the path '{file.Path}' {error}";
         if (files.Count > 0 && ModelPath.Compare(files[^1].Path, file.Path) >= 0)
@@ -148,5 +148,5 @@ public sealed class Manifest
         return null;
     }
 
-    private static ManifestResult Reject(string reason) => new(null, $"the manifest is invalid: {reason}");
+    private static ManifestParseResult Reject(string reason) => new(null, $"the manifest is invalid: {reason}");
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;

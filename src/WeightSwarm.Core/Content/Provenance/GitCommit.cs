@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text;
-
 namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>A commit's self-declared author or committer, with a timestamp.</summary>

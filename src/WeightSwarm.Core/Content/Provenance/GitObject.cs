@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Provenance;

@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text;
-
 namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>One entry of a git tree.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
@@ -6,7 +5,7 @@ namespace WeightSwarm.Core.Content.Torrents;
 /// <summary>The result of parsing metainfo.</summary>
 /// <param name="Metainfo">The metainfo, or null on failure.</param>
 /// <param name="Reason">Why it was rejected; empty on success.</param>
-public sealed record MetainfoResult(Metainfo? Metainfo, string Reason);
+public sealed record MetainfoParseResult(Metainfo? Metainfo, string Reason);
 
 /// <summary>
 /// An immutable, internally consistent .torrent in the catalogue's canonical form (BEP 3, 47 and 52): a v1/v2 hybrid or
@@ -26,7 +25,7 @@ public sealed class Metainfo
     private readonly ReadOnlyMemory<byte> _piecesV1;
     private readonly ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> _layersByRoot;
 
-    internal Metainfo(MetainfoParts parts)
+    internal Metainfo(ParsedMetainfoFields parts)
     {
         Name = parts.Name;
         PieceLength = parts.PieceLength;
@@ -45,7 +44,7 @@ public sealed class Metainfo
     /// Parses and validates an untrusted .torrent of at most <see cref="MaxBytes"/>, copying the bytes. Trackers, web
     /// seeds and comments are ignored; see <see cref="ToEngineBytes"/>.
     /// </summary>
-    public static MetainfoResult Parse(ReadOnlyMemory<byte> bytes) => MetainfoParser.Parse(bytes);
+    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes) => MetainfoParser.Parse(bytes);
 
     /// <summary>The torrent's name, which is the folder that contains its files.</summary>
     public string Name { get; }
@@ -148,7 +147,7 @@ public sealed class Metainfo
 }
 
 /// <summary>The validated values that the parser passes to the metainfo's constructor.</summary>
-internal sealed record MetainfoParts(
+internal sealed record ParsedMetainfoFields(
     string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, ImmutableArray<byte> InfoHashV1,
     Hash256 InfoHashV2, ReadOnlyMemory<byte> Info, ReadOnlyMemory<byte> Layers, ReadOnlyMemory<byte> PiecesV1,
     ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> LayersByRoot);

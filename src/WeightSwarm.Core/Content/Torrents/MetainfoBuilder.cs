@@ -1,4 +1,3 @@
-using System.Globalization;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 
@@ -24,7 +23,7 @@ public static class MetainfoBuilder
     /// <param name="piecesV1">The 20-byte SHA-1 of each piece of the padded v1 data.</param>
     /// <param name="bytes">The .torrent.</param>
     /// <returns>The metainfo, or the reason these files cannot form a torrent.</returns>
-    public static MetainfoResult Build(
+    public static MetainfoParseResult Build(
         string name, long pieceLength, IReadOnlyList<HashedFile> files, ReadOnlySpan<byte> piecesV1, out byte[] bytes)
     {
         var writer = new BencodeWriter().Dictionary().Bytes("info"u8).Dictionary();

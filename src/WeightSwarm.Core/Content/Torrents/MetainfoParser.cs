@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Text;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 
@@ -18,7 +16,7 @@ internal sealed class MetainfoParser
     private const long MaxPathCharacters = 32 << 20;
 
     private readonly List<TreeFile> _files = [];
-    private readonly PathSet _paths = new();
+    private readonly PathCollisionDetector _paths = new();
     private string _error = "";
     private string _name = "";
     private long _pieceLength;
@@ -26,7 +24,7 @@ internal sealed class MetainfoParser
 
     private sealed record TreeFile(string Path, long Bytes, Hash256 Root);
 
-    public static MetainfoResult Parse(ReadOnlyMemory<byte> bytes)
+    public static MetainfoParseResult Parse(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length > Metainfo.MaxBytes)
             return Reject($"it has {bytes.Length} bytes; {Metainfo.MaxBytes} is the limit");
@@ -34,12 +32,12 @@ internal sealed class MetainfoParser
         if (document is null) return Reject($"it is not canonical bencoding: {reason}");
         var parser = new MetainfoParser();
         var parts = parser.Read(document.Root);
-        return parts is null ? Reject(parser._error) : new MetainfoResult(new Metainfo(parts), "");
+        return parts is null ? Reject(parser._error) : new MetainfoParseResult(new Metainfo(parts), "");
     }
 
-    private static MetainfoResult Reject(string reason) => new(null, $"the .torrent is invalid: {reason}");
+    private static MetainfoParseResult Reject(string reason) => new(null, $"the .torrent is invalid: {reason}");
 
-    private MetainfoParts? Read(BencodeNode root)
+    private ParsedMetainfoFields? Read(BencodeNode root)
     {
         if (root.Kind != BencodeKind.Dictionary) return Fail("it is not a dictionary");
         if (!root.TryGet("info"u8, out var info) || info.Kind != BencodeKind.Dictionary)
@@ -49,13 +47,13 @@ internal sealed class MetainfoParser
                 "it is BitTorrent v1 only, which has no per-file hashes; create a hybrid torrent from the files");
         if (!version.TryGetInteger(out var number) || number != 2) return Fail("its meta version is not 2");
         if (!ReadInfo(info) || !ReadTree(info)) return null;
-        var files = MetainfoLayout.PlaceFiles(
+        var files = TorrentFileLayout.PlaceFiles(
             _files.Select(f => (f.Path, f.Bytes, f.Root)), _pieceLength, out var pieces);
         if (pieces is 0 or > Metainfo.MaxPieces)
             return Fail($"it has {pieces} pieces; 1 to {Metainfo.MaxPieces} are accepted");
         var layers = ReadLayers(root, files, out var layerNode);
         if (layers is null) return null;
-        files = MetainfoLayout.AddPadding(files, _pieceLength, _files.Count > 1);
+        files = TorrentFileLayout.AddPadding(files, _pieceLength, _files.Count > 1);
         return BuildParts(info, layerNode, layers, files, (int)pieces);
     }
 
@@ -162,7 +160,7 @@ internal sealed class MetainfoParser
         return verified.Count == known.Count ? known : FailLayers("it has a piece layer that belongs to no file");
     }
 
-    private MetainfoParts? BuildParts(
+    private ParsedMetainfoFields? BuildParts(
         BencodeNode info, BencodeNode layerNode, SortedDictionary<Hash256, ReadOnlyMemory<byte>> layers,
         ImmutableArray<MetainfoFile> files, int pieces)
     {
@@ -175,10 +173,10 @@ internal sealed class MetainfoParser
             return Fail($"its v1 pieces have {hashes.Length} bytes, not {pieces} times 20");
         if (hasFiles)
         {
-            if (MetainfoV1Files.Validate(list, files, out var tailPadded) is { } error) return Fail(error);
-            if (!tailPadded) files = MetainfoLayout.RemoveTailPadding(files);
+            if (V1FileListValidator.Validate(list, files, out var tailPadded) is { } error) return Fail(error);
+            if (!tailPadded) files = TorrentFileLayout.RemoveTailPadding(files);
         }
-        return new MetainfoParts(
+        return new ParsedMetainfoFields(
             _name, _pieceLength, files, hasFiles ? [.. Sha1.Compute(info.Span)] : [], Hash256.Compute(info.Span),
             info.Memory, layerNode.Memory, hashes, layers.ToImmutableSortedDictionary());
     }
@@ -189,7 +187,7 @@ internal sealed class MetainfoParser
         return null;
     }
 
-    private MetainfoParts? Fail(string error)
+    private ParsedMetainfoFields? Fail(string error)
     {
         _error = error;
         return null;

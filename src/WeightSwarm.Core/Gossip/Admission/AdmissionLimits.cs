@@ -22,42 +22,42 @@ internal sealed record AdmissionLimits
     private const long One = 1_000, Rounds = 4 * ReconcileLimits.MaxRounds;
 
     /// <summary>Rate limit for records received from an overlay neighbour.</summary>
-    public required TokenRate Records { get; init; }
+    public required TokenBucketRate Records { get; init; }
     /// <summary>
     /// Rate limit for records from a peer that is not a neighbour and normally sends only requested records.
     /// </summary>
-    public required TokenRate NonNeighbourRecords { get; init; }
+    public required TokenBucketRate NonNeighbourRecords { get; init; }
     /// <summary>Rate limit for the total size of received records, in bytes.</summary>
-    public required TokenRate RecordBytes { get; init; }
+    public required TokenBucketRate RecordBytes { get; init; }
     /// <summary>Rate limit for announced record ids and for prune messages, which are about as frequent.</summary>
-    public required TokenRate Announced { get; init; }
+    public required TokenBucketRate Announced { get; init; }
     /// <summary>Rate limit for the record ids that a peer requests.</summary>
-    public required TokenRate Requested { get; init; }
+    public required TokenBucketRate Requested { get; init; }
     /// <summary>Rate limit for set reconciliation messages.</summary>
-    public required TokenRate Reconciled { get; init; }
+    public required TokenBucketRate Reconciled { get; init; }
     /// <summary>
     /// Rate limit for messages that reconcile one catalogue shard (bucket). Two nodes may share up to 64 shards.
     /// </summary>
-    public required TokenRate ReconciledBuckets { get; init; }
+    public required TokenBucketRate ReconciledBuckets { get; init; }
     /// <summary>Rate limit for content and proof requests.</summary>
-    public required TokenRate Contents { get; init; }
+    public required TokenBucketRate Contents { get; init; }
     /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
-    public required TokenRate Control { get; init; }
+    public required TokenBucketRate Control { get; init; }
     /// <summary>
     /// Rate limit for records that a peer announces but does not deliver, perhaps because they were replaced.
     /// </summary>
-    public required TokenRate Promises { get; init; }
+    public required TokenBucketRate Promises { get; init; }
     /// <summary>
     /// Rate limit per author for record kinds of which an author has many: one per model, slice or node.
     /// </summary>
-    public required TokenRate WideKind { get; init; }
+    public required TokenBucketRate WideKind { get; init; }
     /// <summary>Rate limit per author for record kinds of which an author has only a few.</summary>
-    public required TokenRate NarrowKind { get; init; }
+    public required TokenBucketRate NarrowKind { get; init; }
     /// <summary>
     /// Rate limit shared by all authors that have not published a node record, because anyone can create keys and each
     /// record costs a signature check.
     /// </summary>
-    public required TokenRate UnknownAuthors { get; init; }
+    public required TokenBucketRate UnknownAuthors { get; init; }
 
     /// <summary>Creates the limits for a timing profile.</summary>
     public static AdmissionLimits Create(Timings timings)
@@ -65,19 +65,19 @@ internal sealed record AdmissionLimits
         var speedup = Math.Max(1, Timings.Real.TickMs / timings.TickMs);
         return new AdmissionLimits
         {
-            Records = new TokenRate(4096, 200 * One).Scale(speedup),
-            NonNeighbourRecords = new TokenRate(512, 20 * One).Scale(speedup),
-            RecordBytes = new TokenRate(4 << 20, 32_000 * One).Scale(speedup),
-            Announced = new TokenRate(8192, 400 * One).Scale(speedup),
-            Requested = new TokenRate(MaxOutstanding, 200 * One).Scale(speedup),
-            Reconciled = new TokenRate(Rounds, PerMs(Rounds, timings.ReconcileMs)),
-            ReconciledBuckets = new TokenRate(4 * Rounds, PerMs(4 * Rounds, timings.ReconcileMs)),
-            Contents = new TokenRate(4096, 32 * One).Scale(speedup),
-            Control = new TokenRate(256, 4 * One).Scale(speedup),
-            Promises = new TokenRate(1024, 10 * One).Scale(speedup),
-            WideKind = new TokenRate(4096, PerMs(16, timings.HoldingGapMs)),
-            NarrowKind = new TokenRate(16, PerMs(1, timings.HoldingGapMs)),
-            UnknownAuthors = new TokenRate(1 << 18, 500 * One),
+            Records = new TokenBucketRate(4096, 200 * One).Scale(speedup),
+            NonNeighbourRecords = new TokenBucketRate(512, 20 * One).Scale(speedup),
+            RecordBytes = new TokenBucketRate(4 << 20, 32_000 * One).Scale(speedup),
+            Announced = new TokenBucketRate(8192, 400 * One).Scale(speedup),
+            Requested = new TokenBucketRate(MaxOutstanding, 200 * One).Scale(speedup),
+            Reconciled = new TokenBucketRate(Rounds, PerMs(Rounds, timings.ReconcileMs)),
+            ReconciledBuckets = new TokenBucketRate(4 * Rounds, PerMs(4 * Rounds, timings.ReconcileMs)),
+            Contents = new TokenBucketRate(4096, 32 * One).Scale(speedup),
+            Control = new TokenBucketRate(256, 4 * One).Scale(speedup),
+            Promises = new TokenBucketRate(1024, 10 * One).Scale(speedup),
+            WideKind = new TokenBucketRate(4096, PerMs(16, timings.HoldingGapMs)),
+            NarrowKind = new TokenBucketRate(16, PerMs(1, timings.HoldingGapMs)),
+            UnknownAuthors = new TokenBucketRate(1 << 18, 500 * One),
         };
     }
 

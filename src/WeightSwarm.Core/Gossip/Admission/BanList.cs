@@ -16,24 +16,24 @@ public sealed class BanList
     private const long FirstBanMs = 60_000, RetentionMs = 86_400_000;
     private const int MaxDoublings = 10, MaxBans = 4096, HostsPerRangeBan = 3;
 
-    private readonly SortedDictionary<NodeId, Ban> _bans = [];
+    private readonly SortedDictionary<NodeId, PeerBan> _bans = [];
     private readonly SortedDictionary<AddressGroup, List<(AddressGroup Host, long UntilMs)>> _networks = [];
 
     /// <summary>Returns the active bans.</summary>
-    public IEnumerable<Ban> GetActive(long nowMs) => _bans.Values.Where(b => b.UntilMs > nowMs);
+    public IEnumerable<PeerBan> GetActive(long nowMs) => _bans.Values.Where(b => b.UntilMs > nowMs);
 
     /// <summary>Bans a peer, for longer than its previous ban.</summary>
-    public Ban Add(NodeId peer, IPAddress remote, string reason, long nowMs)
+    public PeerBan Add(NodeId peer, IPAddress remote, string reason, long nowMs)
     {
         var times = (_bans.GetValueOrDefault(peer)?.Times ?? 0) + 1;
-        var ban = new Ban(
+        var ban = new PeerBan(
             peer, remote, nowMs + Backoff.Compute(FirstBanMs, times - 1, FirstBanMs << MaxDoublings), times, reason);
         Put(ban, nowMs);
         return ban;
     }
 
     /// <summary>Adds an existing ban, such as one from another list.</summary>
-    public void Put(Ban ban, long nowMs)
+    public void Put(PeerBan ban, long nowMs)
     {
         Prune(nowMs);
         _bans[ban.Peer] = ban;
@@ -45,7 +45,7 @@ public sealed class BanList
     }
 
     /// <summary>Finds a peer's active ban; null if there is none.</summary>
-    public Ban? Find(NodeId peer, long nowMs) =>
+    public PeerBan? Find(NodeId peer, long nowMs) =>
         _bans.TryGetValue(peer, out var ban) && ban.UntilMs > nowMs ? ban : null;
 
     /// <summary>Whether an address is banned.</summary>

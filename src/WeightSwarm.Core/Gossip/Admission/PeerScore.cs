@@ -29,15 +29,16 @@ internal sealed class PeerScore
     }
 
     /// <summary>Returns how a peer with the given score is treated.</summary>
-    public static PeerStatus GetStatus(int points) =>
-        points <= BannedAt ? PeerStatus.Banned
-        : points <= IgnoredAt ? PeerStatus.Ignored
-        : points <= UnlinkedAt ? PeerStatus.Unlinked : PeerStatus.Normal;
+    public static PeerRestrictionLevel GetStatus(int points) =>
+        points <= BannedAt ? PeerRestrictionLevel.Banned
+        : points <= IgnoredAt ? PeerRestrictionLevel.Ignored
+        : points <= UnlinkedAt ? PeerRestrictionLevel.Unlinked : PeerRestrictionLevel.Normal;
 
     /// <summary>Whether a single violation of this kind ends the stream.</summary>
-    public static bool IsInvalid(Violation violation) =>
-        violation is Violation.Malformed or Violation.BadSignature or Violation.Oversized or Violation.OutOfTurn
-            or Violation.Equivocation;
+    public static bool IsInvalid(ProtocolViolation violation) =>
+        violation is ProtocolViolation.Malformed or ProtocolViolation.BadSignature or ProtocolViolation.Oversized
+        or ProtocolViolation.OutOfTurn
+            or ProtocolViolation.Equivocation;
 
     /// <summary>Raises the score because the peer was the first to deliver a record.</summary>
     public void RecordDelivery(long nowMs)
@@ -46,12 +47,12 @@ internal sealed class PeerScore
         _merit = Math.Min(_merit + Delivery, MaxMerit);
     }
 
-    public void RecordViolation(Violation violation, long nowMs)
+    public void RecordViolation(ProtocolViolation violation, long nowMs)
     {
         Decay(nowMs);
         if (IsInvalid(violation)) _invalid += Point;
         // A wrong clock is not malicious: it can cost the peer its links, but never leads to a ban.
-        else if (violation == Violation.Future) _future = Math.Min(_future + Point, MaxFuture);
+        else if (violation == ProtocolViolation.Future) _future = Math.Min(_future + Point, MaxFuture);
         else _minor = Math.Min(_minor + Point, MaxMinor);
     }
 

@@ -10,7 +10,7 @@ internal sealed class PeerScoreTracker
     private const long RetentionMs = 86_400_000;
 
     private readonly SortedDictionary<NodeId, TrackedPeer> _peers = [];
-    private readonly SortedDictionary<Violation, long> _violations = [];
+    private readonly SortedDictionary<ProtocolViolation, long> _violations = [];
 
     private sealed class TrackedPeer
     {
@@ -19,13 +19,13 @@ internal sealed class PeerScoreTracker
     }
 
     /// <summary>Violation counts for all peers since startup.</summary>
-    public IReadOnlyDictionary<Violation, long> Violations => _violations;
+    public IReadOnlyDictionary<ProtocolViolation, long> Violations => _violations;
 
     /// <summary>Returns a peer's score; 0 for an unknown peer.</summary>
     public int GetPoints(NodeId peer, long nowMs) =>
         _peers.TryGetValue(peer, out var known) ? known.Score.GetPoints(nowMs) : 0;
 
-    public PeerStatus GetStatus(NodeId peer, long nowMs) => PeerScore.GetStatus(GetPoints(peer, nowMs));
+    public PeerRestrictionLevel GetStatus(NodeId peer, long nowMs) => PeerScore.GetStatus(GetPoints(peer, nowMs));
 
     /// <summary>Restores a peer's score from the previous run.</summary>
     public void Restore(NodeId peer, int points, long nowMs) => GetOrAdd(peer, nowMs).Restore(points, nowMs);
@@ -38,7 +38,7 @@ internal sealed class PeerScoreTracker
     public void RecordDelivery(NodeId peer, long nowMs) => GetOrAdd(peer, nowMs).RecordDelivery(nowMs);
 
     /// <summary>Records a violation and returns the peer's new status.</summary>
-    public PeerStatus RecordViolation(NodeId peer, Violation violation, long nowMs)
+    public PeerRestrictionLevel RecordViolation(NodeId peer, ProtocolViolation violation, long nowMs)
     {
         _violations[violation] = _violations.GetValueOrDefault(violation) + 1;
         var score = GetOrAdd(peer, nowMs);

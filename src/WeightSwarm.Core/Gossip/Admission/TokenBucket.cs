@@ -3,10 +3,10 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// <summary>The parameters of a token bucket.</summary>
 /// <param name="Burst">The capacity, in tokens.</param>
 /// <param name="MilliPerSecond">The refill rate, in thousandths of a token per second.</param>
-public readonly record struct TokenRate(long Burst, long MilliPerSecond)
+public readonly record struct TokenBucketRate(long Burst, long MilliPerSecond)
 {
     /// <summary>Multiplies the refill rate, keeping the burst.</summary>
-    public TokenRate Scale(long factor) => this with { MilliPerSecond = MilliPerSecond * factor };
+    public TokenBucketRate Scale(long factor) => this with { MilliPerSecond = MilliPerSecond * factor };
 }
 
 /// <summary>
@@ -24,7 +24,7 @@ public struct TokenBucket
     /// <param name="rate">The current limits.</param>
     /// <param name="tokens">At least 0.</param>
     /// <param name="nowMs">Monotonic time, no earlier than in the previous call.</param>
-    public bool TryTake(TokenRate rate, long tokens, long nowMs)
+    public bool TryTake(TokenBucketRate rate, long tokens, long nowMs)
     {
         if (!Has(rate, tokens, nowMs)) return false;
         _spentMicro += tokens * Micro;
@@ -32,20 +32,20 @@ public struct TokenBucket
     }
 
     /// <summary>Whether the given number of tokens is available.</summary>
-    public bool Has(TokenRate rate, long tokens, long nowMs)
+    public bool Has(TokenBucketRate rate, long tokens, long nowMs)
     {
         Refill(rate, nowMs);
         return tokens <= rate.Burst && _spentMicro + tokens * Micro <= rate.Burst * Micro;
     }
 
     /// <summary>Whether the bucket is full, and can therefore be discarded.</summary>
-    public bool IsFull(TokenRate rate, long nowMs)
+    public bool IsFull(TokenBucketRate rate, long nowMs)
     {
         Refill(rate, nowMs);
         return _spentMicro == 0;
     }
 
-    private void Refill(TokenRate rate, long nowMs)
+    private void Refill(TokenBucketRate rate, long nowMs)
     {
         // Milliseconds times thousandths per second are millionths.
         var refill = Math.Clamp(nowMs - _atMs, 0, MaxGapMs) * rate.MilliPerSecond;

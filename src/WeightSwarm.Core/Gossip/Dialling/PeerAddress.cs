@@ -5,7 +5,7 @@ using WeightSwarm.Core.Gossip.Admission;
 namespace WeightSwarm.Core.Gossip.Dialling;
 
 /// <summary>How far the node at an address is trusted.</summary>
-internal enum Trust
+internal enum PeerTrustLevel
 {
     /// <summary>The node is unknown or on probation.</summary>
     None,
@@ -24,7 +24,7 @@ internal sealed class PeerAddress(IPEndPoint endPoint, bool invited) : IAddressB
 
     public IPEndPoint EndPoint { get; } = endPoint;
     public AddressBookSlot? Place { get; set; }
-    public Trust Trust { get; set; }
+    public PeerTrustLevel Trust { get; set; }
     /// <summary>The node at the address; null if unknown.</summary>
     public NodeId? Peer { get; set; }
     /// <summary>

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// node. The latter also repairs a partitioned overlay. In sharded mode, each catalogue shard is reconciled separately,
 /// outside this class.
 /// </summary>
-internal sealed class AntiEntropy(RecordSet records, Sessions sessions, ReconciliationExchange comparisons)
+internal sealed class AntiEntropy(RecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
 {
     /// <summary>
     /// Reconciliation scope ids: all records, and only those that belong to no catalogue shard (global records).
@@ -32,7 +32,7 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Reconcil
     public uint MainScope => records.IsSharded ? GlobalScope : AllScope;
 
     /// <summary>Monotonic time of the next reconciliation with a random node.</summary>
-    public long RandomPeerDueMs => Periodic.GetNextDueMs(_lastRandomMs, Timings.ReconcileFarMs);
+    public long RandomPeerDueMs => PeriodicSchedule.GetNextDueMs(_lastRandomMs, Timings.ReconcileFarMs);
 
     private Timings Timings => records.Timings;
 
@@ -44,7 +44,7 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Reconcil
     {
         foreach (var session in sessions.All)
             if ((session.Active || session.ReconcileState.RepeatScheduled) &&
-                Periodic.IsDue(session.ReconcileState.LastMs, Timings.ReconcileMs,
+                PeriodicSchedule.IsDue(session.ReconcileState.LastMs, Timings.ReconcileMs,
                     session.ReconcileState.RepeatScheduled ? now : soon))
                 ReconcileInTurn(session, now);
     }
@@ -77,7 +77,7 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Reconcil
     /// <summary>
     /// Handles a reconciliation message for the set of records that this node reconciles with every peer.
     /// </summary>
-    public ViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
+    public ProtocolViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         var comparison = session.ReconcileState;
         if (!message.Answer && MustWait(session, now))
@@ -118,7 +118,7 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Reconcil
         comparisons.Start(session, GetReconciler(session, now), MainScope);
     }
 
-    private Reconciler GetReconciler(Session session, Instant now)
+    private RecordSetReconciler GetReconciler(Session session, Instant now)
     {
         // Fetched every time, because that also drops the records that have lapsed since.
         var leased = records.IsSharded ? records.Indexes.LeasedGlobal : records.Indexes.LeasedAll;

@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 internal sealed class PeerReconcileState
 {
     /// <summary>The reconciler for the records shared with every peer; created on first use.</summary>
-    public Reconciler? Reconciler { get; set; }
+    public RecordSetReconciler? Reconciler { get; set; }
 
     /// <summary>The reconciliation state for each catalogue shard (bucket); null until one is reconciled.</summary>
     public SortedDictionary<int, BucketReconcileState>? ByBucket { get; set; }
@@ -75,7 +75,7 @@ internal sealed class PeerReconcileState
 internal sealed class BucketReconcileState
 {
     /// <summary>The shard's reconciler; null until this node first starts a reconciliation.</summary>
-    public Reconciler? Reconciler { get; set; }
+    public RecordSetReconciler? Reconciler { get; set; }
 
     /// <summary>Monotonic time of the last reconciliation.</summary>
     public long LastMs { get; set; } = long.MinValue;

@@ -13,20 +13,20 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// <param name="secret">32 private bytes, which prevent attackers from crafting sets with equal fingerprints.</param>
 /// <param name="trustsPeers">Whether all peers run in this process, so that fingerprints need not be secure.</param>
 internal sealed class ReconciliationExchange(
-    RecordSet records, RecordSender sender, Outbox outbox, ReadOnlyMemory<byte> secret, bool trustsPeers)
+    RecordSet records, RecordSender sender, CoreOutbox outbox, ReadOnlyMemory<byte> secret, bool trustsPeers)
 {
     private ulong _lastSession;
 
     /// <summary>Creates a reconciler for an index.</summary>
-    public Reconciler CreateReconciler(RecordIndex index) => new(index, trustsPeers);
+    public RecordSetReconciler CreateReconciler(RecordIndex index) => new(index, trustsPeers);
 
     /// <summary>Starts a reconciliation session.</summary>
-    public void Start(Session session, Reconciler reconciler, uint scope)
+    public void Start(Session session, RecordSetReconciler reconciler, uint scope)
     {
         var number = ++_lastSession;
-        Span<byte> salt = stackalloc byte[FingerprintKey.SaltSize];
+        Span<byte> salt = stackalloc byte[RangeFingerprintKey.SaltSize];
         if (trustsPeers) BinaryPrimitives.WriteUInt128LittleEndian(salt, number);
-        else FingerprintKey.DeriveSalt(secret.Span, number).CopyTo(salt);
+        else RangeFingerprintKey.DeriveSalt(secret.Span, number).CopyTo(salt);
         session.Budget.AllowReconciliation();
         var opening = reconciler.Start(number, salt);
         opening.Scope = scope;
@@ -36,10 +36,11 @@ internal sealed class ReconciliationExchange(
     /// <summary>
     /// Carries out one reconciliation step: pushes records, requests missing ones and sends the reply.
     /// </summary>
-    public ViolationReport? Execute(Session session, V1.Reconcile message, ReconcileStep step, Instant now)
+    public ProtocolViolationReport? Execute(Session session, V1.Reconcile message, ReconcileStep step, Instant now)
     {
         if (step.Outcome == ReconcileOutcome.Malformed)
-            return new ViolationReport(Violation.Malformed, $"a reconciliation message was rejected: {step.Reason}");
+            return new ProtocolViolationReport(
+                ProtocolViolation.Malformed, $"a reconciliation message was rejected: {step.Reason}");
         if (step.ToPush.Count > 0) sender.Push(session, step.ToPush.Select(records.Find).OfType<Record>(), now);
         if (step.ToWant.Count > 0) sender.Want(session, step.ToWant);
         if (step.Reply is null or { Ranges.Count: 0 }) RecordSender.ResetSentRenewals(session);

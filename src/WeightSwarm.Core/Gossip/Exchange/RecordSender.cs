@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// whose own lease has expired unless it has the lease renewal, so the renewal is sent first, once for all records that
 /// it covers.
 /// </summary>
-internal sealed class RecordSender(RecordSet records, Outbox outbox)
+internal sealed class RecordSender(RecordSet records, CoreOutbox outbox)
 {
     private const int MaxWanted = 1024;
 
@@ -20,7 +20,7 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
             ResetSentRenewals(session);
         foreach (var record in toPush)
         {
-            if (Renewals.IsRequiredFor(record, now)) PushRenewals(session, records.FindRenewals(record), now);
+            if (LeaseRenewalCodec.IsRequiredFor(record, now)) PushRenewals(session, records.FindRenewals(record), now);
             if (record.Kind != RecordKind.Renewal || !WasSentAhead(session, record)) outbox.Push(session.Id, record);
         }
     }
@@ -41,9 +41,10 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
     }
 
     /// <summary>Handles a peer's request for records by id.</summary>
-    public ViolationReport? OnWant(Session session, V1.Want want, Instant now)
+    public ProtocolViolationReport? OnWant(Session session, V1.Want want, Instant now)
     {
-        if (ViolationReport.CheckLength("list of wanted ids", want.Ids.Length, MaxWanted * Hash256.Size) is { } tooLong)
+        if (ProtocolViolationReport.CheckLength(
+            "list of wanted ids", want.Ids.Length, MaxWanted * Hash256.Size) is { } tooLong)
             return tooLong;
         List<Record> found = [];
         for (var rest = want.Ids.Span; rest.Length >= Hash256.Size; rest = rest[Hash256.Size..])
@@ -57,7 +58,7 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
     {
         foreach (var renewal in renewals)
         {
-            session.Renewals ??= new SentRenewals(now.MonotonicMs);
+            session.Renewals ??= new SentLeaseRenewals(now.MonotonicMs);
             if (session.Renewals.SentAhead.TryAdd(renewal.Id.Prefix, true)) outbox.Push(session.Id, renewal);
         }
     }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
@@ -36,7 +35,7 @@ public abstract record CoreInput
     /// a slow reader. <paramref name="Peer"/> and <paramref name="Remote"/> identify the peer if the stream is gone.
     /// </summary>
     public sealed record ViolationDetected(
-        SessionId Session, NodeId Peer, IPAddress Remote, Violation Violation, string Detail) : CoreInput;
+        SessionId Session, NodeId Peer, IPAddress Remote, ProtocolViolation Violation, string Detail) : CoreInput;
 
     /// <summary>The event loop that drives the core ran late by the given number of milliseconds.</summary>
     public sealed record Lagged(long Ms) : CoreInput;
@@ -67,7 +66,7 @@ public abstract record CoreInput
     public sealed record Publish(Record Record) : CoreInput;
 
     /// <summary>The information that this node publishes about itself has changed.</summary>
-    public sealed record DescriptionChanged(SelfDescription Self) : CoreInput;
+    public sealed record DescriptionChanged(NodeSelfDescription Self) : CoreInput;
 
     /// <summary>The space available for another slice changed.</summary>
     public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
@@ -95,7 +94,7 @@ public abstract record CoreInput
     /// <summary>
     /// This node checked a model's download origin (source URL) and has a result to publish or republish.
     /// </summary>
-    public sealed record OriginSeen(Hash256 Model, OriginFinding Finding) : CoreInput;
+    public sealed record OriginSeen(Hash256 Model, DownloadOriginCheckResult Finding) : CoreInput;
 
     /// <summary>
     /// A local reader needs a slice. It is fetched without announcing a fetch claim, unless the node's owner has
@@ -136,7 +135,7 @@ public abstract record CoreInput
     /// The complete set of requests to free disk space, caused by the owner or by a volume's state. Replaces the
     /// previous set.
     /// </summary>
-    public sealed record ReleaseDemanded(ImmutableArray<ReleaseDemand> Demands) : CoreInput;
+    public sealed record ReleaseDemanded(ImmutableArray<SpaceReleaseRequest> Demands) : CoreInput;
 
     /// <summary>The complete set of models the user is waiting for. This node must learn who holds them.</summary>
     public sealed record ModelsWanted(ImmutableSortedSet<Hash256> Models) : CoreInput;
@@ -152,7 +151,7 @@ public abstract record CoreInput
     public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
 
     /// <summary>A timed hash challenge to another holder of a slice ended.</summary>
-    public sealed record TimedEnded(CopyKey Copy, Nonce Nonce, TimedOutcome Outcome) : CoreInput;
+    public sealed record TimedEnded(CopyKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
 
     /// <summary>
     /// A challenge to prove the download progress reported in a fetch claim ended. <paramref name="Fault"/> describes a
@@ -161,7 +160,7 @@ public abstract record CoreInput
     public sealed record ProgressEnded(CopyKey Claim, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>
-    public sealed record AuditsRestored(IReadOnlyList<KeyValuePair<CopyKey, CopyAudits>> Saved) : CoreInput;
+    public sealed record AuditsRestored(IReadOnlyList<KeyValuePair<CopyKey, ReplicaAuditHistory>> Saved) : CoreInput;
 
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashHeld(Hash256 Model, SliceSet Slices) : CoreInput;

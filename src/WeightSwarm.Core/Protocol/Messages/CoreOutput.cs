@@ -29,13 +29,13 @@ public abstract record CoreOutput
     public sealed record Close(SessionId Session, string Reason) : CoreOutput;
 
     /// <summary>Reject connections from a peer early, and from its address if the ban list covers it.</summary>
-    public sealed record Ban(Messages.Ban Details) : CoreOutput;
+    public sealed record Ban(Messages.PeerBan Details) : CoreOutput;
 
     /// <summary>Save the address of a peer that was dialled successfully.</summary>
-    public sealed record PeerReached(Anchor Peer) : CoreOutput;
+    public sealed record PeerReached(RememberedPeer Peer) : CoreOutput;
 
     /// <summary>Replace the peers to dial first after a restart.</summary>
-    public sealed record AnchorsChanged(IReadOnlyList<Anchor> Anchors) : CoreOutput;
+    public sealed record AnchorsChanged(IReadOnlyList<RememberedPeer> Anchors) : CoreOutput;
 
     /// <summary>Save a record for the next run.</summary>
     public sealed record Persist(Record Record) : CoreOutput;
@@ -58,7 +58,7 @@ public abstract record CoreOutput
     /// <summary>Send an audit challenge. The outcome is always reported to the core.</summary>
     /// <param name="Copy">The replica to audit.</param>
     /// <param name="Nonce">Selects the leaves.</param>
-    /// <param name="Leaves">Number of leaves, 1 to <see cref="LeafDraw.MaxLeaves"/>.</param>
+    /// <param name="Leaves">Number of leaves, 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/>.</param>
     /// <param name="TimeoutMs">Timeout for the answer.</param>
     public sealed record RequestAudit(CopyKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
@@ -68,7 +68,7 @@ public abstract record CoreOutput
     /// </summary>
     /// <param name="Copy">The replica to challenge.</param>
     /// <param name="Nonce">Selects the spans.</param>
-    /// <param name="Spans">Number of spans, 1 to <see cref="SpanDraw.MaxSpans"/>.</param>
+    /// <param name="Spans">Number of spans, 1 to <see cref="TimedHashSpanSelector.MaxSpans"/>.</param>
     /// <param name="TimeoutMs">Timeout for the answer.</param>
     public sealed record RequestTimedHash(CopyKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
@@ -80,7 +80,7 @@ public abstract record CoreOutput
         : CoreOutput;
 
     /// <summary>Save the audit results for a replica, or delete them if null.</summary>
-    public sealed record SaveAudits(CopyKey Copy, CopyAudits? Audits) : CoreOutput;
+    public sealed record SaveAudits(CopyKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
 
     /// <summary>Move a released slice, which is no longer advertised, to the trash.</summary>
     /// <param name="Model">Model id.</param>
@@ -89,7 +89,7 @@ public abstract record CoreOutput
     /// <param name="CopiesLeft">Number of replicas elsewhere, either proven or taken from this node's view.</param>
     /// <param name="Unproven">Whether it was released without proofs because the owner's deadline had passed.</param>
     public sealed record MoveToTrash(
-        Hash256 Model, int Slice, ReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
+        Hash256 Model, int Slice, SliceReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
     /// <summary>
     /// A content or proof frame (request or response) that the core passes on for the I/O layer to handle.

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Protocol.Messages;
@@ -9,11 +8,11 @@ public sealed record SavedPeerState
     /// <summary>When each node, including this one, first became known, in Unix milliseconds.</summary>
     public ImmutableArray<(NodeId Node, long SinceUnixMs)> Known { get; init; } = [];
     /// <summary>The longest-lived neighbours.</summary>
-    public ImmutableArray<Anchor> Anchors { get; init; } = [];
+    public ImmutableArray<RememberedPeer> Anchors { get; init; } = [];
     /// <summary>Nodes that were dialled successfully, most recent first.</summary>
-    public ImmutableArray<Anchor> Reached { get; init; } = [];
+    public ImmutableArray<RememberedPeer> Reached { get; init; } = [];
     /// <summary>Current and past bans. End times are on the monotonic clock of the current run.</summary>
-    public ImmutableArray<Ban> Bans { get; init; } = [];
+    public ImmutableArray<PeerBan> Bans { get; init; } = [];
     /// <summary>Negative peer scores.</summary>
     public ImmutableArray<(NodeId Peer, int Points)> Scores { get; init; } = [];
 }

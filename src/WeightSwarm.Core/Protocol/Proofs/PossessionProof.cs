@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
@@ -8,7 +7,7 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// <summary>A leaf and its Merkle proof.</summary>
 /// <param name="Block">The leaf's bytes: 16 KiB, or fewer at the end of a file.</param>
 /// <param name="Uncles">BEP 52 uncle hashes, lowest first, up to the file's pieces root.</param>
-public sealed record LeafProof(ReadOnlyMemory<byte> Block, ImmutableArray<Hash256> Uncles);
+public sealed record MerkleLeafProof(ReadOnlyMemory<byte> Block, ImmutableArray<Hash256> Uncles);
 
 /// <summary>
 /// Creates and checks proofs of possession. Each block and its Merkle path must hash to the file's Merkle root in the
@@ -21,8 +20,8 @@ public static class PossessionProof
     /// <param name="layout">The leaf layout of the same model.</param>
     /// <param name="place">The leaf.</param>
     /// <param name="piece">The complete piece, of the length given by <see cref="Metainfo.GetPieceBytes"/>.</param>
-    public static LeafProof Prove(
-        Metainfo metainfo, SliceLeafMap layout, LeafPosition place, ReadOnlyMemory<byte> piece)
+    public static MerkleLeafProof Prove(
+        Metainfo metainfo, SliceMerkleLeafMap layout, MerkleLeafPosition place, ReadOnlyMemory<byte> piece)
     {
         var file = layout.GetFile(place.File);
         var perPiece = layout.PieceLength / PieceLength.LeafBytes;
@@ -30,19 +29,19 @@ public static class PossessionProof
         var block = piece.Slice(leafInPiece * PieceLength.LeafBytes, layout.GetLeafBytes(place));
         var row = MerkleTree.HashLeaves(piece.Span);
         if (file.Pieces <= 1)
-            return new LeafProof(
+            return new MerkleLeafProof(
                 block, MerkleTree.BuildProof(row, leafInPiece, layout.GetTreeHeight(place.File), default));
         var pieceHeight = MerkleTree.GetPieceHeight(layout.PieceLength);
         var below = MerkleTree.BuildProof(row, leafInPiece, pieceHeight, default);
         var above = MerkleTree.BuildProof(
             metainfo.GetPieceLayer(file), pieceInFile, MerkleTree.GetHeight(file.Pieces),
             MerkleTree.ComputePadHash(pieceHeight));
-        return new LeafProof(block, below.AddRange(above));
+        return new MerkleLeafProof(block, below.AddRange(above));
     }
 
     /// <summary>Returns null if every selected leaf is proven, in order; otherwise describes the fault.</summary>
     public static string? FindFault(
-        SliceLeafMap layout, IReadOnlyList<LeafPosition> drawn, IReadOnlyList<LeafProof> proofs)
+        SliceMerkleLeafMap layout, IReadOnlyList<MerkleLeafPosition> drawn, IReadOnlyList<MerkleLeafProof> proofs)
     {
         if (drawn.Count == 0) return "the slice has no leaves to prove";
         if (proofs.Count != drawn.Count) return $"the answer has {proofs.Count} leaves, not {drawn.Count}";
@@ -52,7 +51,7 @@ public static class PossessionProof
         return null;
     }
 
-    private static string? FindFault(SliceLeafMap layout, LeafPosition place, LeafProof proof)
+    private static string? FindFault(SliceMerkleLeafMap layout, MerkleLeafPosition place, MerkleLeafProof proof)
     {
         var bytes = layout.GetLeafBytes(place);
         if (proof.Block.Length != bytes) return $"has {proof.Block.Length} bytes, not {bytes}";

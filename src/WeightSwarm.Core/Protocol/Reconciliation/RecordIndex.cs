@@ -2,45 +2,45 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
 /// A node's records in reconciliation order, stored in a B+ tree with subtree counts. Add, remove, rank and select are
-/// O(log n). A range fingerprint costs one or two multiplications per item (see <see cref="FingerprintKey"/>), or O(log
-/// n) with the insecure key for in-process peers. Uses about 60 bytes per item. Not thread-safe.
+/// O(log n). A range fingerprint costs one or two multiplications per item (see <see cref="RangeFingerprintKey"/>), or
+/// O(log n) with the insecure key for in-process peers. Uses about 60 bytes per item. Not thread-safe.
 /// </summary>
 public sealed class RecordIndex
 {
-    private IndexNode _root = new IndexLeaf();
+    private RecordIndexNode _root = new RecordIndexLeafNode();
 
     /// <summary>The number of items.</summary>
     public long Count => _root.Count;
 
     /// <summary>Adds an item; returns false if it is already present.</summary>
-    public bool Add(IndexItem item)
+    public bool Add(RecordIndexItem item)
     {
-        IndexNode? split = _root.Add(item, out bool added);
-        if (split is not null) _root = new IndexBranch(_root, split);
+        RecordIndexNode? split = _root.Add(item, out bool added);
+        if (split is not null) _root = new RecordIndexBranchNode(_root, split);
         return added;
     }
 
     /// <summary>Removes an item; returns false if it is not present.</summary>
-    public bool Remove(IndexItem item)
+    public bool Remove(RecordIndexItem item)
     {
         if (!_root.Remove(item)) return false;
-        while (_root is IndexBranch { OnlyChild: { } child }) _root = child;
+        while (_root is RecordIndexBranchNode { OnlyChild: { } child }) _root = child;
         return true;
     }
 
     /// <summary>Whether the item is present.</summary>
-    public bool Contains(IndexItem item)
+    public bool Contains(RecordIndexItem item)
     {
         long rank = _root.Rank(item);
         return rank < Count && _root.GetAt(rank) == item;
     }
 
     /// <summary>The number of items before the bound: 0 to <see cref="Count"/>.</summary>
-    public long Rank(RangeBound bound) => bound.IsEnd ? Count : _root.Rank(bound.Key);
+    public long Rank(ReconcileRangeBound bound) => bound.IsEnd ? Count : _root.Rank(bound.Key);
 
     /// <summary>Returns the item at a zero-based rank.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The rank is not in [0, Count).</exception>
-    public IndexItem GetAt(long rank)
+    public RecordIndexItem GetAt(long rank)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(rank);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(rank, Count);
@@ -49,11 +49,11 @@ public sealed class RecordIndex
 
     /// <summary>The fingerprint of the items with ranks in [<paramref name="from"/>, <paramref name="to"/>).</summary>
     /// <exception cref="ArgumentOutOfRangeException">The ranks are not ordered or not in [0, Count].</exception>
-    public Fingerprint ComputeFingerprint(long from, long to, FingerprintKey key)
+    public RangeFingerprint ComputeFingerprint(long from, long to, RangeFingerprintKey key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        if (key.IsTrusting) return Reconciliation.Fingerprint.FromSum(Sum(from, to), to - from, key);
-        var product = new ProductVisitor(key);
+        if (key.IsTrusting) return Reconciliation.RangeFingerprint.FromSum(Sum(from, to), to - from, key);
+        var product = new FingerprintProductVisitor(key);
         Visit(from, to, ref product);
         return product.ToFingerprint(to - from);
     }
@@ -67,7 +67,7 @@ public sealed class RecordIndex
     }
 
     /// <summary>Visits the items with ranks in [from, to), in order.</summary>
-    internal void Visit<TVisitor>(long from, long to, ref TVisitor visitor) where TVisitor : struct, IRunVisitor
+    internal void Visit<TVisitor>(long from, long to, ref TVisitor visitor) where TVisitor : struct, IIndexRangeVisitor
     {
         ArgumentOutOfRangeException.ThrowIfNegative(from);
         ArgumentOutOfRangeException.ThrowIfLessThan(to, from);

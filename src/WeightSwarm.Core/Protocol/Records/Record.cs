@@ -10,11 +10,11 @@ namespace WeightSwarm.Core.Protocol.Records;
 public sealed class Record
 {
     private readonly byte[] _bytes;
-    private readonly EnvelopeParts _parts;
+    private readonly EnvelopeFieldOffsets _parts;
 
     internal Record(byte[] bytes, V1.Envelope envelope, Hash256 id)
     {
-        (_bytes, _parts) = (bytes, EnvelopeParts.Locate(bytes, envelope));
+        (_bytes, _parts) = (bytes, EnvelopeFieldOffsets.Locate(bytes, envelope));
         (Id, Seq, IssuedMs, TtlS) = (id, envelope.Seq, (long)envelope.IssuedMs, envelope.TtlS);
         Key = RecordKey.Create(NodeId.FromPublicKey(PublicKey), (RecordKind)envelope.Kind, Subject);
     }

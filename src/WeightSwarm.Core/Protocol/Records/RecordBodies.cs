@@ -25,7 +25,7 @@ public static class RecordBodies
             return record.Kind switch
             {
                 RecordKind.Charter => record.Subject.IsEmpty && IsValid(record.GetBody(V1.Charter.Parser)),
-                RecordKind.Entry => EntryBodies.IsValid(record.GetBody(V1.Entry.Parser), record.Subject),
+                RecordKind.Entry => CatalogueEntryCodec.IsValid(record.GetBody(V1.Entry.Parser), record.Subject),
                 RecordKind.Node => record.Subject.IsEmpty && IsValid(record.GetBody(V1.Node.Parser)),
                 RecordKind.Holding => record.Subject.Length == 32 && IsValid(record.GetBody(V1.Holding.Parser)),
                 RecordKind.Claim => record.Subject.Length == 36 && record.GetBody(V1.Claim.Parser) is not null,
@@ -35,11 +35,11 @@ public static class RecordBodies
                     record.GetBody(V1.Observation.Parser) is not null,
                 // A report with a subject comes from a later version; it is forwarded but not interpreted.
                 RecordKind.AuditReport => !record.Subject.IsEmpty ||
-                    AuditReports.IsValid(record.GetBody(V1.AuditReport.Parser)),
+                    AuditReportCodec.IsValid(record.GetBody(V1.AuditReport.Parser)),
                 RecordKind.Proposal => IsValid(record.GetBody(V1.Proposal.Parser), record.Subject),
                 RecordKind.Refusal => record.Subject.Length == 64 &&
                     IsValid(record.GetBody(V1.Refusal.Parser)),
-                RecordKind.Renewal => Renewals.IsValid(record),
+                RecordKind.Renewal => LeaseRenewalCodec.IsValid(record),
                 _ => true,
             };
         }
@@ -87,16 +87,16 @@ public static class RecordBodies
     }
 
     /// <summary>Decodes a well-formed catalogue entry record.</summary>
-    public static Entry MapEntry(Record record) => EntryBodies.Map(V1.Entry.Parser.ParseFrom(record.Body));
+    public static Entry MapEntry(Record record) => CatalogueEntryCodec.Map(V1.Entry.Parser.ParseFrom(record.Body));
 
     /// <summary>Encodes a catalogue entry.</summary>
-    public static V1.Entry MapEntry(Entry entry) => EntryBodies.Map(entry);
+    public static V1.Entry MapEntry(Entry entry) => CatalogueEntryCodec.Map(entry);
 
     /// <summary>Encodes a catalogue entry, keeping the added and changed dates of an earlier version.</summary>
-    public static V1.Entry MapEntry(Entry entry, EntryDates dates)
+    public static V1.Entry MapEntry(Entry entry, CatalogueEntryDates dates)
     {
-        var body = EntryBodies.Map(entry);
-        body.Dates = EntryBodies.WriteDates(dates);
+        var body = CatalogueEntryCodec.Map(entry);
+        body.Dates = CatalogueEntryCodec.WriteDates(dates);
         return body;
     }
 
@@ -104,7 +104,7 @@ public static class RecordBodies
     /// Encodes a curator's withdrawal of a model for the network's founder to re-sign. The withdrawal keeps a curator's
     /// authority and does not gain the founder's.
     /// </summary>
-    public static V1.Entry CreateInheritedWithdrawal(Entry entry, EntryDates dates)
+    public static V1.Entry CreateInheritedWithdrawal(Entry entry, CatalogueEntryDates dates)
     {
         var body = MapEntry(entry with { Active = false }, dates);
         body.Inherited = true;
@@ -112,7 +112,7 @@ public static class RecordBodies
     }
 
     /// <summary>Decodes a well-formed catalogue entry record, including its author and dates.</summary>
-    public static CuratedEntry ReadCuratedEntry(Record record) =>
+    public static AuthoredCatalogueEntry ReadCuratedEntry(Record record) =>
         new(record.Author, MapEntry(record), ReadEntryDates(record))
     {
         IsInherited = record.GetBody(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
@@ -122,14 +122,14 @@ public static class RecordBodies
     public static bool IsMisnamed(Record record) => record.Kind switch
     {
         RecordKind.Entry => record.GetBody(V1.Entry.Parser) is { State: V1.EntryState.Active } entry
-            && !EntryBodies.HasValidNames(entry),
+            && !CatalogueEntryCodec.HasValidNames(entry),
         RecordKind.Proposal => !record.IsRetraction
-            && !EntryBodies.HasValidNames(record.GetBody(V1.Proposal.Parser).Entry),
+            && !CatalogueEntryCodec.HasValidNames(record.GetBody(V1.Proposal.Parser).Entry),
         _ => false,
     };
 
     /// <summary>Returns when the catalogue entry in a well-formed record was added and last changed.</summary>
-    public static EntryDates ReadEntryDates(Record record) => EntryBodies.ReadDates(record);
+    public static CatalogueEntryDates ReadEntryDates(Record record) => CatalogueEntryCodec.ReadDates(record);
 
     /// <summary>Parses a catalogue entry body that is stored outside a record; null if it is malformed.</summary>
     public static Entry? ParseEntry(ReadOnlySpan<byte> bytes)
@@ -137,7 +137,7 @@ public static class RecordBodies
         try
         {
             var body = V1.Entry.Parser.ParseFrom(bytes);
-            return EntryBodies.IsValid(body, body.InfoHashV2.Span) ? EntryBodies.Map(body) : null;
+            return CatalogueEntryCodec.IsValid(body, body.InfoHashV2.Span) ? CatalogueEntryCodec.Map(body) : null;
         }
         catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
@@ -148,11 +148,11 @@ public static class RecordBodies
     /// <summary>
     /// Decodes a well-formed record that proposes a model for the catalogue. Any curator's rejection is not included.
     /// </summary>
-    public static Proposal MapProposal(Record record)
+    public static CatalogueProposal MapProposal(Record record)
     {
         var body = V1.Proposal.Parser.ParseFrom(record.Body);
-        return new Proposal(
-            record.Author, EntryBodies.Map(body.Entry), body.Note, record.IssuedMs, RejectionReason: null);
+        return new CatalogueProposal(
+            record.Author, CatalogueEntryCodec.Map(body.Entry), body.Note, record.IssuedMs, RejectionReason: null);
     }
 
     /// <summary>Encodes a proposal.</summary>
@@ -203,7 +203,7 @@ public static class RecordBodies
 
     private static Policy ReadPolicy(V1.Policy body) => new(
         (int)body.Copies, body.Pace == V1.PaceName.Drill ? Timings.Drill : Timings.Real,
-        body.Domains == V1.DomainRule.Node ? DomainRule.Node : DomainRule.Subnet, (long)body.SliceBytes)
+        body.Domains == V1.DomainRule.Node ? FailureDomainRule.Node : FailureDomainRule.Subnet, (long)body.SliceBytes)
     {
         IsPrivate = body.Private,
     };
@@ -216,7 +216,7 @@ public static class RecordBodies
 
     private static bool IsValid(V1.Proposal body, ReadOnlySpan<byte> subject) =>
         body.Note.Length <= MaxTextLength && body.Entry is { State: V1.EntryState.Active } entry &&
-        EntryBodies.IsValid(entry, subject);
+        CatalogueEntryCodec.IsValid(entry, subject);
 
     private static bool IsValid(V1.Refusal body) =>
         body.Model.Length is > 0 and <= MaxTextLength && body.Reason.Length is > 0 and <= MaxTextLength;
@@ -224,8 +224,8 @@ public static class RecordBodies
     private static bool IsValid(V1.Node body) =>
         body.Endpoints.Count <= 4 && body.Endpoints.All(IsValid) && body.Operator.Length <= MaxTextLength &&
         body.Site.Length <= MaxTextLength && body.Version.Length <= MaxTextLength &&
-        body.DonatedBytes <= 1UL << 60 && body.FreeBytes <= 1UL << 60 && DeclineBodies.IsValid(body.Declines) &&
-        BucketBodies.IsValid(body.Buckets) && (body.Country.Length == 0 || IsCountry(body.Country));
+        body.DonatedBytes <= 1UL << 60 && body.FreeBytes <= 1UL << 60 && DeclineRuleCodec.IsValid(body.Declines) &&
+        BucketListValidator.IsValid(body.Buckets) && (body.Country.Length == 0 || IsCountry(body.Country));
 
     /// <summary>Whether the text has the form of an ISO 3166-1 alpha-2 code: two upper-case letters.</summary>
     public static bool IsCountry(string text) => text.Length == 2 && text.All(char.IsAsciiLetterUpper);

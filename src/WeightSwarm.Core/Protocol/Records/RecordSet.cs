@@ -27,25 +27,25 @@ public sealed class RecordSet
     public const long RetractionTtlMs = 1_000;
 
     private readonly ISignatureVerifier _verifier;
-    private readonly IKnownRecords? _known;
+    private readonly IVerifiedRecordCache? _known;
     private readonly RecordTable _table;
-    private readonly RecordLeases _leases;
-    private readonly RecordIndexes _indexes;
+    private readonly RecordExpiryCalculator _leases;
+    private readonly ReconciliationIndexes _indexes;
     private readonly SortedSet<NodeId> _equivocators = [];
     private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
-    private BucketFilter? _filter;
+    private ShardedRecordFilter? _filter;
 
     /// <summary>Creates an empty set.</summary>
     /// <param name="network">The network whose records these are.</param>
     /// <param name="verifier">Checks signatures.</param>
     /// <param name="known">Verified records shared with other sets in this process, if any.</param>
     /// <param name="salt">Salt for the hash tables. Must be unknown to record authors.</param>
-    public RecordSet(NetworkId network, ISignatureVerifier verifier, IKnownRecords? known = null, ulong salt = 0)
+    public RecordSet(NetworkId network, ISignatureVerifier verifier, IVerifiedRecordCache? known = null, ulong salt = 0)
     {
         (Network, _verifier, _known) = (network, verifier, known);
         _table = new RecordTable(salt);
-        _leases = new RecordLeases(_table);
-        _indexes = new RecordIndexes(_table);
+        _leases = new RecordExpiryCalculator(_table);
+        _indexes = new ReconciliationIndexes(_table);
     }
 
     /// <summary>The network whose records these are.</summary>
@@ -77,7 +77,7 @@ public sealed class RecordSet
     /// <summary>
     /// The reconciliation indexes: for all records, and for each subset that is reconciled separately.
     /// </summary>
-    internal RecordIndexes Indexes => _indexes;
+    internal ReconciliationIndexes Indexes => _indexes;
     /// <summary>
     /// Whether the node is in sharded mode, in which it keeps the records of only some catalogue shards.
     /// </summary>
@@ -116,14 +116,14 @@ public sealed class RecordSet
     /// Decodes a serialised record and stores it if it passes the acceptance checks. <paramref name="record"/> is set
     /// whenever it can be decoded.
     /// </summary>
-    public Acceptance Offer(ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
+    public RecordAcceptance Offer(ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
     {
         record = Read(bytes);
-        return record is null ? Acceptance.Malformed : Offer(record, now);
+        return record is null ? RecordAcceptance.Malformed : Offer(record, now);
     }
 
     /// <summary>Decodes an envelope without the acceptance checks; null if it is malformed.</summary>
-    public Record? Read(ReadOnlyMemory<byte> bytes) => _known?.Find(bytes) ?? EnvelopeCodec.Read(bytes, Network);
+    public Record? Read(ReadOnlyMemory<byte> bytes) => _known?.Find(bytes) ?? RecordEnvelopeCodec.Read(bytes, Network);
 
     /// <summary>Returns all records of an author, ordered by key.</summary>
     public IReadOnlyList<Record> ListByAuthor(NodeId author)
@@ -147,24 +147,24 @@ public sealed class RecordSet
     }
 
     /// <summary>Applies the acceptance checks to a record, and stores it if it passes.</summary>
-    public Acceptance Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
+    public RecordAcceptance Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
 
     /// <summary>
     /// Tries to add a record that this node saved or signed. A charter or catalogue entry is accepted whatever its
     /// date, so that a wrong clock never hides the catalogue.
     /// </summary>
-    public Acceptance OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
+    public RecordAcceptance OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
 
-    private Acceptance Offer(Record record, bool mayBeFuture, Instant now)
+    private RecordAcceptance Offer(Record record, bool mayBeFuture, Instant now)
     {
         var isVerified = ReferenceEquals(_known?.Find(record.Bytes), record);
         var verdict = Evaluate(record, isVerified, mayBeFuture, now);
-        if (verdict is not (Acceptance.Accepted or Acceptance.Equivocation)) return verdict;
-        if (verdict == Acceptance.Equivocation)
+        if (verdict is not (RecordAcceptance.Accepted or RecordAcceptance.Equivocation)) return verdict;
+        if (verdict == RecordAcceptance.Equivocation)
         {
             _equivocators.Add(record.Author);
             // The record with the smaller id is not stored, so it must not be reported as new.
-            if (Find(record.Key)!.Id.CompareTo(record.Id) > 0) return Acceptance.Stale;
+            if (Find(record.Key)!.Id.CompareTo(record.Id) > 0) return RecordAcceptance.Stale;
         }
         if (!isVerified) _known?.Add(record);
         Put(record, now);
@@ -199,14 +199,14 @@ public sealed class RecordSet
     {
         if (newest.Kind != RecordKind.Proposal) return [];
         var removed = _proposals[newest.Author].Values.OrderByDescending(r => r.Seq).ThenBy(r => r.Id)
-            .Skip(Proposal.MaxPerProposer).ToList();
+            .Skip(CatalogueProposal.MaxPerProposer).ToList();
         foreach (var record in removed) Remove(record.Key);
         return removed;
     }
 
     /// <summary>Keeps only the records that the catalogue shard filter selects, and returns those removed.</summary>
     /// <returns>The removed records, ordered by register.</returns>
-    internal IReadOnlyList<Record> Restrict(BucketFilter filter)
+    internal IReadOnlyList<Record> Restrict(ShardedRecordFilter filter)
     {
         List<Record> removed = [];
         foreach (var record in _table.All)
@@ -235,29 +235,31 @@ public sealed class RecordSet
     private bool ExceedsProposalLimit(Record record) =>
         record.Kind == RecordKind.Proposal
         && _proposals.TryGetValue(record.Author, out var known)
-        && known.Values.Count(r => r.Key != record.Key && r.Seq > record.Seq) >= Proposal.MaxPerProposer;
+        && known.Values.Count(r => r.Key != record.Key && r.Seq > record.Seq) >= CatalogueProposal.MaxPerProposer;
 
-    private Acceptance Evaluate(Record record, bool isVerified, bool mayBeFuture, Instant now)
+    private RecordAcceptance Evaluate(Record record, bool isVerified, bool mayBeFuture, Instant now)
     {
         var stored = Find(record.Key);
         var horizon = now.UnixMs + ClockSkewMs;
         if (stored is not null)
         {
-            if (stored.Id == record.Id) return Acceptance.Duplicate;
+            if (stored.Id == record.Id) return RecordAcceptance.Duplicate;
             var isMisdated = IsClockConfirmed && stored.Seq > (ulong)horizon;
-            if (record.Seq < stored.Seq && !isMisdated) return Acceptance.Stale;
+            if (record.Seq < stored.Seq && !isMisdated) return RecordAcceptance.Stale;
         }
-        if (_filter?.Has(record) == false) return Acceptance.NotSubscribed;
-        if (!mayBeFuture && record.IsDatedAfter(horizon)) return Acceptance.Future;
-        if (record.TtlMs > GetMaxTtlMs(record.Kind)) return Acceptance.TooLongLived;
+        if (_filter?.Has(record) == false) return RecordAcceptance.NotSubscribed;
+        if (!mayBeFuture && record.IsDatedAfter(horizon)) return RecordAcceptance.Future;
+        if (record.TtlMs > GetMaxTtlMs(record.Kind)) return RecordAcceptance.TooLongLived;
         if (!record.IsPermanent && record.IssuedMs + record.TtlMs <= GetLeaseCutoffMs(now) &&
             !_leases.IsRenewed(record, now))
-            return Acceptance.Expired;
-        if (!isVerified && !RecordBodies.IsWellFormed(record)) return Acceptance.Malformed;
-        if (!MayAuthor(record)) return Acceptance.NotAuthorised;
-        if (ExceedsProposalLimit(record)) return Acceptance.Stale;
-        if (!isVerified && !EnvelopeCodec.IsSigned(record, Network, _verifier)) return Acceptance.BadSignature;
-        return stored is not null && stored.Seq == record.Seq ? Acceptance.Equivocation : Acceptance.Accepted;
+            return RecordAcceptance.Expired;
+        if (!isVerified && !RecordBodies.IsWellFormed(record)) return RecordAcceptance.Malformed;
+        if (!MayAuthor(record)) return RecordAcceptance.NotAuthorised;
+        if (ExceedsProposalLimit(record)) return RecordAcceptance.Stale;
+        if (!isVerified && !RecordEnvelopeCodec.IsSigned(record, Network, _verifier))
+            return RecordAcceptance.BadSignature;
+        return stored is not null && stored.Seq == record.Seq
+            ? RecordAcceptance.Equivocation : RecordAcceptance.Accepted;
     }
 
     /// <summary>Returns the earlier of the local time and the time according to most peers.</summary>

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal sealed class RecordTable(ulong salt)
 {
-    private readonly SlotIndex _byKey = new(), _byId = new();
+    private readonly HashSlotIndex _byKey = new(), _byId = new();
     private Record[] _records = new Record[16];
     private long[] _endsMs = new long[16];
 
@@ -35,7 +35,7 @@ internal sealed class RecordTable(ulong salt)
 
     public Record? Find(in Hash256 id)
     {
-        SlotIndex.Cursor place = default;
+        HashSlotIndex.Cursor place = default;
         for (int slot; (slot = _byId.FindNext(ComputeHash(id), ref place)) >= 0;)
             if (_records[slot].Id == id)
                 return _records[slot];
@@ -45,7 +45,7 @@ internal sealed class RecordTable(ulong salt)
     /// <summary>Finds a record whose id starts with these eight bytes; null if there is none.</summary>
     public Record? FindShort(ulong prefix)
     {
-        SlotIndex.Cursor place = default;
+        HashSlotIndex.Cursor place = default;
         for (int slot; (slot = _byId.FindNext(ComputeHash(prefix), ref place)) >= 0;)
             if (_records[slot].Id.Prefix == prefix)
                 return _records[slot];
@@ -57,11 +57,12 @@ internal sealed class RecordTable(ulong salt)
     /// </summary>
     public void UpdateExpiries(ulong prefix, NodeId author, Func<Record, long, long> computeExpiry)
     {
-        SlotIndex.Cursor place = default;
+        HashSlotIndex.Cursor place = default;
         for (int slot; (slot = _byId.FindNext(ComputeHash(prefix), ref place)) >= 0;)
         {
             var record = _records[slot];
-            if (record.Id.Prefix != prefix || record.Author != author || !Renewals.MayRenew(record.Kind)) continue;
+            if (record.Id.Prefix != prefix || record.Author != author || !LeaseRenewalCodec.MayRenew(record.Kind))
+                continue;
             _endsMs[slot] = computeExpiry(record, _endsMs[slot]);
             NextExpiryMs = Math.Min(NextExpiryMs, _endsMs[slot]);
         }
@@ -126,7 +127,7 @@ internal sealed class RecordTable(ulong salt)
 
     private int FindSlot(in RecordKey key)
     {
-        SlotIndex.Cursor place = default;
+        HashSlotIndex.Cursor place = default;
         for (int slot; (slot = _byKey.FindNext(ComputeHash(key), ref place)) >= 0;)
             if (_records[slot].Key == key)
                 return slot;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
@@ -29,9 +28,9 @@ internal sealed class AuditSchedule
 
     private static readonly Hash256 _salt = Hash256.Compute("weightswarm/aud/1\0"u8);
 
-    private readonly NodeIndex _nodes;
+    private readonly PlannerNodeTable _nodes;
 
-    public AuditSchedule(SwarmView view, Instant now) => _nodes = new NodeIndex(view, now);
+    public AuditSchedule(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
 
     /// <summary>Returns the number of the replica's audit period (epoch) that contains the given time.</summary>
     public static long GetEpoch(CopyKey copy, long unixMs, Timings timings) =>

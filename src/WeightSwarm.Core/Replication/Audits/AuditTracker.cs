@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Proofs;
 
@@ -29,7 +28,8 @@ public enum AuditVerdict
 /// <param name="IsAdvertised">Whether the holding advertises the slice on an available volume.</param>
 /// <param name="HolderStartMs">The holder's start time according to its own record, in Unix milliseconds.</param>
 /// <param name="CircuitBreakerOpen">Whether the circuit breaker for mass outages is open.</param>
-public readonly record struct AuditContext(long UnixMs, bool IsAdvertised, long HolderStartMs, bool CircuitBreakerOpen);
+public readonly record struct AuditOutcomeContext(
+    long UnixMs, bool IsAdvertised, long HolderStartMs, bool CircuitBreakerOpen);
 
 /// <summary>
 /// Tracks one auditor's verdicts, which are local and never taken over by other nodes. Passes, failures, unclear
@@ -45,20 +45,20 @@ public sealed class AuditTracker
     /// <summary>Number of consecutive Merkle leaves that a failed replica must prove to be counted again.</summary>
     public const int ClearingLeaves = 16;
 
-    private readonly SortedDictionary<CopyKey, CopyAudits> _copies = [];
+    private readonly SortedDictionary<CopyKey, ReplicaAuditHistory> _copies = [];
 
     /// <summary>The failed replicas and their failure times, in Unix milliseconds.</summary>
     public ImmutableSortedDictionary<CopyKey, long> Failed { get; private set; } =
         ImmutableSortedDictionary<CopyKey, long>.Empty;
 
     /// <summary>All replicas that have an audit history, in key order.</summary>
-    public IReadOnlyDictionary<CopyKey, CopyAudits> Copies => _copies;
+    public IReadOnlyDictionary<CopyKey, ReplicaAuditHistory> Copies => _copies;
 
     /// <summary>Returns the audit history of a replica.</summary>
-    public CopyAudits Get(CopyKey copy) => _copies.GetValueOrDefault(copy, CopyAudits.None);
+    public ReplicaAuditHistory Get(CopyKey copy) => _copies.GetValueOrDefault(copy, ReplicaAuditHistory.None);
 
     /// <summary>Restores a history saved by an earlier run.</summary>
-    public void Restore(CopyKey copy, CopyAudits audits) => Put(copy, audits);
+    public void Restore(CopyKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
 
     /// <summary>
     /// Records that a replica was audited because its holder restarted, so that this is not repeated soon.
@@ -95,7 +95,8 @@ public sealed class AuditTracker
 
     /// <summary>Records the outcome of a challenge for the given number of leaves and returns the verdict.</summary>
     public AuditVerdict RecordOutcome(
-        CopyKey copy, ChallengeOutcome outcome, int leaves, AuditContext context, Timings timings, string fault = "")
+        CopyKey copy, ChallengeOutcome outcome, int leaves, AuditOutcomeContext context, Timings timings,
+        string fault = "")
     {
         var (audits, verdict) = outcome switch
         {
@@ -109,7 +110,8 @@ public sealed class AuditTracker
         return verdict;
     }
 
-    private static (CopyAudits, AuditVerdict) ApplyPass(CopyAudits audits, int leaves, AuditContext context)
+    private static (ReplicaAuditHistory, AuditVerdict) ApplyPass(
+        ReplicaAuditHistory audits, int leaves, AuditOutcomeContext context)
     {
         var passed = audits with { PassedMs = context.UnixMs, Passes = audits.Passes + 1, DeniedMs = 0 };
         if (audits.HasCredit) return (passed, AuditVerdict.Passed);
@@ -119,7 +121,8 @@ public sealed class AuditTracker
             : (passed with { LeavesSince = 0, FailedMs = 0, Fault = "" }, AuditVerdict.Cleared);
     }
 
-    private static (CopyAudits, AuditVerdict) ApplyFailure(CopyAudits audits, AuditContext context, string fault) =>
+    private static (ReplicaAuditHistory, AuditVerdict) ApplyFailure(
+        ReplicaAuditHistory audits, AuditOutcomeContext context, string fault) =>
         context.CircuitBreakerOpen
             ? (audits, AuditVerdict.Inconclusive)
             : (audits with
@@ -131,7 +134,8 @@ public sealed class AuditTracker
                 Fails = audits.Fails + 1,
             }, AuditVerdict.Failed);
 
-    private static (CopyAudits, AuditVerdict) ApplyDenial(CopyAudits audits, AuditContext context, Timings timings)
+    private static (ReplicaAuditHistory, AuditVerdict) ApplyDenial(
+        ReplicaAuditHistory audits, AuditOutcomeContext context, Timings timings)
     {
         if (!context.IsAdvertised) return (audits with { DeniedMs = 0 }, AuditVerdict.Inconclusive);
         if (context.CircuitBreakerOpen) return (audits, AuditVerdict.Inconclusive);
@@ -145,7 +149,7 @@ public sealed class AuditTracker
             : ApplyFailure(audits, context, "it denies holding a part that it advertises");
     }
 
-    private void Put(CopyKey copy, CopyAudits audits)
+    private void Put(CopyKey copy, ReplicaAuditHistory audits)
     {
         _copies[copy] = audits;
         Failed = audits.HasCredit ? Failed.Remove(copy) : Failed.SetItem(copy, audits.FailedMs);

@@ -29,14 +29,14 @@ public sealed class TimedChallengeTracker
     public TimedChallengeResults Get(CopyKey copy) => _copies.GetValueOrDefault(copy, TimedChallengeResults.None);
 
     /// <summary>Records the outcome of a challenge.</summary>
-    public void RecordOutcome(CopyKey copy, TimedOutcome outcome)
+    public void RecordOutcome(CopyKey copy, TimedHashOutcome outcome)
     {
         var results = Get(copy);
         _copies[copy] = outcome switch
         {
-            TimedOutcome.InTime => results with { InTime = results.InTime + 1, WasSlow = false },
-            TimedOutcome.Slow => results with { Slow = results.Slow + 1, WasSlow = true },
-            TimedOutcome.Different => results with { Different = results.Different + 1 },
+            TimedHashOutcome.InTime => results with { InTime = results.InTime + 1, WasSlow = false },
+            TimedHashOutcome.Slow => results with { Slow = results.Slow + 1, WasSlow = true },
+            TimedHashOutcome.Different => results with { Different = results.Different + 1 },
             _ => results with { Unclear = results.Unclear + 1 },
         };
     }

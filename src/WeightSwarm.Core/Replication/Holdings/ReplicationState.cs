@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
@@ -16,7 +15,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// Tracks the slices that this node stores and downloads, and announces them in holding and fetch claim records. Starts
 /// the downloads that the planner chooses. Never blocks: the host performs the I/O and reports the results.
 /// </summary>
-internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher publisher)
+internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecordPublisher publisher)
 {
     private readonly SortedDictionary<Hash256, Held> _held = [];
     private readonly SortedDictionary<(Hash256 Model, int Slice), Fetch> _fetching = [];
@@ -64,7 +63,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
 
     public bool Draining { get; set; }
 
-    public DeclineRuleSet Declines { get; set; } = DeclineRuleSet.None;
+    public ModelDeclineRuleSet Declines { get; set; } = ModelDeclineRuleSet.None;
 
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
@@ -331,9 +330,9 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         .Where(f => !reserved.GetValueOrDefault(f.Key.Model, SliceSet.Empty).Contains(f.Key.Slice))
         .Sum(f => f.Value.Step.Bytes);
 
-    private LocalSituation GetSituation(bool quiet) => GetSituation(quiet, GetUnreservedBytes());
+    private LocalPlannerInput GetSituation(bool quiet) => GetSituation(quiet, GetUnreservedBytes());
 
-    private LocalSituation GetSituation(bool quiet, long unreserved) => new()
+    private LocalPlannerInput GetSituation(bool quiet, long unreserved) => new()
     {
         FreeBytes = Math.Max(0, _space.AvailableBytes - unreserved),
         FreeBytesByModel = unreserved == 0 ? _space.AvailableByModel : _space.AvailableByModel

@@ -11,7 +11,8 @@ namespace WeightSwarm.Core.Replication.OriginChecks;
 /// <param name="Own">This node's last reported finding, or null.</param>
 /// <param name="IsCheck">True to check the origin; false to republish the last finding before its lease
 /// expires.</param>
-public sealed record OriginTask(ModelView Model, OriginLocation Place, OriginFinding? Own, bool IsCheck);
+public sealed record OriginCheckTask(
+    ModelView Model, DownloadOriginLocation Place, DownloadOriginCheckResult? Own, bool IsCheck);
 
 /// <summary>
 /// Schedules this node's checks that the origin URLs of its models are still available. A holder checks a model unless
@@ -24,13 +25,13 @@ public sealed class OriginCheckScheduler
     private readonly SortedDictionary<Hash256, long> _notBeforeMs = [], _reportedMs = [];
 
     /// <summary>Returns the most overdue task and marks it as done, or returns null if none is due.</summary>
-    public OriginTask? TakeNextTask(SwarmView view, Instant now)
+    public OriginCheckTask? TakeNextTask(SwarmView view, Instant now)
     {
-        var (task, firstMs) = ((OriginTask?)null, now.MonotonicMs + 1);
+        var (task, firstMs) = ((OriginCheckTask?)null, now.MonotonicMs + 1);
         foreach (var model in view.Watched)
         {
             var id = model.Entry.ModelId;
-            if (!IsWatcher(view, model) || OriginLocation.FromEntry(model.Entry, view.Policy) is not { } place)
+            if (!IsWatcher(view, model) || DownloadOriginLocation.FromEntry(model.Entry, view.Policy) is not { } place)
             {
                 _notBeforeMs.Remove(id);
                 _reportedMs.Remove(id);
@@ -49,45 +50,48 @@ public sealed class OriginCheckScheduler
 
     /// <summary>
     /// Handles the result of checking a model's origin URL and returns the finding to publish, or null.
-    /// <paramref name="state"/> is <see cref="OriginState.Unknown"/> if this node could not perform the check.
+    /// <paramref name="state"/> is <see cref="DownloadOriginState.Unknown"/> if this node could not perform the check.
     /// </summary>
-    public OriginFinding? OnChecked(OriginTask task, OriginState state, string detail, Timings timings, Instant now)
+    public DownloadOriginCheckResult? OnChecked(
+        OriginCheckTask task, DownloadOriginState state, string detail, Timings timings, Instant now)
     {
         // An unreachable origin does not override an earlier finding such as a deletion.
-        if (state == OriginState.Unknown || state == OriginState.Unreachable && task.Own?.State > state)
+        if (state == DownloadOriginState.Unknown || state == DownloadOriginState.Unreachable && task.Own?.State > state)
         {
             _notBeforeMs[task.Model.Entry.ModelId] = now.MonotonicMs + GetRetryDelayMs(timings);
             return task.Own;
         }
         var before = task.Own?.State == state ? task.Own : task.Model.Origin.Verdict;
         var sinceMs = before?.State == state ? Math.Min(before.SinceMs, now.UnixMs) : now.UnixMs;
-        return new OriginFinding(state, detail, sinceMs, now.UnixMs);
+        return new DownloadOriginCheckResult(state, detail, sinceMs, now.UnixMs);
     }
 
     private static bool IsWatcher(SwarmView view, ModelView model)
     {
         if (!model.Holders.Any(holder => holder.Node == view.Self && !holder.Verified.IsEmpty)) return false;
         var (id, watchers) = (model.Entry.ModelId, model.Origin.Watchers);
-        return watchers.Length < OriginView.MaxWatchers
-            || OriginView.ComputeScore(id, view.Self).CompareTo(OriginView.ComputeScore(id, watchers[^1].Node)) <= 0;
+        return watchers.Length < DownloadOriginVerdict.MaxWatchers
+            || DownloadOriginVerdict.ComputeScore(id, view.Self)
+                .CompareTo(DownloadOriginVerdict.ComputeScore(id, watchers[^1].Node)) <= 0;
     }
 
-    private long GetCheckDueMs(SwarmView view, ModelView model, OriginFinding? own, Instant now)
+    private long GetCheckDueMs(SwarmView view, ModelView model, DownloadOriginCheckResult? own, Instant now)
     {
         var (id, timings) = (model.Entry.ModelId, view.Policy.Timings);
-        var score = OriginView.ComputeScore(id, view.Self);
+        var score = DownloadOriginVerdict.ComputeScore(id, view.Self);
         var random = new SplitMix64(score.Prefix ^ (ulong)(own?.CheckedMs ?? 0));
         if (own is null)
         {
             if (_notBeforeMs.TryGetValue(id, out var turnMs)) return turnMs;
-            var place = model.Holders.Count(holder => OriginView.ComputeScore(id, holder.Node).CompareTo(score) < 0);
+            var place = model.Holders.Count(
+                holder => DownloadOriginVerdict.ComputeScore(id, holder.Node).CompareTo(score) < 0);
             return _notBeforeMs[id] = now.MonotonicMs + place * timings.OriginStepMs +
                 random.NextBelow(timings.OriginStepMs);
         }
         var isContradicted = model.Origin.Watchers.Any(
             other => other.Finding.State != own.State && other.Finding.SinceMs > own.CheckedMs);
         var periodMs = isContradicted ? timings.OriginStepMs
-            : own.State == OriginState.Unreachable ? GetRetryDelayMs(timings) : timings.OriginCheckMs;
+            : own.State == DownloadOriginState.Unreachable ? GetRetryDelayMs(timings) : timings.OriginCheckMs;
         // Jitter by a seventh either way, so that models added together are not always checked together.
         var dueUnixMs = own.CheckedMs + periodMs * 6 / 7 + random.NextBelow(periodMs * 2 / 7);
         return Math.Max(now.MonotonicMs + dueUnixMs - now.UnixMs, _notBeforeMs.GetValueOrDefault(id, long.MinValue));

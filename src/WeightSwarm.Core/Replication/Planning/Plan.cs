@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning;
@@ -10,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<PlanStep> Steps)
 {
     /// <summary>Other nodes' fetch claims for which this node must request proof of progress.</summary>
-    public ImmutableArray<ClaimCheck> ClaimChecks { get; init; } = [];
+    public ImmutableArray<FetchClaimCheck> ClaimChecks { get; init; } = [];
 
     /// <summary>A plan with no steps.</summary>
     public static Plan Empty { get; } = new(0, 0, []);

@@ -66,7 +66,7 @@ internal static class PlanValidity
         return false;
     }
 
-    private static bool Holds(ModelView model, SliceClaim claim)
+    private static bool Holds(ModelView model, SliceFetchClaim claim)
     {
         foreach (var holder in model.Holders)
             if (holder.Node == claim.Node)

@@ -10,14 +10,14 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// Decides which slices this node fetches and keeps. It never decides for other nodes. <para> Level-triggered: each
 /// pass recomputes every deficit from the current view, so nothing depends on having observed a change. The only state
 /// is when each deficit was first seen, which turns a rank into a due time. A pass counts every slice once
-/// (<see cref="SliceCounter"/>), ranks this node for those that need replicas (<see cref="Rendezvous"/>), and gives an
-/// action and a reason for each. The same view, situation, time and state produce the same plan. </para> <para> After a
-/// Take, the caller publishes the claim and lists the slice in <see cref="LocalSituation.Fetching"/>. Not thread-safe.
-/// </para>
+/// (<see cref="SliceReplicaCounter"/>), ranks this node for those that need replicas (<see cref="Rendezvous"/>), and
+/// gives an action and a reason for each. The same view, situation, time and state produce the same plan. </para>
+/// <para> After a Take, the caller publishes the claim and lists the slice in <see cref="LocalPlannerInput.Fetching"/>.
+/// Not thread-safe. </para>
 /// </summary>
 internal sealed class Planner
 {
-    private SortedDictionary<(Hash256 Model, int Slice), FirstSeen> _firstSeen = [];
+    private SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState> _firstSeen = [];
 
     /// <summary>
     /// Number of under-replicated slices that this node was waiting its turn to fetch in the last pass.
@@ -27,6 +27,6 @@ internal sealed class Planner
     /// <summary>
     /// Runs one planner pass. <paramref name="now"/> must use the same clock as the view's offline times.
     /// </summary>
-    public Plan Plan(SwarmView view, LocalSituation own, Instant now) =>
-        new PlanPass(view, own, now).Run(ref _firstSeen);
+    public Plan Plan(SwarmView view, LocalPlannerInput own, Instant now) =>
+        new PlannerPass(view, own, now).Run(ref _firstSeen);
 }

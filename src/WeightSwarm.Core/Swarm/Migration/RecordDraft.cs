@@ -13,5 +13,6 @@ public sealed record RecordDraft(RecordKind Kind, ReadOnlyMemory<byte> Subject, 
     /// </summary>
     public static IReadOnlyList<Record> SignAll(
         IEnumerable<RecordDraft> drafts, ISigner key, NetworkId network, ulong seq, long nowMs) =>
-        [.. drafts.Select(d => EnvelopeCodec.Write(key, network, d.Kind, d.Subject.Span, d.Body, seq, nowMs, d.TtlMs))];
+        [.. drafts.Select(
+            d => RecordEnvelopeCodec.Write(key, network, d.Kind, d.Subject.Span, d.Body, seq, nowMs, d.TtlMs))];
 }

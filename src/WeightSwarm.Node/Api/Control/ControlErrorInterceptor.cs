@@ -1,4 +1,3 @@
-using System.Globalization;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using WeightSwarm.Node.Platform.Linux;
@@ -36,7 +35,7 @@ internal sealed class ControlErrorInterceptor : Interceptor
         {
             throw ToRpc(e);
         }
-        catch (IOException e) when (DiskFaults.IsNoSpace(e))
+        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
         {
             throw ToRpc(new ControlException(ControlExit.NoSpace, "no-space", $"{e.Message}; free some space"));
         }

@@ -8,31 +8,27 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Serves the control socket in the state folder. Mode 0660 gives access to the owner and group.</summary>
-internal sealed class ControlServer(StateFolder state, ControlService service) : WebServer("control")
+internal sealed class ControlServer(StateFolder state, ControlService service) : IsolatedWebServer("control")
 {
     // Requests can contain a large .torrent.
     private const int MaxRequestBytes = 64 * 1024 * 1024;
     private const UnixFileMode Mode0660 =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
 
-    /// <inheritdoc/>
     protected override void Listen(KestrelServerOptions kestrel)
     {
         state.RemoveStaleControlSocket();
         kestrel.ListenUnixSocket(state.ControlSocketPath, endpoint => endpoint.Protocols = HttpProtocols.Http2);
     }
 
-    /// <inheritdoc/>
     protected override void AddServices(IServiceCollection services)
     {
         services.AddPlainGrpc(MaxRequestBytes);
         services.Configure<GrpcServiceOptions>(options => options.Interceptors.Add<ControlErrorInterceptor>());
     }
 
-    /// <inheritdoc/>
     protected override void Map(WebApplication app) =>
         app.MapGrpcService(V1.Control.BindService(service));
 
-    /// <inheritdoc/>
     protected override void OnStarted() => File.SetUnixFileMode(state.ControlSocketPath, Mode0660);
 }

@@ -6,12 +6,15 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>The gRPC service on the control socket. Forwards each call to the handler for its command group.</summary>
 internal sealed class ControlService(
-    StatusHandler status, NetworkHandler network, DonationHandler donations, ModelHandler models, DownloadHandler hubs,
-    RestoreHandler restoring, VerifyHandler verifying, HealthReader health, PlanHandler planning, WhatIfHandler whatIf,
-    CurationHandler curation, ConsentHandler consent, UnshareHandler unsharing, LimitHandler limits,
-    SettingHandler settings,
-    LabelHandler labels, AdoptHandler adopting, PauseHandler pausing, NotifyHandler notifying, OpenWebHandler web,
-    FindHandler finding, LocateHandler locating, LeaveHandler leaving, OfferHandler offers)
+    StatusHandler status, NetworkCommandHandler network, DonationHandler donations, ModelCommandHandler models,
+    ModelDownloadHandler hubs,
+    RestoreHandler restoring, VerifyHandler verifying, ModelHealthHandler health, PlanCommandHandler planning,
+    WhatIfHandler whatIf,
+    CuratorCommandHandler curation, DeclineModelsHandler consent, UnshareHandler unsharing,
+    BandwidthLimitHandler limits, ConfigCommandHandler settings,
+    NodeLabelHandler labels, AdoptModelsHandler adopting, PauseHandler pausing, NotificationCommandHandler notifying,
+    OpenDashboardHandler web,
+    FindModelHandler finding, LocateModelFilesHandler locating, LeaveNetworkHandler leaving, OfferModelsHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
@@ -169,7 +172,7 @@ internal sealed class ControlService(
         Task.FromResult(notifying.Show());
 
     public override Task<ReceiversReply> AddReceiver(AddReceiverRequest request, ServerCallContext context) =>
-        Task.FromResult(notifying.Add(request, PeerUser.FromContext(context)?.Id));
+        Task.FromResult(notifying.Add(request, ControlSocketCaller.FromContext(context)?.Id));
 
     public override Task<ReceiversReply> RemoveReceiver(RemoveReceiverRequest request, ServerCallContext context) =>
         Task.FromResult(notifying.Remove(request));
@@ -185,5 +188,6 @@ internal sealed class ControlService(
     public override Task<LabelsReply> SetLabels(SetLabelsRequest request, ServerCallContext context) =>
         labels.SetLabelsAsync(request, context.CancellationToken);
 
-    private static LocalUser GetCaller(ServerCallContext context) => PeerUser.FromContext(context) ?? LocalUser.Nobody;
+    private static UnixUser GetCaller(ServerCallContext context) =>
+        ControlSocketCaller.FromContext(context) ?? UnixUser.Nobody;
 }

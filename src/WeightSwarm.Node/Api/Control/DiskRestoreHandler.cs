@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Platform.Linux;
@@ -17,19 +15,19 @@ public static class DiskRestoreHandler
     /// </summary>
     /// <exception cref="ControlException">The request cannot be carried out.</exception>
     /// <exception cref="IOException">The target's disk fails.</exception>
-    public static async Task<(RestoreResult Result, IReadOnlyList<MissingRange> Missing)> RunAsync(
+    public static async Task<(RestoreResult Result, IReadOnlyList<MissingFileRange> Missing)> RunAsync(
         RestoreRequest request, IReadOnlyList<string> disks, Action<Export.Restore.RestoreProgress> report,
         Action<string> warn, CancellationToken cancellation)
     {
         if (!Path.IsPathRooted(request.Folder))
             throw ControlException.Usage("bad-path", $"'{request.Folder}' is not an absolute path to restore to");
         var globs = request.Files.Select(ParseGlob).ToImmutableArray();
-        var restorer = DiskRestorer.Open(request.Model, disks, report, warn, cancellation);
-        var result = new RestoreResult { Model = ModelMapper.Map(null, restorer.Entry), Folder = request.Folder };
+        var restorer = OfflineDiskRestorer.Open(request.Model, disks, report, warn, cancellation);
+        var result = new RestoreResult { Model = ModelReplyMapper.Map(null, restorer.Entry), Folder = request.Folder };
         if (request.Verify)
         {
             var (verdicts, proof) = await restorer.VerifyAsync(request.Folder, globs, cancellation);
-            result.Proof = proof is null ? null : ProofMapper.Map(proof);
+            result.Proof = proof is null ? null : CommitProofMapper.Map(proof);
             result.Verdicts.AddRange(verdicts.Select(Describe));
             return (result, []);
         }
@@ -40,10 +38,10 @@ public static class DiskRestoreHandler
             (result.Files, result.Bytes) = ((uint)outcome.Files, (ulong)outcome.Bytes);
             result.FilesKept = (uint)outcome.Kept;
             result.Made.AddRange(outcome.Created);
-            result.Proof = outcome.Proof is null ? null : ProofMapper.Map(outcome.Proof);
+            result.Proof = outcome.Proof is null ? null : CommitProofMapper.Map(outcome.Proof);
             return (result, []);
         }
-        catch (IOException e) when (DiskFaults.IsNoSpace(e))
+        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
         {
             throw new ControlException(
                 ControlExit.NoSpace, "no-space",
@@ -56,7 +54,7 @@ public static class DiskRestoreHandler
         : throw ControlException.Usage(
             "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
 
-    private static RestoredFile Describe(FileVerdict verdict) => new()
+    private static RestoredFile Describe(FileVerificationResult verdict) => new()
     {
         Path = verdict.File.Path,
         Bytes = (ulong)verdict.File.Bytes,

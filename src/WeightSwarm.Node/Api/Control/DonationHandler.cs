@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>donate</c>, <c>donations</c> and <c>drain</c>.</summary>
 internal sealed class DonationHandler(
     SwarmInbox inbox, Clock clock, NetworkService network, DonationLedger ledger, ReplicaTable table, NodeStore store,
-    FetchQueue replica, DiskTakeOver takeOver)
+    FetchQueue replica, DonationTakeOver takeOver)
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
     private const uint FullShare = 10_000;
@@ -44,7 +44,7 @@ internal sealed class DonationHandler(
                 reply.Notes.Add($"{result.Message}. Its models count once they are verified: see `weightswarm ls`");
             if (bytes > 0)
                 reply.Notes.AddRange(
-                    await inbox.QueryAsync(core => FailureDomainNotes.Build(core?.View), cancellation));
+                    await inbox.QueryAsync(core => FailureDomainWarnings.Build(core?.View), cancellation));
             return reply;
         }
         // A folder hidden by the sandbox causes misleading errors (too small, wrong owner, missing), so check that
@@ -53,7 +53,7 @@ internal sealed class DonationHandler(
             or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
         if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
             throw ControlException.NotWritable(notWritable);
-        throw DonationMapper.ToError(result);
+        throw DonationReplyMapper.ToError(result);
     }
 
     public Task<DonationsReply> GetDonationsAsync(DonationsRequest request, CancellationToken cancellation) =>
@@ -78,7 +78,7 @@ internal sealed class DonationHandler(
     public IEnumerable<DonationInfo> ListDonations() => ledger.GetStatus().Select(status =>
     {
         var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };
-        return DonationMapper.Map(status with { Donation = donation }, table);
+        return DonationReplyMapper.Map(status with { Donation = donation }, table);
     });
 
     /// <summary>Converts a share of the free space to bytes, rounded down to whole megabytes for readability.</summary>
@@ -92,7 +92,7 @@ internal sealed class DonationHandler(
         // The contents of a folder that is taken over come on top of the share, since they are not free space.
         if (request.TakeOver && ledger.Find(request.Path) is null)
         {
-            var path = TakeOverCandidate.Locate(request.Path.Length == 0 ? ledger.DefaultPath : request.Path);
+            var path = DonationTakeOverCandidate.Locate(request.Path.Length == 0 ? ledger.DefaultPath : request.Path);
             var used = DonationFolder.CountBytes(path, CancellationToken.None);
             bytes = Math.Max(used, (bytes + used) / Megabyte * Megabyte);
         }
@@ -107,8 +107,8 @@ internal sealed class DonationHandler(
     {
         var reply = new DonationsReply();
         reply.Donations.AddRange(ListDonations());
-        reply.Releases.AddRange(await inbox.QueryAsync(ReleaseMapper.Map, cancellation));
-        reply.Releases.AddRange(ReleaseMapper.ListUnlisted(table));
+        reply.Releases.AddRange(await inbox.QueryAsync(ReplicaReleaseMapper.Map, cancellation));
+        reply.Releases.AddRange(ReplicaReleaseMapper.ListUnlisted(table));
         reply.Trash.AddRange(await ListTrashAsync(cancellation));
         return reply;
     }
@@ -138,7 +138,8 @@ internal sealed class DonationHandler(
         return store.Trash.List()
             .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
             .GroupBy(item => (item.Key, item.Reason))
-            .Select(group => ReleaseMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
+            .Select(group =>
+                ReplicaReleaseMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
     }
 
     private long? ComputeDeadline(ulong seconds)

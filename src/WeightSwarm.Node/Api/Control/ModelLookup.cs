@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
@@ -17,11 +15,13 @@ internal static class ModelLookup
     /// <summary>Returns the models in the catalogue; empty until the network rules have been received.</summary>
     public static ImmutableArray<ModelView> GetModels(SwarmCore core) => core.View?.Models ?? [];
 
-    /// <summary>Finds the single catalogued model that matches a name; see <see cref="ModelSearch"/>.</summary>
+    /// <summary>
+    /// Finds the single catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.
+    /// </summary>
     public static ModelView Find(SwarmCore? core, string name)
     {
         var entries = RequireModels(core).Select(m => m.Entry).ToList();
-        var found = ModelSearch.PreferCompleteCommits(ModelSearch.Find(name, entries));
+        var found = ModelReferenceResolver.PreferCompleteCommits(ModelReferenceResolver.Find(name, entries));
         return core!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
@@ -30,18 +30,19 @@ internal static class ModelLookup
     /// </summary>
     /// <param name="core">Null without a network.</param>
     /// <param name="store">Provides the entries of local models.</param>
-    /// <param name="name">See <see cref="ModelSearch"/>.</param>
+    /// <param name="name">See <see cref="ModelReferenceResolver"/>.</param>
     /// <param name="prefersCatalogue">Whether a catalogued match wins over unlisted ones, and a complete commit over
     /// its selections.</param>
     public static Entry FindEntry(SwarmCore? core, NodeStore store, string name, bool prefersCatalogue = true)
     {
         List<Entry> entries = [.. (core?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(core, store)];
-        var found = ModelSearch.Find(name, entries);
+        var found = ModelReferenceResolver.Find(name, entries);
         // A missing network or charter explains more than "no such model".
         if (found.IsEmpty && (core is not null || entries.Count == 0)) _ = RequireModels(core);
         var catalogued = found.RemoveAll(entry => core?.View?.Find(entry.ModelId) is null);
         return GetSingle(
-            name, prefersCatalogue && !catalogued.IsEmpty ? ModelSearch.PreferCompleteCommits(catalogued) : found,
+            name, prefersCatalogue && !catalogued.IsEmpty ? ModelReferenceResolver.PreferCompleteCommits(catalogued)
+                : found,
             entries);
     }
 
@@ -52,11 +53,12 @@ internal static class ModelLookup
     public static Entry FindWithdrawable(SwarmCore? core, string name)
     {
         var entries = RequireModels(core).Select(m => m.Entry).ToList();
-        if (ModelSearch.Find(name, entries).IsEmpty)
+        if (ModelReferenceResolver.Find(name, entries).IsEmpty)
             entries.AddRange(core!.Records.Where(record => record.Kind == RecordKind.Entry)
-                .Select(RecordBodies.GetModel).Distinct().Select(model => Listing.Find(core, model))
-                .Where(listing => listing.State == ListingState.WithdrawnByCurator).Select(listing => listing.Entry!));
-        return GetSingle(name, ModelSearch.Find(name, entries), entries);
+                .Select(RecordBodies.GetModel).Distinct().Select(model => ModelListing.Find(core, model))
+                .Where(listing => listing.State == ModelListingState.WithdrawnByCurator)
+                .Select(listing => listing.Entry!));
+        return GetSingle(name, ModelReferenceResolver.Find(name, entries), entries);
     }
 
     /// <summary>Lists the local models that the catalogue does not list, by name.</summary>
@@ -71,9 +73,10 @@ internal static class ModelLookup
             throw new ControlException(
                 ControlExit.NotFound, "no-such-model",
                 $"no model '{name}' in the catalogue; " +
-                $"{NameSuggestions.FormatQuestion(ModelSearch.Suggest(name, entries))}`weightswarm ls` lists the " +
+                $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
+                $"lists the " +
                 "models");
-        var candidates = string.Join(", ", ModelSearch.FormatDistinctNames(found));
+        var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
         throw new ControlException(
             ControlExit.Usage, "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }

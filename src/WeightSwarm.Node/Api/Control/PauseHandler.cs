@@ -8,7 +8,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>pause</c> and <c>resume</c>.</summary>
-internal sealed class PauseHandler(ManualPause owner, WorkGate gate, PauseLoop loop, SwarmInbox inbox, Clock clock)
+internal sealed class PauseHandler(
+    ManualPauseSource owner, WorkPauseGate gate, PauseLoop loop, SwarmInbox inbox, Clock clock)
 {
     private const ulong MaxSeconds = 366 * 86_400;
 

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -13,7 +12,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
-    SwarmInbox inbox, Clock clock, ModelRestorer restorer, RestoreDrill drill, NodeStore store, ReplicaTable table)
+    SwarmInbox inbox, Clock clock, ModelRestorer restorer, TestRestoreService drill, NodeStore store,
+    ReplicaTable table)
 {
     private const int MaxGlobs = 1024;
 
@@ -22,14 +22,14 @@ internal sealed class RestoreHandler(
     {
         var started = clock.Now;
         CheckRestore(request);
-        var stream = new ProgressStream<RestoreEvent>(responseStream, clock.Time);
+        var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
         var entry = await FindEntryAsync(request, cancellation);
         var result = request.Drill ? await DrillAsync(entry, request.Folder, Report, cancellation)
             : request.Verify ? await VerifyAsync(ToRestoreJob(request, entry), Report, cancellation)
             : await RestoreAsync(ToRestoreJob(request, entry), Report, cancellation);
         result.Milliseconds = (ulong)clock.Now.Since(started);
-        result.Model = await inbox.QueryAsync(core => ModelMapper.Describe(core, entry, table), cancellation);
+        result.Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, table), cancellation);
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
@@ -78,7 +78,7 @@ internal sealed class RestoreHandler(
             BytesFetched = (ulong)outcome.FetchedBytes,
             FilesKept = (uint)outcome.Kept,
             Made = { outcome.Created },
-            Proof = outcome.Proof is { } proof ? ProofMapper.Map(proof) : null,
+            Proof = outcome.Proof is { } proof ? CommitProofMapper.Map(proof) : null,
         };
     }
 
@@ -91,7 +91,7 @@ internal sealed class RestoreHandler(
             Folder = job.Folder,
             Files = (uint)verdicts.Length,
             Bytes = (ulong)verdicts.Sum(v => v.File.Bytes),
-            Proof = proof is null ? null : ProofMapper.Map(proof),
+            Proof = proof is null ? null : CommitProofMapper.Map(proof),
         };
         result.Verdicts.AddRange(verdicts.Select(v => new RestoredFile
         {
@@ -111,16 +111,16 @@ internal sealed class RestoreHandler(
         {
             Files = (uint)entry.Files,
             Bytes = (ulong)record.Bytes,
-            Drill = RestoreDrillMapper.Map(record),
+            Drill = TestRestoreMapper.Map(record),
         };
     }
 
-    internal static string FormatOutcome(VerifyOutcome outcome) => outcome switch
+    internal static string FormatOutcome(FileVerificationStatus outcome) => outcome switch
     {
-        VerifyOutcome.Intact => "intact",
-        VerifyOutcome.Corrupt => "corrupt",
-        VerifyOutcome.Missing => "missing",
-        VerifyOutcome.WrongSize => "wrong-size",
+        FileVerificationStatus.Intact => "intact",
+        FileVerificationStatus.Corrupt => "corrupt",
+        FileVerificationStatus.Missing => "missing",
+        FileVerificationStatus.WrongSize => "wrong-size",
         _ => "unreadable",
     };
 

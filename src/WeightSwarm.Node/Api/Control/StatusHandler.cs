@@ -1,7 +1,4 @@
-using System.Collections.Immutable;
-using System.Net;
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
@@ -16,9 +13,10 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>status</c> and <c>peers</c>.</summary>
 internal sealed class StatusHandler(
-    SwarmInbox inbox, Clock clock, DaemonFacts daemon, DiagnosticList diagnostics, NetworkHandler network,
-    DonationHandler donations, LimitHandler limits, PauseHandler pausing, IHeldModels held, ScrubProgress scrub,
-    TransferMapper transfers, NodeStore store, ReplicaTable table)
+    SwarmInbox inbox, Clock clock, DaemonRuntimeInfo daemon, DiagnosticCollector diagnostics,
+    NetworkCommandHandler network,
+    DonationHandler donations, BandwidthLimitHandler limits, PauseHandler pausing, IHeldModelSource held,
+    ScrubProgressTracker scrub, TransferStatusMapper transfers, NodeStore store, ReplicaTable table)
 {
     public async Task<StatusReply> StatusAsync(StatusRequest request, CancellationToken cancellation)
     {
@@ -30,20 +28,21 @@ internal sealed class StatusHandler(
         reply.Troubles.AddRange(found.Select(DiagnosticMapper.Map));
         reply.Warnings.AddRange(
             found.Where(diagnostic => diagnostic.Kind.IsWarning).Select(diagnostic => diagnostic.ToString()));
-        reply.Reads.AddRange(ReadTimeMapper.MapAll(held, scrub));
+        reply.Reads.AddRange(ScrubStatusMapper.MapAll(held, scrub));
         reply.Network = await network.GetInfoAsync(cancellation);
         await transfers.AddToAsync(reply, cancellation);
         reply.Unlisted.AddRange(await inbox.QueryAsync(
-            core => ModelLookup.ListUnlisted(core, store).Select(e => ModelMapper.Describe(core, e, table)).ToList(),
+            core => ModelLookup.ListUnlisted(core, store).Select(e => ModelReplyMapper.Describe(core, e, table))
+                .ToList(),
             cancellation));
         // Counting replicas is slow, so do it outside the core's thread.
         if (await inbox.QueryAsync(core => AddCounts(core, reply), cancellation) is (var view, var slices))
-            LastCopyMapper.AddTo(reply, view, slices, clock.Now);
+            LastCopyStatusMapper.AddTo(reply, view, slices, clock.Now);
         return reply;
     }
 
     public Task<PeersReply> PeersAsync(PeersRequest request, CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync(core => PeerMapper.Map(core, clock.Now), cancellation);
+        inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
 
     /// <summary>
     /// Adds the network statistics to the status reply, and returns the view and the held slices that they were
@@ -67,7 +66,7 @@ internal sealed class StatusHandler(
             reply.BytesHeld += (ulong)slices.Slices.Where(slice => slice < entry.Slices).Sum(entry.GetSliceBytes);
         }
         reply.SlicesFetching = (uint)core.Fetching.Values.Sum(s => s.Count);
-        AuditMapper.AddTo(reply, core, view);
+        AuditReplyMapper.AddTo(reply, core, view);
         return (view, core.Held);
     }
 

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.V1;
@@ -14,7 +13,7 @@ internal static class UnplaceableSliceNotes
     public static void AddTo(SwarmCore core, PlanReply reply, Instant now)
     {
         if (core.View is not { } view) return;
-        var unwanted = new UnplaceableSlices(view, now);
+        var unwanted = new UnplaceableSliceFinder(view, now);
         foreach (var line in reply.Lines.Where(line => line.Action == "blocked"))
         {
             var model = view.Models.FirstOrDefault(
@@ -27,7 +26,7 @@ internal static class UnplaceableSliceNotes
     public static void AddTo(SwarmCore core, ModelView model, WhyReply reply, Instant now)
     {
         if (core.View is not { } view) return;
-        var unwanted = new UnplaceableSlices(view, now);
+        var unwanted = new UnplaceableSliceFinder(view, now);
         foreach (var slice in reply.Slices.Where(slice => slice.Need > 0))
             if (unwanted.Explain(model, (int)slice.Slice) is { } reason)
                 slice.Next = slice.Next.StartsWith("here: ", StringComparison.Ordinal)

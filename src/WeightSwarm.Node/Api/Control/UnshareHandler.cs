@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 internal sealed class UnshareHandler(
-    SwarmInbox inbox, DeclineService consent, NodeStore store, StateFolder state, FetchQueue replica,
+    SwarmInbox inbox, DeclineRuleService consent, NodeStore store, StateFolder state, FetchQueue replica,
     DonationLedger ledger)
 {
     /// <summary>The reason recorded in the rule with which <c>unshare</c> declines a model.</summary>
@@ -27,7 +27,7 @@ internal sealed class UnshareHandler(
         var (entry, listing, view) = await inbox.QueryAsync(core =>
         {
             var found = ModelLookup.FindEntry(core, store, request.Model, prefersCatalogue: false);
-            return (found, Listing.Find(core, found.ModelId), core?.View);
+            return (found, ModelListing.Find(core, found.ModelId), core?.View);
         }, cancellation);
         // Decided here and only here, so that a later withdrawal never turns a waiting unshare into a deletion.
         var deletes = request.Now || listing.IsWithdrawn;
@@ -35,7 +35,7 @@ internal sealed class UnshareHandler(
         if (request.Preview) return reply;
         // The rule comes first, so that the planner does not fetch the model again.
         reply.Rule = (uint)AddRule(entry, listing);
-        reply.RuleCoversName = reply.Rule < UnsharedStore.FirstLocalRule;
+        reply.RuleCoversName = reply.Rule < UnsharedModelStore.FirstLocalRule;
         await replica.UnshareAsync(entry.ModelId, deletes);
         if (deletes) reply.PendingFolders.AddRange(store.Models.ListFolders(entry.ModelId).Select(m => m.Key.Folder));
         return reply;
@@ -45,16 +45,16 @@ internal sealed class UnshareHandler(
     /// Adds the rule that stops this node from storing the model. Rules that name a model are published, so a model
     /// that is not in the catalogue gets an unpublished rule instead.
     /// </summary>
-    private int AddRule(Entry entry, Listing listing)
+    private int AddRule(Entry entry, ModelListing listing)
     {
-        if (listing.State != ListingState.Catalogued || entry.Model.Length > DeclineRule.MaxNameLength
-            || consent.TryDecline(new DeclineRule { Name = entry.Model, Reason = Reason }) is not { } rule)
+        if (listing.State != ModelListingState.Catalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
+            || consent.TryDecline(new ModelDeclineRule { Name = entry.Model, Reason = Reason }) is not { } rule)
             return store.Unshared.AddWithLocalRule(entry.ModelId);
         store.Unshared.Add(entry.ModelId, rule);
         return rule;
     }
 
-    private UnshareReply Describe(Entry entry, Listing listing, SwarmView? view, bool deletes)
+    private UnshareReply Describe(Entry entry, ModelListing listing, SwarmView? view, bool deletes)
     {
         var localModels = store.Models.ListFolders(entry.ModelId);
         var donated = localModels.Where(local => !local.InPlace).ToList();
@@ -64,9 +64,10 @@ internal sealed class UnshareHandler(
             Name = entry.Model,
             Revision = entry.Revision,
             InfoHashV2 = entry.ModelId.ToString(),
-            State = ModelMapper.FormatState(listing.State),
+            State = ModelReplyMapper.FormatState(listing.State),
             Folders =
-                { localModels.Where(m => m.InPlace).Select(m => LinkFolders.GetOwnerFolder(state, m.Key.Folder)) },
+                { localModels.Where(m => m.InPlace)
+                    .Select(m => ModelSymlinkFolders.GetOwnerFolder(state, m.Key.Folder)) },
             InDonation = donated.Count > 0 || hasUnknownSlices,
             Deletes = deletes,
         };
@@ -86,14 +87,15 @@ internal sealed class UnshareHandler(
     /// <summary>
     /// Whether donated folders may contain more of the model than the database lists, as after <c>--take-over</c>.
     /// </summary>
-    private bool HasUnknownSlices(Entry entry, List<LocalModel> donated) =>
+    private bool HasUnknownSlices(Entry entry, List<LocalModelFolder> donated) =>
         donated.Exists(local =>
-            store.Models.Marks.Has(local.Key, FolderMark.Scan) || !store.Models.Marks.GetPartial(local.Key).IsEmpty)
+            store.Models.Marks.Has(local.Key, ModelFolderMark.Scan)
+            || !store.Models.Marks.GetPartial(local.Key).IsEmpty)
         || ledger.GetStatus().Where(status => status.State != DonationState.Away)
             .Select(status => DonationFolder.GetModelFolder(status.Donation.Path, entry.ModelId))
             .Except(donated.Select(local => local.Key.Folder)).Any(Directory.Exists);
 
-    private IEnumerable<int> ListSlicesOnDisk(LocalModel local) =>
+    private IEnumerable<int> ListSlicesOnDisk(LocalModelFolder local) =>
         local.Verified.Slices.Union(store.Trash.GetRestorable(local.Key).Slices)
             .Union(store.Scrubs.ListSuspect(local.Key));
 

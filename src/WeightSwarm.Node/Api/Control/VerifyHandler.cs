@@ -1,5 +1,4 @@
 using Grpc.Core;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -12,13 +11,14 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
-    SwarmInbox inbox, Clock clock, HeldVerifier verifier, NodeStore store, ReplicaTable table, FetchQueue replica)
+    SwarmInbox inbox, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
+    FetchQueue replica)
 {
     public async Task VerifyAsync(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
     {
         var started = clock.Now;
-        var stream = new ProgressStream<VerifyEvent>(responseStream, clock.Time);
+        var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
             : await inbox.QueryAsync(core => ModelLookup.FindEntry(core, store, request.Model).ModelId, cancellation);
         // Reconcile first, or a model that is being reloaded would be skipped.
@@ -35,12 +35,12 @@ internal sealed class VerifyHandler(
         await stream.FinishAsync(new VerifyEvent { Result = result });
     }
 
-    private async Task<VerifiedModel> MapResultAsync(VerifiedHolding holding, CancellationToken cancellation)
+    private async Task<VerifiedModel> MapResultAsync(ModelVerificationResult holding, CancellationToken cancellation)
     {
         var content = holding.Model.Content;
         var result = new VerifiedModel
         {
-            Model = await inbox.QueryAsync(core => ModelMapper.Describe(core, content.Entry, table), cancellation),
+            Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, content.Entry, table), cancellation),
             Folder = holding.Model.Root,
             Slices = (uint)holding.Model.Held.Count,
             SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Repairing.Count),

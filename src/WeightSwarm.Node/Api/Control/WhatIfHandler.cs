@@ -13,15 +13,15 @@ internal sealed class WhatIfHandler(SwarmInbox inbox, Clock clock)
 {
     public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
     {
-        var question = Core.Replication.Planning.Forecasts.WhatIf.Parse(request.Question)
+        var question = Core.Replication.Planning.Forecasts.WhatIfScenario.Parse(request.Question)
             ?? throw ControlException.Usage(
             "bad-what-if",
             $"'{request.Question}' is not a supported question: use " +
-            $"{Core.Replication.Planning.Forecasts.WhatIf.Forms}");
+            $"{Core.Replication.Planning.Forecasts.WhatIfScenario.Forms}");
         var view = await inbox.QueryAsync(RequireView, cancellation);
         // Views are immutable, so the core keeps running during the computation.
         return await Task.Run(
-            () => WhatIfMapper.Map(view, question, request.Seed, clock.Now), cancellation);
+            () => WhatIfReplyMapper.Map(view, question, request.Seed, clock.Now), cancellation);
     }
 
     private static SwarmView RequireView(SwarmCore? core)

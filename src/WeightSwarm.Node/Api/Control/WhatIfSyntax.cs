@@ -6,8 +6,8 @@ namespace WeightSwarm.Node.Api.Control;
 public static class WhatIfSyntax
 {
     /// <summary>Human-readable list of the supported forms.</summary>
-    public const string Forms = WhatIf.Forms;
+    public const string Forms = WhatIfScenario.Forms;
 
     /// <summary>Whether the text is a valid argument for <c>plan --what-if</c>.</summary>
-    public static bool IsValid(string text) => WhatIf.Parse(text) is not null;
+    public static bool IsValid(string text) => WhatIfScenario.Parse(text) is not null;
 }

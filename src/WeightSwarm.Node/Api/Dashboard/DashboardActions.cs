@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Http;
@@ -11,12 +10,11 @@ namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>Handles the dashboard's buttons, under /do/, with the same handlers as the CLI commands.</summary>
 internal sealed class DashboardActions(
-    OwnerAuthenticator pass, PauseHandler pausing, DonationHandler donations, NetworkHandler network,
-    TestRestoreRunner trial) : IWebPart
+    DashboardAuthenticator pass, PauseHandler pausing, DonationHandler donations, NetworkCommandHandler network,
+    TestRestoreRunner trial) : IHttpRouteProvider
 {
     private const int MaxFormBytes = 16 * 1024;
 
-    /// <inheritdoc/>
     public void Map(WebApplication app)
     {
         MapAction(app, "pause", (form, stop) =>
@@ -31,7 +29,7 @@ internal sealed class DashboardActions(
         MapAction(app, "create", (form, stop) =>
             network.CreateNetworkAsync(new CreateNetworkRequest { Name = form["name"].ToString().Trim() }, stop));
         MapAction(app, "try-restore", (_, _) => trial.StartAsync());
-        app.MapPost("/do/invite", context => PageResponse.SendAsync(context, async cancellation =>
+        app.MapPost("/do/invite", context => DashboardPageSender.SendAsync(context, async cancellation =>
         {
             Authorize(context.Request);
             return RenderInvitePage(await network.InviteAsync(new InviteRequest(), cancellation));
@@ -39,7 +37,7 @@ internal sealed class DashboardActions(
     }
 
     private void MapAction(WebApplication app, string name, Func<IFormCollection, CancellationToken, Task> work) =>
-        app.MapPost($"/do/{name}", context => PageResponse.ChangeAsync(context, async cancellation =>
+        app.MapPost($"/do/{name}", context => DashboardPageSender.ChangeAsync(context, async cancellation =>
         {
             Authorize(context.Request);
             await work(await context.Request.ReadFormAsync(cancellation), cancellation);
@@ -68,14 +66,15 @@ internal sealed class DashboardActions(
         throw ControlException.Usage("bad-size", $"'{text}' is not a valid size: use a value such as 500 GB or 1.5 TB");
     }
 
-    private static Page RenderInvitePage(InviteReply reply) => new("Invite", Html.Of($"""
+    private static DashboardPage RenderInvitePage(InviteReply reply) => new("Invite", Html.Of($"""
         <section class="answer well"><h1>Your invite</h1>
         <p class="lead">{(reply.Secret
             ? "This invite is a secret: whoever has it can join your private network and fetch every model, and it "
                 + "cannot be revoked. Send it privately, and only to people you trust."
             : "Send it to someone at another location. Your network is public, so the invite is not a secret.")}</p>
         <textarea class="invite" readonly rows="5" aria-label="The invite">{reply.Invite}</textarea>
-        <p>They run {CommandMarkup.Inline("`weightswarm network join '…'`")}, with the invite between the quotes.</p>
+        <p>They run {ShellCommandMarkup.Inline("`weightswarm network join '…'`")}, with the invite between
+        the quotes.</p>
         <p><a href="/">Back to the overview</a></p></section>
         """));
 }

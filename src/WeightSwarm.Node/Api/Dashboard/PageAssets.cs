@@ -7,7 +7,7 @@ using WeightSwarm.Node.Api.Http;
 namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>Serves the embedded style sheets, script and images under /assets/.</summary>
-internal sealed class PageAssets : IWebPart
+internal sealed class PageAssets : IHttpRouteProvider
 {
     private const string Folder = "Assets/";
 
@@ -20,7 +20,6 @@ internal sealed class PageAssets : IWebPart
     /// <summary>Returns an asset's URL, which changes with its content so that browsers can cache it.</summary>
     public static string GetUrl(string name) => $"/assets/{name}?{_assets[name].Version}";
 
-    /// <inheritdoc/>
     public void Map(WebApplication app) => app.MapGet("/assets/{name}", context =>
     {
         if (context.Request.RouteValues["name"] is not string name || !_assets.TryGetValue(name, out var asset))
@@ -29,7 +28,7 @@ internal sealed class PageAssets : IWebPart
             return Task.CompletedTask;
         }
         var isCurrentVersion = context.Request.QueryString.Value == "?" + asset.Version;
-        PageResponse.SetSecurityHeaders(context.Response);
+        DashboardPageSender.SetSecurityHeaders(context.Response);
         context.Response.Headers.CacheControl = isCurrentVersion ? "public, max-age=31536000, immutable" : "no-cache";
         context.Response.ContentType = asset.Type;
         context.Response.ContentLength = asset.Bytes.Length;

@@ -1,8 +1,6 @@
-using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -14,25 +12,23 @@ namespace WeightSwarm.Node.Api.Http;
 /// on the internet and web pages in LAN browsers (DNS rebinding), and does not serve the models of a private network.
 /// </summary>
 internal sealed partial class LanHttpServer(
-    DaemonOptions options, HubEndpoint endpoint, SwarmInbox inbox, ILogger<LanHttpServer> log) : WebServer("lan")
+    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmInbox inbox, ILogger<LanHttpServer> log)
+    : IsolatedWebServer("lan")
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
     private static readonly string[] _localSuffixes =
         [".local", ".lan", ".home", ".internal", ".localdomain", ".home.arpa"];
 
-    private static readonly AddressRule _localAddresses = new(Public: false, Private: true, Loopback: true);
+    private static readonly OriginAddressPolicy _localAddresses = new(Public: false, Private: true, Loopback: true);
 
-    /// <inheritdoc/>
     protected override void Listen(KestrelServerOptions kestrel)
     {
-        kestrel.Limits.MaxResponseBufferSize = HubEndpoint.ReadAheadBytes;
+        kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
         kestrel.Listen(options.BindAddress, options.LanPort ?? 0);
     }
 
-    /// <inheritdoc/>
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 
-    /// <inheritdoc/>
     protected override void OnStarted() => LogListening(Port);
 
     /// <summary>Whether a Host header can only refer to a machine on a local network.</summary>
@@ -60,7 +56,7 @@ internal sealed partial class LanHttpServer(
     }
 
     private static Task RejectAsync(HttpContext context, int status, string message) =>
-        HubResponse.WriteErrorAsync(context, new EndpointException(status, "", message));
+        HuggingFaceResponseWriter.WriteErrorAsync(context, new ModelEndpointException(status, "", message));
 
     [LoggerMessage(2911, LogLevel.Information, "Serving models to the local network on port {Port}")]
     private partial void LogListening(int port);

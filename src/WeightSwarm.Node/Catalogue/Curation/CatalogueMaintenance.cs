@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
@@ -14,15 +12,15 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// curators whose term has ended. Runs only while <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueMaintenance(
-    NetworkService network, CatalogueKeys keys, CatalogueService catalogue, CuratorService curators, SwarmInbox inbox,
-    Clock clock, HostFailure failure, ILogger<CatalogueMaintenance> log) : BackgroundLoop(failure)
+    NetworkService network, CatalogueKeySelector keys, CatalogueService catalogue, CuratorService curators,
+    SwarmInbox inbox,
+    Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueMaintenance> log) : BackgroundLoop(failure)
 {
     private sealed record Snapshot(NetworkId Network, NodeId Self, Charter Charter, long UnixMs, bool IsCaughtUp)
     {
         public Timings Timings => Charter.Policy.Timings;
     }
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         while (true)
@@ -35,7 +33,7 @@ internal sealed partial class CatalogueMaintenance(
             {
                 if (now is { IsCaughtUp: true }) await MaintainAsync(now, stopping);
             }
-            catch (Exception e) when (e is ControlException or SetupException)
+            catch (Exception e) when (e is ControlException or DaemonSetupException)
             {
                 // The node has left its network, or the founder's key file cannot be read.
                 LogFailed(e.Message);
@@ -61,10 +59,11 @@ internal sealed partial class CatalogueMaintenance(
         }
     }
 
-    private async Task RenewAsync(NodeId author, Func<CatalogueKey> loadKey, Snapshot now, CancellationToken stopping)
+    private async Task RenewAsync(
+        NodeId author, Func<CatalogueSigningKey> loadKey, Snapshot now, CancellationToken stopping)
     {
         var due = await inbox.QueryNetworkAsync(
-            core => CatalogueRenewal.SelectDue(core.ListRecords(author), core.Now.UnixMs, now.Timings.ClockSkewMs),
+            core => CatalogueLeaseRenewal.SelectDue(core.ListRecords(author), core.Now.UnixMs, now.Timings.ClockSkewMs),
             stopping);
         if (due.Count == 0) return;
         using var key = loadKey();

@@ -1,8 +1,6 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
@@ -14,20 +12,19 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <summary>
 /// Signs and publishes catalogue entries and the network's charter (its rules). Every write is durable on return.
 /// </summary>
-internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock clock) : IDisposable
+internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inbox, Clock clock) : IDisposable
 {
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
     private long _renewedMs;
 
-    /// <inheritdoc/>
     public void Dispose() => _writing.Dispose();
 
     /// <summary>
     /// Writes a catalogue entry. A model that is already catalogued keeps the date it was added and its place in the
     /// order in which entries count against the curator's size budget.
     /// </summary>
-    public Task WriteAsync(CatalogueKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
+    public Task WriteAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
         key, entry.ModelId,
         core => GetDatesToKeep(core, key.Author.Id, entry.ModelId) is { } dates
             ? RecordBodies.MapEntry(entry, dates) : RecordBodies.MapEntry(entry),
@@ -37,7 +34,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     /// Runs <paramref name="compose"/> on the swarm event loop and publishes the catalogue entry it returns, if any.
     /// </summary>
     internal Task WriteAsync(
-        CatalogueKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
+        CatalogueSigningKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
         ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
 
     /// <summary>Applies a change to the network's charter (its rules), then signs and publishes it.</summary>
@@ -45,7 +42,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     /// <param name="change">Computes the new charter from the current one. It must not block.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     public Task ChangeCharterAsync(
-        CatalogueKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
+        CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
         core => RecordBodies.MapCharter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
 
@@ -53,7 +50,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     /// Re-signs a charter or catalogue entry to extend its lease. Does nothing if the record has been replaced, this
     /// node is not caught up with the network, or the system clock is no longer trusted.
     /// </summary>
-    internal Task RenewAsync(CatalogueKey key, Record record, CancellationToken cancellation) => PublishAsync(
+    internal Task RenewAsync(CatalogueSigningKey key, Record record, CancellationToken cancellation) => PublishAsync(
         async () =>
         {
             var (isDue, nowMs, timings) = await inbox.QueryNetworkAsync(
@@ -66,7 +63,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
         cancellation);
 
     private Task ReplaceAsync(
-        CatalogueKey key, RecordKind kind, byte[] subject, Func<SwarmCore, IMessage?> compose,
+        CatalogueSigningKey key, RecordKind kind, byte[] subject, Func<SwarmCore, IMessage?> compose,
         CancellationToken cancellation) => PublishAsync(
         async () =>
         {
@@ -96,11 +93,11 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
         }
     }
 
-    private EntryDates? GetDatesToKeep(SwarmCore core, NodeId author, Hash256 model)
+    private CatalogueEntryDates? GetDatesToKeep(SwarmCore core, NodeId author, Hash256 model)
     {
         if (core.View?.Find(model) is not { } view) return null;
         var own = core.GetEntries(model).FirstOrDefault(e => e.Author == author && e.Entry.Active);
-        return new EntryDates(view.AddedMs, own?.Dates.AddedSeq ?? ulong.MaxValue, clock.Now.UnixMs);
+        return new CatalogueEntryDates(view.AddedMs, own?.Dates.AddedSeq ?? ulong.MaxValue, clock.Now.UnixMs);
     }
 
     /// <summary>
@@ -131,7 +128,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     /// Checks that a model fits in what is left of the curator's budget, the total size it may catalogue.
     /// </summary>
     /// <exception cref="ControlException">The entry would exceed the budget.</exception>
-    public async Task CheckBudgetAsync(CatalogueKey key, Entry entry, CancellationToken cancellation)
+    public async Task CheckBudgetAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation)
     {
         if (key.Curator is not { BudgetBytes: > 0 } curator) return;
         var used = await inbox.QueryAsync(

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
@@ -13,13 +12,14 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// </summary>
 /// <param name="TakenOver">Number of entries that the founder took over.</param>
 /// <param name="Dropped">Number of entries that were dropped. Their existing replicas stay where they are.</param>
-internal readonly record struct HandoverResult(int TakenOver, int Dropped);
+internal readonly record struct CuratorHandoverResult(int TakenOver, int Dropped);
 
 /// <summary>
 /// Lets the network's founder add and remove curators, the nodes that may edit the catalogue. Every change publishes a
 /// new charter.
 /// </summary>
-internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalogue, SwarmInbox inbox, Clock clock)
+internal sealed class CuratorService(
+    CatalogueKeySelector keys, CatalogueService catalogue, SwarmInbox inbox, Clock clock)
 {
     /// <summary>Adds a curator or changes its permissions.</summary>
     /// <param name="node">The node id, or a prefix of it.</param>
@@ -33,7 +33,7 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
     {
         using var founder = keys.LoadFounder();
         var key = await inbox.QueryNetworkAsync(
-            core => core.GetPublicKey(NodeLookup.Find(node, core.Nodes.Keys, "node", "peers")), cancellation);
+            core => core.GetPublicKey(NodeIdPrefixResolver.Find(node, core.Nodes.Keys, "node", "peers")), cancellation);
         var curator = new Curator(key, termMs == 0 ? 0 : clock.Now.UnixMs + termMs, scope, budgetBytes);
         await catalogue.ChangeCharterAsync(founder, charter => AddTo(charter, curator), cancellation);
     }
@@ -58,7 +58,7 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
     /// <param name="sinceMs">Unix milliseconds; 0 takes over all entries.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="ControlException">This node lacks the founder's key, or the node is not a curator.</exception>
-    public async Task<HandoverResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
+    public async Task<CuratorHandoverResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
         var curator = await inbox.QueryAsync(core => FindCurator(GetCharter(core), node), cancellation);
@@ -69,8 +69,8 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
     /// Re-signs a curator's catalogue entries with the founder's key, then removes the curator from the charter unless
     /// its expiry time has changed in the meantime.
     /// </summary>
-    internal async Task<HandoverResult> RemoveAsync(
-        CatalogueKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
+    internal async Task<CuratorHandoverResult> RemoveAsync(
+        CatalogueSigningKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
     {
         var (records, curation) = await inbox.QueryNetworkAsync(
             core => (core.ListRecords(curator.Key), core.Curation), cancellation);
@@ -78,7 +78,7 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
         foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodies.IsMisnamed(r))
             .Select(RecordBodies.ReadCuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
         {
-            if (CuratorHandover.Decide(old, curation.IsWithinBudget(old), sinceMs) is not { } kept)
+            if (CuratorEntryTakeover.Decide(old, curation.IsWithinBudget(old), sinceMs) is not { } kept)
             {
                 dropped++;
                 continue;
@@ -92,14 +92,14 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
         {
             Curators = charter.Curators.RemoveAll(c => c.Key == curator.Key && c.ExpiresMs == curator.ExpiresMs),
         }, cancellation);
-        return new HandoverResult(takenOver, dropped);
+        return new CuratorHandoverResult(takenOver, dropped);
     }
 
     /// <summary>
     /// Builds the catalogue entry with which the founder replaces a curator's. Returns null if the founder already has
     /// its own entry for the model, or a withdrawal would override another curator's entry.
     /// </summary>
-    private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, CuratedEntry kept)
+    private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, AuthoredCatalogueEntry kept)
     {
         var entries = core.GetEntries(kept.Entry.ModelId);
         if (entries.Any(e => e.Author == founder && !e.IsInherited)) return null;
@@ -115,7 +115,8 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
 
     private static Curator FindCurator(Charter charter, string text)
     {
-        var key = NodeLookup.Find(text, charter.Curators.Select(c => c.Key), "curator", "network curator list");
+        var key = NodeIdPrefixResolver.Find(
+            text, charter.Curators.Select(c => c.Key), "curator", "network curator list");
         return charter.Curators.First(c => c.Key == key);
     }
 }

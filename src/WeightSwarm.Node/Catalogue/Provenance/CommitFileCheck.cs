@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <param name="Files">Number of files that match the commit.</param>
 /// <param name="Bytes">Total size of those files.</param>
 /// <param name="Fault">Names the first file that differs from the commit; empty if none does.</param>
-internal sealed record CommitComparison(int Files, long Bytes, string Fault);
+internal sealed record CommitComparisonResult(int Files, long Bytes, string Fault);
 
 /// <summary>
 /// Verifies local files against the Git object ids in a commit. Only small files need this: the commit references large
@@ -21,8 +21,8 @@ internal static class CommitFileCheck
     /// <param name="getPath">Returns the path of a complete local file, or null.</param>
     /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
     /// <param name="cancellation">Checked between files.</param>
-    public static CommitComparison Run(
-        CommitChain chain, Func<ManifestFile, string?> getPath, bool isHashed, CancellationToken cancellation)
+    public static CommitComparisonResult Run(
+        VerifiedCommit chain, Func<ManifestFile, string?> getPath, bool isHashed, CancellationToken cancellation)
     {
         var (files, bytes) = (0, 0L);
         foreach (var bound in chain.Files)
@@ -33,12 +33,12 @@ internal static class CommitFileCheck
             {
                 if (ComputeObjectId(path, bound.File, isHashed) is not { } id) continue;
                 if (id != bound.Id)
-                    return new CommitComparison(
+                    return new CommitComparisonResult(
                         files, bytes, $"'{bound.File.Path}' differs from the file in the commit");
             }
             (files, bytes) = (files + 1, bytes + bound.File.Bytes);
         }
-        return new CommitComparison(files, bytes, "");
+        return new CommitComparisonResult(files, bytes, "");
     }
 
     /// <summary>Returns the git object id of a file, or null if the file is missing, incomplete or damaged.</summary>

@@ -13,11 +13,10 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// Hugging Face and the node that added the model are gone.
 /// </summary>
 internal sealed class CommitProofFetcher(
-    CommitProofs proofs, ModelContentProvider contents, ContentStore store, SwarmInbox inbox, Clock clock,
-    HostFailure failure)
+    CommitProofProvider proofs, ModelMetadataProvider contents, ContentAddressedStore store, SwarmInbox inbox,
+    Clock clock, BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
 {
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         while (true)
@@ -41,7 +40,7 @@ internal sealed class CommitProofFetcher(
     {
         try
         {
-            var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), stopping);
+            var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), stopping);
             if (await contents.GetAsync(entry, holders, stopping) is ({ } content, _))
                 await proofs.GetAsync(content, holders, stopping);
         }

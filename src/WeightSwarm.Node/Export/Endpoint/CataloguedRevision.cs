@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
@@ -57,7 +56,7 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
     /// start of its info-hash.
     /// </summary>
     public static string GetCommit(Entry entry) =>
-        CommitProofVerifier.GetCommitId(entry.Revision) ?? entry.ModelId.ToString()[..CommitLength];
+        GitCommitProofVerifier.GetCommitId(entry.Revision) ?? entry.ModelId.ToString()[..CommitLength];
 
     private static bool EqualsIgnoreCase(string left, string right) =>
         left.Equals(right, StringComparison.OrdinalIgnoreCase);

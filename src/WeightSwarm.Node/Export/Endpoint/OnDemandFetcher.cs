@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
@@ -18,8 +17,8 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// replica: in complete slices, within the donated space, and deleted when the network no longer needs it.
 /// </summary>
 internal sealed class OnDemandFetcher(
-    FetchQueue queue, ReplicaTable table, DonationLedger ledger, EngineHost host, SwarmInbox inbox,
-    OriginTracker origins, ModelInterestTracker wants, Clock clock)
+    FetchQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmInbox inbox,
+    DownloadOriginTracker origins, ModelInterestTracker wants, Clock clock)
 {
     private const int PrioritisedPieces = 16;
 
@@ -30,9 +29,9 @@ internal sealed class OnDemandFetcher(
     /// Starts fetching the missing slices that cover a byte range; returns null if none is missing. The model is marked
     /// as in demand until the result is disposed.
     /// </summary>
-    /// <exception cref="EndpointException">No source is online, there is no space, or fetching is not
+    /// <exception cref="ModelEndpointException">No source is online, there is no space, or fetching is not
     /// allowed.</exception>
-    internal async Task<IDisposable?> RequestAsync(ServedFile file, ByteRange range, HttpContext context)
+    internal async Task<IDisposable?> RequestAsync(ServedModelFile file, ByteRange range, HttpContext context)
     {
         var cancellation = context.RequestAborted;
         var entry = file.Content.Entry;
@@ -44,8 +43,8 @@ internal sealed class OnDemandFetcher(
         var missing = Enumerable.Range(first, last - first + 1)
             .Where(slice => replica?[slice] != SliceState.Held).ToList();
         if (missing.Count == 0) return null;
-        if (BrowserRequest.HasUnknownSource(context.Request))
-            throw new EndpointException(
+        if (CrossSiteRequestDetector.HasUnknownSource(context.Request))
+            throw new ModelEndpointException(
                 StatusCodes.Status403Forbidden, "",
                 $"{file.File.Path} is incomplete on this node, and requests from a browser cannot start a download; " +
                 $"use a download tool such as curl");
@@ -59,22 +58,22 @@ internal sealed class OnDemandFetcher(
     /// Throws if the owner has declined the model or, when <paramref name="needsSource"/> is set, if neither a peer nor
     /// the model's download origin can supply the piece.
     /// </summary>
-    /// <exception cref="EndpointException">There is no source, or the owner has declined the model.</exception>
-    internal Task CheckAsync(ServedFile file, int piece, bool needsSource, CancellationToken cancellation) =>
+    /// <exception cref="ModelEndpointException">There is no source, or the owner has declined the model.</exception>
+    internal Task CheckAsync(ServedModelFile file, int piece, bool needsSource, CancellationToken cancellation) =>
         CheckSourcesAsync(file, needsSource ? [file.Content.Entry.GetSliceIndex(piece)] : [], cancellation);
 
     /// <summary>
     /// Whether a piece will never arrive, because the model is no longer shared or is seeded from the user's own files
     /// and they have changed.
     /// </summary>
-    internal bool IsUnobtainable(ServedFile file, int piece) =>
+    internal bool IsUnobtainable(ServedModelFile file, int piece) =>
         table.Models.TryGetValue(file.Content.Entry.ModelId, out var replica)
         && (replica != table.FindShared(file.Content.Entry)
             || replica.InPlace && replica[replica.Entry.GetSliceIndex(piece)] != SliceState.Held);
 
     /// <summary>Waits for a piece; returns false on timeout.</summary>
     internal async Task<bool> WaitForPieceAsync(
-        ServedFile file, int piece, TimeSpan timeout, CancellationToken cancellation)
+        ServedModelFile file, int piece, TimeSpan timeout, CancellationToken cancellation)
     {
         var model = file.Content.Entry.ModelId;
         var slice = file.Content.Entry.GetSliceIndex(piece);
@@ -91,7 +90,7 @@ internal sealed class OnDemandFetcher(
     }
 
     /// <summary>Flushes received pieces to their files, and prioritises the next ones.</summary>
-    private async Task PrioritiseAsync(ServedFile file, int piece, CancellationToken cancellation)
+    private async Task PrioritiseAsync(ServedModelFile file, int piece, CancellationToken cancellation)
     {
         var model = file.Content.Entry.ModelId;
         if (table.Models.GetValueOrDefault(model) is not { Key: { Length: > 0 } key } replica) return;
@@ -112,26 +111,26 @@ internal sealed class OnDemandFetcher(
         }
     }
 
-    private async Task CheckSourcesAsync(ServedFile file, List<int> slices, CancellationToken cancellation)
+    private async Task CheckSourcesAsync(ServedModelFile file, List<int> slices, CancellationToken cancellation)
     {
         var entry = file.Content.Entry;
         var (sourceless, isDeclined) = await inbox.QueryAsync(
             core => (
-                SourcePeers.GetSlicesWithoutSource(core, entry.ModelId),
+                ModelSourcePeers.GetSlicesWithoutSource(core, entry.ModelId),
                 core?.Declines.FindMatchingRule(entry) is not null),
             cancellation);
         if (isDeclined)
-            throw new EndpointException(
+            throw new ModelEndpointException(
                 StatusCodes.Status403Forbidden, "",
                 $"the owner of this node has declined {entry.Model}, so it is not fetched; `weightswarm declined` "
                     + "lists the rules");
         if (slices.Exists(sourceless.Contains) && !origins.IsUsable(entry))
-            throw EndpointException.Unavailable(
+            throw ModelEndpointException.Unavailable(
                 $"{file.File.Path} of {entry.Model} is incomplete on this node, and no online node has the rest; see " +
                 $"`weightswarm why {ShellText.Quote(entry.Model)}`");
     }
 
-    private void CheckSpace(ServedFile file, LocalReplica? replica, IEnumerable<int> slices)
+    private void CheckSpace(ServedModelFile file, LocalReplica? replica, IEnumerable<int> slices)
     {
         var entry = file.Content.Entry;
         var bytes = slices.Sum(entry.GetSliceBytes);
@@ -147,7 +146,7 @@ internal sealed class OnDemandFetcher(
                 $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donations have only " +
                 $"{ByteSize.Format(available)} of free space: donate more with `weightswarm donate SIZE`");
 
-        EndpointException CreateNoSpaceError(string reason) => new(
+        ModelEndpointException CreateNoSpaceError(string reason) => new(
             StatusCodes.Status507InsufficientStorage, "",
             $"{reason}; or fetch it into a folder with `weightswarm restore {ShellText.Quote(entry.Model)} DIR`");
     }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// Reads and verifies a file's pieces, up to <paramref name="lastPiece"/>, for one client. It reads ahead while the
 /// current piece is sent, keeping up to four pieces in memory, or two if they are 16 MiB or larger.
 /// </summary>
-internal sealed class VerifiedPieceReader(ServedFile file, int lastPiece) : IDisposable
+internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) : IDisposable
 {
     private const long ReadAheadBytes = 16 << 20;
 
@@ -42,7 +42,7 @@ internal sealed class VerifiedPieceReader(ServedFile file, int lastPiece) : IDis
 
     private void Fill(LocalReplica replica, int piece)
     {
-        var folder = new PieceFolder(replica.ToHeldModel().Root, replica.DiskFiles);
+        var folder = new PieceSourceFolder(replica.ToHeldModel().Root, replica.DiskFiles);
         for (var next = piece + _ahead.Count; next <= Math.Min(piece + _depth, lastPiece); next++)
         {
             if (next > piece && replica[replica.Entry.GetSliceIndex(next)] != SliceState.Held) return;
@@ -51,7 +51,7 @@ internal sealed class VerifiedPieceReader(ServedFile file, int lastPiece) : IDis
         }
     }
 
-    private byte[]? Read(PieceFolder folder, int piece)
+    private byte[]? Read(PieceSourceFolder folder, int piece)
     {
         var length = (int)file.Content.Metainfo.GetPieceBytes(piece);
         var buffer = ArrayPool<byte>.Shared.Rent(length);

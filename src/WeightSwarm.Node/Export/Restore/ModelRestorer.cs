@@ -1,7 +1,4 @@
-using System.Collections.Immutable;
-using System.Net;
 using Microsoft.Extensions.Hosting;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -57,10 +54,11 @@ internal sealed record RestoreOutcome(
 /// next attempt resumes. Intact files already in the target are kept.
 /// </summary>
 internal sealed class ModelRestorer(
-    SwarmInbox inbox, ModelContentProvider contents, EngineHost engine, IEngineFactory engines,
+    SwarmInbox inbox, ModelMetadataProvider contents, TorrentEngineHost engine, ITorrentEngineFactory engines,
     BandwidthLimiter bandwidth,
-    ModelInterestTracker wants, OriginTracker origins, WebSeedShim shim, NatHolderCaller natHolders, IVolumes volumes,
-    Clock clock, DaemonOptions options, CommitProofs proofs, NodeStore store, DonationLedger ledger,
+    ModelInterestTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
+    NatConnectBackRequester natHolders, IVolumeInspector volumes,
+    Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
     IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
@@ -87,15 +85,16 @@ internal sealed class ModelRestorer(
 
     /// <summary>Compares the folder with the model, without modifying anything.</summary>
     /// <exception cref="ControlException">The model's manifest is unavailable, or no file matches.</exception>
-    public async Task<(ImmutableArray<FileVerdict> Files, CommitProofResult? Proof)> VerifyAsync(
+    public async Task<(ImmutableArray<FileVerificationResult> Files, CommitProofResult? Proof)> VerifyAsync(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         using var wanted = wants.AddInterest(request.Entry.ModelId);
         var content = await LocateAsync(request.Entry, report, cancellation);
-        var selection = RestoreSelection.Create(content, request.Files);
-        var verdicts = await FileVerifier.VerifyAsync(
+        var selection = RestoreFileSelection.Create(content, request.Files);
+        var verdicts = await ManifestFileVerifier.VerifyAsync(
             request.Folder, selection.Files, CreateVerifyProgress(report), cancellation);
-        var intact = verdicts.Where(file => file.Outcome == VerifyOutcome.Intact).Select(file => file.File).ToList();
+        var intact = verdicts.Where(file => file.Outcome == FileVerificationStatus.Intact).Select(file => file.File)
+            .ToList();
         return (verdicts, intact.Count == 0
             ? null : await CheckCommitProofAsync(content, intact, request.Folder, cancellation));
     }
@@ -105,13 +104,14 @@ internal sealed class ModelRestorer(
     {
         using var wanted = wants.AddInterest(request.Entry.ModelId);
         var content = await LocateAsync(request.Entry, report, cancellation);
-        var selection = RestoreSelection.Create(content, request.Files);
-        var intact = await RestoreTarget.FindIntactAsync(selection, request.Folder, report, cancellation);
+        var selection = RestoreFileSelection.Create(content, request.Files);
+        var intact = await RestoreTargetFolderCheck.FindIntactAsync(selection, request.Folder, report, cancellation);
         var missing = selection.Except(intact);
         var fetched = 0L;
-        if (missing.Indexes.Length > 0 || Directory.Exists(RestoreStaging.GetFolder(request.Entry, request.Folder)))
+        if (missing.Indexes.Length > 0
+            || Directory.Exists(RestoreStagingFolder.GetFolder(request.Entry, request.Folder)))
         {
-            using var staging = RestoreStaging.Open(request.Entry, request.Folder);
+            using var staging = RestoreStagingFolder.Open(request.Entry, request.Folder);
             CheckSpace(missing, staging, request.Folder);
             fetched = await FetchAndVerifyAsync(missing, request.SwarmOnly, staging, report, cancellation);
             report(new RestoreProgress("publishing", missing.Bytes, missing.Bytes, 0, 0, ""));
@@ -133,7 +133,8 @@ internal sealed class ModelRestorer(
         ModelContent content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
         if (content.Entry.ProofHash is null) return null;
-        var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, content.Entry.ModelId), cancellation);
+        var holders = await inbox.QueryAsync(
+            core => ModelSourcePeers.GetHolders(core, content.Entry.ModelId), cancellation);
         var paths = files.Select(file => file.Path).ToHashSet();
         return await proofs.VerifyAsync(
             content, holders, file => paths.Contains(file.Path) ? Path.Combine(folder, file.Path) : null,
@@ -151,7 +152,8 @@ internal sealed class ModelRestorer(
         using var timer = new PeriodicTimer(_retryInterval, clock.Time);
         while (true)
         {
-            var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
+            var holders = await inbox.QueryAsync(
+                core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
             var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
@@ -167,7 +169,7 @@ internal sealed class ModelRestorer(
         core => TimeSpan.FromMilliseconds((core?.Charter?.Policy.Timings ?? Timings.Real).RestoreTimeoutMs),
         cancellation);
 
-    private void CheckSpace(RestoreSelection selection, RestoreStaging staging, string folder)
+    private void CheckSpace(RestoreFileSelection selection, RestoreStagingFolder staging, string folder)
     {
         var free = volumes.GetVolume(staging.Folder)?.FreeBytes ?? long.MaxValue;
         if (free >= selection.Bytes - staging.GetAllocatedBytes()) return;
@@ -183,7 +185,7 @@ internal sealed class ModelRestorer(
     /// a system crash the saved progress may claim more than reached the disk.
     /// </summary>
     private async Task<long> FetchAndVerifyAsync(
-        RestoreSelection selection, bool swarmOnly, RestoreStaging staging, Action<RestoreProgress> report,
+        RestoreFileSelection selection, bool swarmOnly, RestoreStagingFolder staging, Action<RestoreProgress> report,
         CancellationToken cancellation)
     {
         var fetched = await FetchAsync(selection, swarmOnly, staging, report, cancellation);
@@ -198,21 +200,21 @@ internal sealed class ModelRestorer(
     }
 
     private async Task<long> FetchAsync(
-        RestoreSelection selection, bool swarmOnly, RestoreStaging staging, Action<RestoreProgress> report,
+        RestoreFileSelection selection, bool swarmOnly, RestoreStagingFolder staging, Action<RestoreProgress> report,
         CancellationToken cancellation)
     {
         if (selection.Bytes == 0) return 0;
         if (await inbox.QueryAsync(core => core?.View?.Find(selection.Content.Entry.ModelId) is null, cancellation))
         {
-            var copier = new LocalCopier(store, ledger);
+            var copier = new LocalRestoreCopier(store, ledger);
             await Task.Run(() => copier.Copy(selection, staging, report, cancellation), cancellation);
             return 0;
         }
         var timeout = await GetTimeoutAsync(cancellation);
         await using var own = await Task.Run(CreateEngine, cancellation);
         using var membership = await bandwidth.JoinAsync(own, cancellation);
-        using var origin = new OriginLink(origins, shim, own);
-        var fetch = new RestoreFetch(own, selection, staging, clock, report)
+        using var origin = new OriginWebSeedAttachment(origins, shim, own);
+        var fetch = new RestoreDownloader(own, selection, staging, clock, report)
         {
             Origin = swarmOnly ? null : origin,
             IsPrivate = await inbox.IsPrivateAsync(cancellation),
@@ -224,18 +226,18 @@ internal sealed class ModelRestorer(
     }
 
     private ITorrentEngine CreateEngine() =>
-        engines.Create(EngineHost.CreateOptions(options, port: 0));
+        engines.Create(TorrentEngineHost.CreateOptions(options, port: 0));
 
     /// <summary>
     /// Lists the peers to download from, including this daemon itself, which serves its own data over loopback.
     /// </summary>
     private async Task<RestoreSources> GetSourcesAsync(
-        RestoreSelection selection, ITorrentEngine fetcher, CancellationToken cancellation)
+        RestoreFileSelection selection, ITorrentEngine fetcher, CancellationToken cancellation)
     {
         var model = selection.Content.Entry.ModelId;
         await natHolders.CallAsync(model, fetcher, cancellation);
         var (peers, underReplicated, held) = await inbox.QueryAsync(core => (
-            SourcePeers.GetSourceAddresses(core, model), SourcePeers.GetScarceSlices(core, model),
+            ModelSourcePeers.GetSourceAddresses(core, model), ModelSourcePeers.GetScarceSlices(core, model),
             core?.Held.GetValueOrDefault(model) ?? SliceSet.Empty), cancellation);
         var own = options.ListensOnAllAddresses ? IPAddress.Loopback : options.Listen;
         return new RestoreSources(
@@ -244,10 +246,10 @@ internal sealed class ModelRestorer(
     }
 
     private async Task<ControlException> CreateStallErrorAsync(
-        Entry entry, string staging, TimeSpan timeout, RestoreFetch fetch, CancellationToken cancellation)
+        Entry entry, string staging, TimeSpan timeout, RestoreDownloader fetch, CancellationToken cancellation)
     {
         var missing = await inbox.QueryAsync(
-            core => SourcePeers.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
+            core => ModelSourcePeers.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
         var reason = missing.IsEmpty
             ? $"every part has an online holder, but {DescribeStall(fetch)}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
@@ -260,7 +262,7 @@ internal sealed class ModelRestorer(
             $"partial download is kept in {staging}; run the same command again to resume");
     }
 
-    private static string DescribeStall(RestoreFetch fetch) => fetch switch
+    private static string DescribeStall(RestoreDownloader fetch) => fetch switch
     {
         { ReceivedCorruptPiece: true } =>
             "a copy is damaged: its owner can find and repair it with `weightswarm verify`",
@@ -268,15 +270,15 @@ internal sealed class ModelRestorer(
         _ => $"no holder is sending data ({fetch.Peers} connected); see the holders' logs",
     };
 
-    private static async Task<FileVerdict?> FindFirstFaultAsync(
-        RestoreSelection selection, RestoreStaging staging, Action<RestoreProgress> report,
+    private static async Task<FileVerificationResult?> FindFirstFaultAsync(
+        RestoreFileSelection selection, RestoreStagingFolder staging, Action<RestoreProgress> report,
         CancellationToken cancellation)
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
         CreateEmptyFiles(selection.Files, root);
-        var verdicts = await FileVerifier.VerifyAsync(
+        var verdicts = await ManifestFileVerifier.VerifyAsync(
             root, selection.Files, CreateVerifyProgress(report), cancellation);
-        return verdicts.FirstOrDefault(v => v.Outcome != VerifyOutcome.Intact);
+        return verdicts.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact);
     }
 
     private static SynchronousProgress CreateVerifyProgress(Action<RestoreProgress> report) =>
@@ -293,29 +295,29 @@ internal sealed class ModelRestorer(
         }
     }
 
-    internal static void Publish(RestoreSelection selection, RestoreStaging staging, string folder)
+    internal static void Publish(RestoreFileSelection selection, RestoreStagingFolder staging, string folder)
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
-        var published = RestorePublisher.Publish(root, folder, selection.Files);
-        if (published.Outcome != PublishOutcome.Complete) throw new ControlException(
+        var published = RestoredFileMover.Publish(root, folder, selection.Files);
+        if (published.Outcome != RestoreMoveStatus.Complete) throw new ControlException(
             published.Outcome switch
             {
-                PublishOutcome.Collision => ControlExit.Refused,
-                PublishOutcome.NoSpace => ControlExit.NoSpace,
+                RestoreMoveStatus.Collision => ControlExit.Refused,
+                RestoreMoveStatus.NoSpace => ControlExit.NoSpace,
                 _ => ControlExit.Failure,
             },
             published.Outcome switch
             {
-                PublishOutcome.Collision => "exists",
-                PublishOutcome.NoSpace => "no-space",
+                RestoreMoveStatus.Collision => "exists",
+                RestoreMoveStatus.NoSpace => "no-space",
                 _ => "publish",
             }, published.Reason);
         staging.Delete();
     }
 
     /// <summary>Reports progress synchronously on the caller's thread, so that updates arrive in order.</summary>
-    private sealed class SynchronousProgress(Action<WeightProgress> report) : IProgress<WeightProgress>
+    private sealed class SynchronousProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
     {
-        public void Report(WeightProgress value) => report(value);
+        public void Report(FileHashProgress value) => report(value);
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Export.ToolCaches;
@@ -10,7 +9,7 @@ namespace WeightSwarm.Node.Export.ToolCaches;
 /// <param name="Texts">Metadata files, written once the model's files are in place.</param>
 /// <param name="Name">The tool's name for the model.</param>
 public sealed record ToolCacheLayout(
-    ImmutableArray<ToolCacheFile> Files, ImmutableArray<ToolCacheText> Texts, string Name);
+    ImmutableArray<ToolCacheFile> Files, ImmutableArray<ToolCacheMetadataFile> Texts, string Name);
 
 /// <summary>A model file in another tool's cache.</summary>
 /// <param name="Source">The file and its current location.</param>
@@ -24,4 +23,4 @@ public sealed record ToolCacheFile(LocatedFileInfo Source, string Path, string L
 /// <param name="SignificantText">The significant part of the text. An existing file that contains it is
 /// equivalent.</param>
 /// <param name="IsRequired">Whether the tool needs it to find the model.</param>
-public sealed record ToolCacheText(string Path, string Text, string SignificantText, bool IsRequired);
+public sealed record ToolCacheMetadataFile(string Path, string Text, string SignificantText, bool IsRequired);

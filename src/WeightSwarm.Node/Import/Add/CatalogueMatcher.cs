@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Import.Add.Hashing;
@@ -18,7 +15,7 @@ namespace WeightSwarm.Node.Import.Add;
 internal sealed record CatalogueCandidates(ImmutableArray<Entry> Named, ImmutableArray<Entry> SameSize);
 
 /// <summary>Matches a user's model folder against the catalogue and describes any differences.</summary>
-internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelContentProvider contents)
+internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelMetadataProvider contents)
 {
     // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;
@@ -62,11 +59,11 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
     public async Task<(Entry Entry, FolderScanResult Scan)?> FindServedAsync(
         FolderScanResult scan, CancellationToken cancellation)
     {
-        ImmutableArray<FileInPlace> files = [.. scan.Files.Select(file => file.InPlace)];
-        ImmutableArray<FileInPlace> all = [.. files, .. scan.Spare.Select(file => file.InPlace)];
+        ImmutableArray<InPlaceFileStamp> files = [.. scan.Files.Select(file => file.InPlace)];
+        ImmutableArray<InPlaceFileStamp> all = [.. files, .. scan.Spare.Select(file => file.InPlace)];
         var local = store.Models.List().FirstOrDefault(m => m.InPlace &&
             m.Files.Length <= all.Length && m.Files.ToHashSet() is var served &&
-            served.IsSupersetOf(files) && served.IsSubsetOf(all) && ModelSource.Resolve(m.Key.Folder) == scan.Root);
+            served.IsSupersetOf(files) && served.IsSubsetOf(all) && ModelLocation.Resolve(m.Key.Folder) == scan.Root);
         if (local is null) return null;
         var entry = await inbox.QueryAsync(
             core => GetEntries(core).FirstOrDefault(e => e.ModelId == local.Key.Model) is { } entry
@@ -112,7 +109,7 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
         Entry entry, CancellationToken cancellation)
     {
         IReadOnlyList<NodeId> holders =
-            await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
+            await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
         return await contents.GetAsync(entry, holders, cancellation);
     }
 
@@ -133,7 +130,7 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelC
             if (nearest is null || found.Count < nearest.Value.Differences.Count) nearest = (entry, found);
         }
         return nearest is { } one
-            ? $"{one.Entry.Model}@{one.Entry.Revision}: {FolderDifference.Format(one.Differences)}"
+            ? $"{one.Entry.Model}@{one.Entry.Revision}: {ModelFolderComparer.Format(one.Differences)}"
             : null;
     }
 

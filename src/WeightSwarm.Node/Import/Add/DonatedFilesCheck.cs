@@ -1,5 +1,3 @@
-using WeightSwarm.Core.Common.Names;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
@@ -24,7 +22,7 @@ internal static class DonatedFilesCheck
     /// <exception cref="ControlException">The files are, or resemble, those of a donation.</exception>
     public static IEnumerable<string> Run(FolderScanResult scan, bool force)
     {
-        var paths = scan.Files.Select(file => ModelSource.Resolve(file.FullPath)).ToList();
+        var paths = scan.Files.Select(file => ModelLocation.Resolve(file.FullPath)).ToList();
         if (ListFolders(paths).Select(FindDonated).FirstOrDefault(found => found is not null) is { } donated)
             throw new ControlException(
                 ControlExit.Refused, "donated-files",

@@ -33,7 +33,7 @@ internal sealed class FolderChangeCheck(Clock clock)
         if (scan.Files.Any(file => file.Stamp.ModifiedNs > recent && HasWriter(file) is null))
             await Task.Delay(_pause, clock.Time, cancellation);
         var now = await Task.Run(rescan, cancellation);
-        if (now.Outcome != ScanOutcome.Complete)
+        if (now.Outcome != FolderScanOutcome.Complete)
             throw CreateChangedError($"'{scan.Root}' changed while it was being read: {now.Reason}");
         var before = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         foreach (var file in now.Files)

@@ -1,4 +1,3 @@
-using System.Text;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Formats;
@@ -23,17 +22,18 @@ internal static class LicenceDetector
 
     /// <summary>Identifies the licence in a licence text file; null if it is not recognised.</summary>
     public static string? FromTextFile(string path) =>
-        LicenceText.Identify(Encoding.UTF8.GetString(SmallFile.ReadBytes(path, LicenceText.MaxBytes)));
+        LicenceTextDetector.Identify(
+            Encoding.UTF8.GetString(SmallFileReader.ReadBytes(path, LicenceTextDetector.MaxBytes)));
 
     /// <summary>Reads the licence from a GGUF header; null if there is none.</summary>
     public static string? FromGguf(string path, CancellationToken cancellation)
     {
-        if (FileStamp.Read(path) is not { Kind: FileKind.File } stamp) return null;
+        if (FileChangeStamp.Read(path) is not { Kind: FileKind.File } stamp) return null;
         try
         {
-            using var bytes = FileBytes.Open((path, stamp.Bytes));
+            using var bytes = FileRangeReader.Open((path, stamp.Bytes));
             var parser = new GgufParser(Path.GetFileName(path), bytes.Length);
-            HeaderReader.Run(bytes, parser, bytes.Length, cancellation);
+            ChunkParserRunner.Run(bytes, parser, bytes.Length, cancellation);
             return parser.Licence.Length == 0 ? null : LicenceNameParser.Parse(parser.Licence).Licence;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,7 +1,4 @@
-using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
@@ -42,7 +39,7 @@ internal sealed record AddModelRequest(
     public IReadOnlyCollection<string> Exclude { get; init; } = [];
 
     /// <summary>The requesting user, who must be able to read the files; null for a download.</summary>
-    public LocalUser? Caller { get; init; }
+    public UnixUser? Caller { get; init; }
 
     /// <summary>
     /// Whether the model has all or only some of its commit's files, as reported by the server it was downloaded from.
@@ -66,7 +63,7 @@ internal sealed record AddModelRequest(
     /// Fetches the commit proof, given the commit ID and file paths. If null, the proof is read from the folder where
     /// possible.
     /// </summary>
-    internal Func<string, IReadOnlyList<string>, CancellationToken, Task<CommitProof>>? FetchProof { get; init; }
+    internal Func<string, IReadOnlyList<string>, CancellationToken, Task<GitCommitProof>>? FetchProof { get; init; }
 }
 
 /// <summary>The result of an <c>add</c>.</summary>
@@ -74,10 +71,11 @@ internal sealed record AddModelRequest(
 /// <param name="Existing">Whether the same content was already catalogued.</param>
 /// <param name="Notes">Messages for the owner.</param>
 /// <param name="Paths">The model's files.</param>
-internal sealed record AddOutcome(Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
+internal sealed record AddModelResult(
+    Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
 {
     /// <summary>The result of inspecting the file headers; null if no file was read.</summary>
-    public ModelInspection? Facts { get; init; }
+    public ModelInspectionResult? Facts { get; init; }
 
     /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
     public bool AlreadyHeld { get; init; }
@@ -91,22 +89,22 @@ internal sealed record AddOutcome(Entry Entry, bool Existing, IReadOnlyList<stri
 /// entry, or is proposed if this node is not a curator. The BitTorrent engine does not hash the files again.
 /// </summary>
 internal sealed class ModelAdder(
-    NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue replica, ModelContentProvider contents,
-    OriginTracker origins, CatalogueKeys keys, CatalogueService catalogue, ProposalService proposals,
-    SourceGuard guard, Clock clock)
+    NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue replica, ModelMetadataProvider contents,
+    DownloadOriginTracker origins, CatalogueKeySelector keys, CatalogueService catalogue,
+    ModelProposalService proposals, PublishedFileGuard guard, Clock clock)
 {
     private readonly FolderChangeCheck _changeCheck = new(clock);
     private readonly CatalogueMatcher _matcher = new(inbox, store, contents);
-    private readonly CommitProofMaker _proofs = new(store.Content, clock);
+    private readonly CommitProofBuilder _proofs = new(store.Content, clock);
 
     /// <summary>Adds a model. The result is durable on return.</summary>
     /// <exception cref="ControlException">The input is invalid, or this node may not catalogue it; nothing was
     /// changed.</exception>
-    public async Task<AddOutcome> AddAsync(
-        AddModelRequest request, IProgress<WeightProgress> progress, Action<string> phase,
+    public async Task<AddModelResult> AddAsync(
+        AddModelRequest request, IProgress<FileHashProgress> progress, Action<string> phase,
         CancellationToken cancellation)
     {
-        AddPlan.Validate(request);
+        AddModelPlan.Validate(request);
         var startedIn = network.Network;
         var charter = await GetCharterAsync(cancellation);
         // The replica manager also sets this, but only in its next round.
@@ -119,7 +117,7 @@ internal sealed class ModelAdder(
                 with { AlreadyHeld = true };
         var candidates = await FindCandidatesAsync(request, plan, cancellation);
         var name = plan.Name ?? GuessName(candidates) ?? throw plan.CreateNoNameError();
-        var add = new PendingAdd(
+        var add = new PendingModelAdd(
             request with { Name = name.ToString(), Revision = plan.Revision }, plan, name, candidates, charter,
             startedIn, origin, progress, phase);
         if (await TryJoinWithSpareFilesAsync(add, cancellation) is { } joined) return joined;
@@ -138,11 +136,11 @@ internal sealed class ModelAdder(
         if (mayAdd) return await PublishAsync(add, key, licence, facts, model, cancellation);
         throw plan.Name is null ? plan.CreateNoNameError() : await _matcher.CreateMismatchErrorAsync(
             add.Request, plan.CardProblem, candidates.Named,
-            manifest => FolderDifference.Compare(manifest, model.Manifest), cancellation);
+            manifest => ModelFolderComparer.Compare(manifest, model.Manifest), cancellation);
     }
 
     private async Task<CatalogueCandidates> FindCandidatesAsync(
-        AddModelRequest request, AddPlan plan, CancellationToken cancellation)
+        AddModelRequest request, AddModelPlan plan, CancellationToken cancellation)
     {
         var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
         // A download was verified against its hub, so it cannot be a damaged copy of a catalogued entry.
@@ -155,7 +153,7 @@ internal sealed class ModelAdder(
     /// Shares the folder as a copy of a catalogued model that also includes files which the scan skipped. Returns null
     /// if there is no such model.
     /// </summary>
-    private async Task<AddOutcome?> TryJoinWithSpareFilesAsync(PendingAdd add, CancellationToken cancellation)
+    private async Task<AddModelResult?> TryJoinWithSpareFilesAsync(PendingModelAdd add, CancellationToken cancellation)
     {
         if (!add.Candidates.SameSize.IsEmpty
             || await _matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not { } scan) return null;
@@ -171,18 +169,18 @@ internal sealed class ModelAdder(
     /// Rejects, before any hashing, a folder that matches no catalogue entry and cannot be added as a new model.
     /// </summary>
     private async Task CheckNewModelAsync(
-        PendingAdd add, bool mayAdd, CatalogueKey? key, CancellationToken cancellation)
+        PendingModelAdd add, bool mayAdd, CatalogueSigningKey? key, CancellationToken cancellation)
     {
         if (!mayAdd)
             throw await _matcher.CreateMismatchErrorAsync(
                 add.Request, add.Plan.CardProblem, add.Candidates.Named,
-                manifest => FolderDifference.Compare(manifest, add.Scan), cancellation);
-        if (!add.Request.Force) HubCache.CheckComplete(add.Plan.Path);
+                manifest => ModelFolderComparer.Compare(manifest, add.Scan), cancellation);
+        if (!add.Request.Force) HuggingFaceCache.CheckComplete(add.Plan.Path);
         if (key is null) await proposals.CheckProposalLimitAsync(cancellation);
     }
 
-    private async Task<(ModelInspection Facts, HashedModel Model)> InspectAndHashAsync(
-        PendingAdd add, CancellationToken cancellation)
+    private async Task<(ModelInspectionResult Facts, HashedModel Model)> InspectAndHashAsync(
+        PendingModelAdd add, CancellationToken cancellation)
     {
         var (request, scan) = (add.Request, add.Scan);
         // Nobody else writes to a donation, and the engine may have a file open that is shared with another model.
@@ -190,7 +188,8 @@ internal sealed class ModelAdder(
         add.Phase("inspecting");
         var force = request.Force || !add.Candidates.SameSize.IsEmpty;
         var facts = await Task.Run(
-            () => RelatedFiles.AddTo(WeightCheck.Run(scan, force, cancellation), scan, request.Name), cancellation);
+            () => RelatedModelsScanner.AddTo(WeightFileValidator.Run(scan, force, cancellation), scan, request.Name),
+            cancellation);
         add.Phase("hashing");
         var model = await HashAsync(scan, add.TorrentName, add.Progress, cancellation);
         add.Phase("cataloguing");
@@ -199,25 +198,26 @@ internal sealed class ModelAdder(
         return (facts, model);
     }
 
-    private async Task<AddOutcome> JoinExistingAsync(
-        PendingAdd add, Entry entry, ModelInspection facts, HashedModel model, CancellationToken cancellation)
+    private async Task<AddModelResult> JoinExistingAsync(
+        PendingModelAdd add, Entry entry, ModelInspectionResult facts, HashedModel model,
+        CancellationToken cancellation)
     {
         var notes = BuildNotes(add.Plan, facts, model, add.Request);
         await JoinAsync(entry, add.Request, add.Scan.Root, model, cancellation);
         store.Ingest.Delete(add.TorrentName);
-        notes.AddRange(UnchangedNotes.Format(
+        notes.AddRange(IgnoredAddOptionNotes.Format(
             entry, add.Charter.Policy.Copies, add.Request.Copies, add.Origin,
             GetExplicitLicence(add.Request, add.Plan)));
-        return new AddOutcome(entry, true, notes, GetPaths(add.Scan)) { Facts = facts };
+        return new AddModelResult(entry, true, notes, GetPaths(add.Scan)) { Facts = facts };
     }
 
     /// <summary>Catalogues a new model with <paramref name="key"/>, or proposes it if there is no key.</summary>
-    private async Task<AddOutcome> PublishAsync(
-        PendingAdd add, CatalogueKey? key, string licence, ModelInspection facts, HashedModel model,
+    private async Task<AddModelResult> PublishAsync(
+        PendingModelAdd add, CatalogueSigningKey? key, string licence, ModelInspectionResult facts, HashedModel model,
         CancellationToken cancellation)
     {
         var (request, scan, notes) = (add.Request, add.Scan, BuildNotes(add.Plan, facts, model, add.Request));
-        WeightCheck.ThrowIfBroken(facts, request.Force);
+        WeightFileValidator.ThrowIfBroken(facts, request.Force);
         if (request is { Donation: null, Force: false }) DonatedFilesCheck.CheckHashes(scan.Root, model);
         var entry = CreateEntry(model, add.Name, request, licence, add.Charter.Policy);
         var proof = await _proofs.MakeAsync(request, scan.Root, entry.Revision, model, cancellation);
@@ -234,20 +234,21 @@ internal sealed class ModelAdder(
         }
         store.Ingest.Delete(add.TorrentName);
         if (await _matcher.DescribeClosestAsync(
-            add.Candidates.Named, manifest => FolderDifference.Compare(manifest, model.Manifest),
+            add.Candidates.Named, manifest => ModelFolderComparer.Compare(manifest, model.Manifest),
             cancellation) is { } other)
             notes.Add($"added as a new revision, because it differs from {other}");
-        return new AddOutcome(entry, false, notes, GetPaths(scan)) { Facts = facts, Proposed = key is null };
+        return new AddModelResult(entry, false, notes, GetPaths(scan)) { Facts = facts, Proposed = key is null };
     }
 
     /// <summary>Previews an add for each model at the path, without hashing, changing or announcing anything.</summary>
     /// <exception cref="ControlException">The request is invalid, or this node has no network.</exception>
-    internal async Task<IReadOnlyList<AddPreview>> PreviewAsync(AddModelRequest request, CancellationToken cancellation)
+    internal async Task<IReadOnlyList<AddModelPreview>> PreviewAsync(
+        AddModelRequest request, CancellationToken cancellation)
     {
-        AddPlan.Validate(request);
+        AddModelPlan.Validate(request);
         await GetCharterAsync(cancellation);
-        var orders = await Task.Run(() => AddPlan.SplitByModel(request), cancellation);
-        var previews = new List<AddPreview>(orders.Count);
+        var orders = await Task.Run(() => AddModelPlan.SplitByModel(request), cancellation);
+        var previews = new List<AddModelPreview>(orders.Count);
         foreach (var one in orders)
         {
             try
@@ -256,16 +257,17 @@ internal sealed class ModelAdder(
                 var served = await _matcher.FindServedAsync(plan.Scan, cancellation);
                 var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
                 if (plan.Name is null && served is null && candidates.SameSize.IsEmpty) throw plan.CreateNoNameError();
-                if (served is null && candidates.SameSize.IsEmpty && !request.Force) HubCache.CheckComplete(plan.Path);
+                if (served is null && candidates.SameSize.IsEmpty && !request.Force)
+                    HuggingFaceCache.CheckComplete(plan.Path);
                 var match = served?.Entry ?? candidates.SameSize.FirstOrDefault();
-                previews.Add(new AddPreview(one.Path, plan, served is not null, match, null)
+                previews.Add(new AddModelPreview(one.Path, plan, served is not null, match, null)
                 {
-                    Related = RelatedFiles.Read(plan.Scan, plan.Name?.ToString() ?? match?.Model ?? ""),
+                    Related = RelatedModelsScanner.Read(plan.Scan, plan.Name?.ToString() ?? match?.Model ?? ""),
                 });
             }
             catch (ControlException e) when (orders.Count > 1)
             {
-                previews.Add(new AddPreview(one.Path, null, false, null, e));
+                previews.Add(new AddModelPreview(one.Path, null, false, null, e));
             }
         }
         return previews;
@@ -283,10 +285,10 @@ internal sealed class ModelAdder(
         if (key is null) await proposals.CheckProposalLimitAsync(cancellation);
     }
 
-    private Task<AddPlan> PlanAsync(AddModelRequest request, CancellationToken cancellation) => Task.Run(
+    private Task<AddModelPlan> PlanAsync(AddModelRequest request, CancellationToken cancellation) => Task.Run(
         () =>
         {
-            var plan = AddPlan.Create(request, cancellation);
+            var plan = AddModelPlan.Create(request, cancellation);
             guard.Check(plan.Scan, request.Caller);
             return plan;
         },
@@ -296,19 +298,20 @@ internal sealed class ModelAdder(
     private static ModelName? GuessName(CatalogueCandidates candidates) =>
         candidates.SameSize.IsEmpty ? null : ModelName.Parse(candidates.SameSize[0].Model, out _);
 
-    private static string GetExplicitLicence(AddModelRequest request, AddPlan plan) =>
+    private static string GetExplicitLicence(AddModelRequest request, AddModelPlan plan) =>
         request.Licence.Length > 0 ? plan.Licence : "";
 
     private static IEnumerable<string> GetPaths(FolderScanResult scan) => scan.Files.Select(file => file.Path);
 
-    private static AddOutcome CreateExistingOutcome(
-        Entry entry, FolderScanResult scan, Charter charter, AddModelRequest request, string origin, AddPlan plan) =>
+    private static AddModelResult CreateExistingOutcome(
+        Entry entry, FolderScanResult scan, Charter charter, AddModelRequest request, string origin,
+        AddModelPlan plan) =>
             new(
         entry, true,
         [
-            .. LeftOutNotes.Format(scan.LeftOut), .. plan.Notes,
-            .. LeftOutNotes.WarnOfPublishedSecrets(entry, GetPaths(scan)),
-            .. UnchangedNotes.Format(
+            .. ExcludedFileNotes.Format(scan.SkippedPaths), .. plan.Notes,
+            .. ExcludedFileNotes.WarnOfPublishedSecrets(entry, GetPaths(scan)),
+            .. IgnoredAddOptionNotes.Format(
                 entry, charter.Policy.Copies, request.Copies, origin, GetExplicitLicence(request, plan)),
         ],
         GetPaths(scan));
@@ -325,7 +328,7 @@ internal sealed class ModelAdder(
     }
 
     private async Task<HashedModel> HashAsync(
-        FolderScanResult scan, string torrent, IProgress<WeightProgress> progress, CancellationToken cancellation)
+        FolderScanResult scan, string torrent, IProgress<FileHashProgress> progress, CancellationToken cancellation)
     {
         var hashed = await new ModelHasher().HashAsync(
             scan, torrent, progress, ingest: store.Ingest, cancellation: cancellation);
@@ -333,10 +336,11 @@ internal sealed class ModelAdder(
     }
 
     private static List<string> BuildNotes(
-        AddPlan plan, ModelInspection facts, HashedModel model, AddModelRequest request)
+        AddModelPlan plan, ModelInspectionResult facts, HashedModel model, AddModelRequest request)
     {
         List<string> notes =
-            [.. LeftOutNotes.Format(plan.Scan.LeftOut), .. plan.Notes, .. InspectionNotes.Format(facts)];
+            [.. ExcludedFileNotes.Format(plan.Scan.SkippedPaths), .. plan.Notes,
+                .. InspectionNoteFormatter.Format(facts)];
         // Downloads are always hashed as they arrive, so they need no note.
         if (model.ReusedBytes > 0 && request.Donation is null)
             notes.Add(
@@ -373,7 +377,7 @@ internal sealed class ModelAdder(
     /// available.
     /// </summary>
     private async Task CatalogueAsync(
-        CatalogueKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,
+        CatalogueSigningKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,
         CancellationToken cancellation)
     {
         if (key is not null) await catalogue.CheckBudgetAsync(key, entry, cancellation);
@@ -418,19 +422,19 @@ internal sealed class ModelAdder(
     private static ControlException CreateUsageError(string code, string message) =>
         new(ControlExit.Usage, code, message);
 
-    private static ControlException CreateHashError(HashResult hashed) => hashed.Outcome switch
+    private static ControlException CreateHashError(ModelHashResult hashed) => hashed.Outcome switch
     {
-        HashOutcome.Changed => new ControlException(ControlExit.VerificationFailed, "changed", hashed.Reason),
-        HashOutcome.Unreadable => new ControlException(ControlExit.Failure, "unreadable", hashed.Reason),
+        ModelHashStatus.Changed => new ControlException(ControlExit.VerificationFailed, "changed", hashed.Reason),
+        ModelHashStatus.Unreadable => new ControlException(ControlExit.Failure, "unreadable", hashed.Reason),
         _ => new ControlException(ControlExit.Usage, "unsuitable", hashed.Reason),
     };
 
     /// <summary>
     /// The state of an <c>add</c> command in progress, after the folder is scanned and the model's name is known.
     /// </summary>
-    private sealed record PendingAdd(
-        AddModelRequest Request, AddPlan Plan, ModelName Name, CatalogueCandidates Candidates, Charter Charter,
-        NetworkId? StartedIn, string Origin, IProgress<WeightProgress> Progress, Action<string> Phase)
+    private sealed record PendingModelAdd(
+        AddModelRequest Request, AddModelPlan Plan, ModelName Name, CatalogueCandidates Candidates, Charter Charter,
+        NetworkId? StartedIn, string Origin, IProgress<FileHashProgress> Progress, Action<string> Phase)
     {
         public FolderScanResult Scan => Plan.Scan;
 

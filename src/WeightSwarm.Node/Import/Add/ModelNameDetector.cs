@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Scanning;
 
@@ -25,7 +24,8 @@ internal static partial class ModelNameDetector
     /// <summary>Returns ORG/MODEL, or an empty string if it cannot be detected.</summary>
     public static string Detect(string folder)
     {
-        if (GitClone.ReadRemote(folder) is { } remote && ValidateName(ModelAddress.Parse(remote).Name) is { } cloned)
+        if (GitCloneReader.ReadRemote(folder) is { } remote
+            && ValidateName(ModelReference.Parse(remote).Name) is { } cloned)
             return cloned;
         if (FromWebUiMetadata(folder) is { } written) return written;
         var folderName = Path.GetFileName(folder);
@@ -35,19 +35,19 @@ internal static partial class ModelNameDetector
 
     private static string? FromWebUiMetadata(string folder)
     {
-        var url = SmallFile.ReadLines(Path.Combine(folder, "huggingface-metadata.txt"))
+        var url = SmallFileReader.ReadLines(Path.Combine(folder, "huggingface-metadata.txt"))
             .FirstOrDefault(line => line.StartsWith("url:", StringComparison.Ordinal));
-        return url is null ? null : ValidateName(ModelAddress.Parse(url[4..]).Name);
+        return url is null ? null : ValidateName(ModelReference.Parse(url[4..]).Name);
     }
 
     /// <summary>Returns the one ORG/MODEL name in the model card whose MODEL is the folder's name, or null.</summary>
     private static string? FromCard(string folder, string folderName)
     {
-        var card = CardFile.Find(folder);
+        var card = ModelCardReader.Find(folder);
         if (card is null || folderName.Length < 3) return null;
         var mention = new Regex(
             $@"(?<![\w.-])[A-Za-z0-9][\w.-]{{0,95}}/{Regex.Escape(folderName)}(?![\w-]|\.\w)", RegexOptions.IgnoreCase);
-        var names = SmallFile.ReadLines(card, MaxCardBytes).SelectMany(line => mention.Matches(line))
+        var names = SmallFileReader.ReadLines(card, MaxCardBytes).SelectMany(line => mention.Matches(line))
             .Select(match => ValidateName(match.Value)).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase)
             .ToList();
         return names is [var only] ? only : null;

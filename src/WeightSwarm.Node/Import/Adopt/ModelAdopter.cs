@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using System.Text;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Platform.Linux;
@@ -15,7 +12,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// files are read once and never written, moved or copied.
 /// </summary>
 internal sealed class ModelAdopter(
-    ModelAdder adder, CatalogueSurvey survey, PartialModelAdopter parts, NodeStore store, StateFolder state)
+    ModelAdder adder, LocalModelCatalogueMatcher survey, PartialModelAdopter parts, NodeStore store, StateFolder state)
 {
     /// <summary>
     /// Starts sharing a model that another program stores. The result is on disk when the call returns.
@@ -27,13 +24,13 @@ internal sealed class ModelAdopter(
     /// <param name="phase">Called with the name of each phase.</param>
     /// <param name="cancellation">If cancelled, nothing is shared.</param>
     /// <exception cref="ControlException">The model cannot be shared; nothing was changed.</exception>
-    public async Task<AddOutcome> AdoptAsync(
-        FoundModel model, string licence, LocalUser caller, IProgress<WeightProgress> progress, Action<string> phase,
-        CancellationToken cancellation)
+    public async Task<AddModelResult> AdoptAsync(
+        DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
+        Action<string> phase, CancellationToken cancellation)
     {
         var coverage = await survey.FindBestCoverageAsync(model, cancellation);
         if (coverage is not null && await survey.IsHeldAsync(coverage.Entry, cancellation))
-            return new AddOutcome(coverage.Entry, true, [], coverage.Files.Keys) { AlreadyHeld = true };
+            return new AddModelResult(coverage.Entry, true, [], coverage.Files.Keys) { AlreadyHeld = true };
         if (coverage is { IsComplete: false })
             return await parts.AdoptAsync(
                 coverage, model.IsPlain ? model.Path : "DIR", progress, phase, cancellation);
@@ -66,34 +63,35 @@ internal sealed class ModelAdopter(
             request, progress, phase, cancellation);
     }
 
-    private static string ComputeRevisionSuffix(FoundModel model) =>
+    private static string ComputeRevisionSuffix(DiscoveredModel model) =>
         Hash256.Compute(Encoding.ASCII.GetBytes(string.Concat(model.Files.Select(file => file.Sha256))))
             .ToString()[..8];
 
     /// <summary>
     /// Whether the local layout matches the catalogued model's, so the folder can be shared directly.
     /// </summary>
-    private static bool MatchesCataloguedLayout(Coverage coverage, FoundModel model) => model.IsPlain
+    private static bool MatchesCataloguedLayout(LocalFileCoverage coverage, DiscoveredModel model) => model.IsPlain
         && coverage.Entry.Files == model.Files.Length && coverage.Files.All(file => file.Key == file.Value.Path);
 
-    private static ImmutableSortedDictionary<string, string> MapPaths(Coverage coverage) =>
+    private static ImmutableSortedDictionary<string, string> MapPaths(LocalFileCoverage coverage) =>
         coverage.Content.Manifest.Files.ToImmutableSortedDictionary(
             file => file.Path, file => coverage.Files.GetValueOrDefault(file.Path)?.FullPath ?? "",
             StringComparer.Ordinal);
 
     /// <summary>Adds the model through a folder of links, which gives each file the path it has in the model.</summary>
-    private async Task<AddOutcome> AddViaLinksAsync(
-        ImmutableSortedDictionary<string, string> files, AddModelRequest request, IProgress<WeightProgress> progress,
+    private async Task<AddModelResult> AddViaLinksAsync(
+        ImmutableSortedDictionary<string, string> files, AddModelRequest request, IProgress<FileHashProgress> progress,
         Action<string> phase, CancellationToken cancellation)
     {
-        var folder = LinkFolders.Create(state, files);
+        var folder = ModelSymlinkFolders.Create(state, files);
         try
         {
             return await adder.AddAsync(request with { Path = folder }, progress, phase, cancellation);
         }
         finally
         {
-            if (!store.Models.List().Any(local => local.Key.Folder == folder)) LinkFolders.Remove(state, folder);
+            if (!store.Models.List().Any(local => local.Key.Folder == folder))
+                ModelSymlinkFolders.Remove(state, folder);
         }
     }
 }

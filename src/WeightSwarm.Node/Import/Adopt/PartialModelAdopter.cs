@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Hashing;
@@ -25,8 +24,8 @@ internal sealed class PartialModelAdopter(FetchQueue replica, NodeStore store, S
     /// </summary>
     /// <exception cref="ControlException">There is no complete slice, or a file does not match the
     /// manifest.</exception>
-    public async Task<AddOutcome> AdoptAsync(
-        Coverage coverage, string path, IProgress<WeightProgress> progress, Action<string> phase,
+    public async Task<AddModelResult> AdoptAsync(
+        LocalFileCoverage coverage, string path, IProgress<FileHashProgress> progress, Action<string> phase,
         CancellationToken cancellation)
     {
         var entry = coverage.Entry;
@@ -39,7 +38,7 @@ internal sealed class PartialModelAdopter(FetchQueue replica, NodeStore store, S
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(
                 ControlExit.Refused, "donated", $"{entry.Model} is already stored in one of this node's donations");
-        var folder = LinkFolders.Create(state, coverage.Files.ToImmutableSortedDictionary(
+        var folder = ModelSymlinkFolders.Create(state, coverage.Files.ToImmutableSortedDictionary(
             file => file.Key, file => file.Value.FullPath, StringComparer.Ordinal));
         try
         {
@@ -53,22 +52,23 @@ internal sealed class PartialModelAdopter(FetchQueue replica, NodeStore store, S
                     $"{entry.Model}: " +
                     "download it again");
             await replica.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.InPlace)], slices);
-            return new AddOutcome(entry, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
+            return new AddModelResult(entry, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
         }
         finally
         {
-            if (!store.Models.List().Any(local => local.Key.Folder == folder)) LinkFolders.Remove(state, folder);
+            if (!store.Models.List().Any(local => local.Key.Folder == folder))
+                ModelSymlinkFolders.Remove(state, folder);
         }
     }
 
     private async Task<ImmutableArray<ScannedFile>> HashAsync(
-        Coverage coverage, string folder, IProgress<WeightProgress> progress, CancellationToken cancellation)
+        LocalFileCoverage coverage, string folder, IProgress<FileHashProgress> progress, CancellationToken cancellation)
     {
         var files = coverage.Files.Keys.Select(path => Path.Combine(folder, path))
-            .Select(path => (Path: path, Stamp: FileStamp.Read(path))).Where(file => file.Stamp is not null)
+            .Select(path => (Path: path, Stamp: FileChangeStamp.Read(path))).Where(file => file.Stamp is not null)
             .Select(file => new ScannedFile(Path.GetRelativePath(folder, file.Path), file.Path, file.Stamp!.Value));
         var scan = new FolderScanResult(
-            ScanOutcome.Complete, "", folder, [.. coverage.Content.Metainfo.Files.Join(
+            FolderScanOutcome.Complete, "", folder, [.. coverage.Content.Metainfo.Files.Join(
                 files, file => file.Path, file => file.Path, (_, file) => file)], []);
         FolderChangeCheck.CheckWriters(scan);
         var torrent = coverage.Content.Metainfo.Name;
@@ -83,7 +83,7 @@ internal sealed class PartialModelAdopter(FetchQueue replica, NodeStore store, S
         return [.. scan.Files.Where(file => verified.Contains(file.Path))];
     }
 
-    private static string FormatNote(Coverage coverage, SliceSet slices)
+    private static string FormatNote(LocalFileCoverage coverage, SliceSet slices)
     {
         var missing = coverage.Content.Manifest.Files.Where(
             file => file.Bytes > 0 && !coverage.Files.ContainsKey(file.Path))

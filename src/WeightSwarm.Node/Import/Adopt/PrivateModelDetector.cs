@@ -13,10 +13,10 @@ internal static class PrivateModelDetector
     /// <summary>
     /// Explains why a model may be private, as a phrase to follow its name; empty if nothing suggests it.
     /// </summary>
-    public static string Explain(AddPlan plan)
+    public static string Explain(AddModelPlan plan)
     {
         var (root, files) = (plan.Scan.Root, plan.Scan.Files);
-        if (GitClone.ReadRemote(root) is { } remote && !IsPublic(remote))
+        if (GitCloneReader.ReadRemote(root) is { } remote && !IsPublic(remote))
             return "was cloned from a server that may be private";
         if (plan.Revision.Length > 0)
         {
@@ -24,7 +24,7 @@ internal static class PrivateModelDetector
             var links = files.Count(file => new FileInfo(file.FullPath).LinkTarget is not null);
             return links > 0 && links < files.Length ? "has files that were added or changed after the download" : "";
         }
-        if (GitClone.FindObjectsFolder(root) is not null || HubDownloadMetadata.ExistsIn(root))
+        if (GitCloneReader.FindObjectsFolder(root) is not null || HuggingFaceDownloadMetadata.ExistsIn(root))
             return "differs from what was downloaded";
         if (files.Any(file => _trainingFiles.Contains(Path.GetFileName(file.Path)))) return "was trained here";
         return root.Contains("/imported-models/", StringComparison.Ordinal) ? "was imported into LM Studio" : "";

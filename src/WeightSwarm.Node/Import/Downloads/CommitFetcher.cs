@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.HuggingFace;
@@ -12,7 +11,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// Fetches a model's git commit from the server that served its files, under the download's restrictions: the same
 /// addresses are allowed, and the access token is sent to no other server.
 /// </summary>
-internal sealed class CommitFetcher(DaemonOptions options, OriginTracker origins, Clock clock)
+internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker origins, Clock clock)
 {
     // The model is already downloaded, so a hub that keeps failing costs only the proof.
     private const int MaxAttempts = 4;
@@ -20,7 +19,7 @@ internal sealed class CommitFetcher(DaemonOptions options, OriginTracker origins
     // The server has to build the pack before it responds.
     private const long MinStallTimeoutMs = 10_000;
 
-    private readonly CommitSource _source = new(clock);
+    private readonly GitCommitFetcher _source = new(clock);
 
     /// <summary>Fetches the commit and the trees that lead to the files.</summary>
     /// <param name="hub">The hub to fetch from.</param>
@@ -33,7 +32,7 @@ internal sealed class CommitFetcher(DaemonOptions options, OriginTracker origins
     /// <param name="cancellation">Cancels the fetch.</param>
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk error occurred, or the hub's address is not allowed.</exception>
-    public async Task<CommitProof> FetchAsync(
+    public async Task<GitCommitProof> FetchAsync(
         Hub hub, string model, string token, string commit, IReadOnlyList<string> paths, string folder,
         Action<string> onRetry, CancellationToken cancellation)
     {
@@ -41,7 +40,7 @@ internal sealed class CommitFetcher(DaemonOptions options, OriginTracker origins
         {
             try
             {
-                var addresses = await HubClient.ResolveAddressesAsync(hub, options, cancellation);
+                var addresses = await HuggingFaceClient.ResolveAddressesAsync(hub, options, cancellation);
                 var remote = new GitRemote(hub.GetGitUrl(model), token, addresses);
                 return await _source.FetchAsync(
                     remote, commit, paths, folder,

@@ -15,8 +15,8 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// older version or while the commit was unavailable. Only the entry's author can do this.
 /// </summary>
 internal sealed class CommitProofBackfill(
-    DaemonOptions options, OriginTracker origins, CatalogueKeys keys, CatalogueService catalogue,
-    ModelContentProvider contents, IHeldModels held, ContentStore store, SwarmInbox inbox, Clock clock)
+    DaemonOptions options, DownloadOriginTracker origins, CatalogueKeySelector keys, CatalogueService catalogue,
+    ModelMetadataProvider contents, IHeldModelSource held, ContentAddressedStore store, SwarmInbox inbox, Clock clock)
 {
     private readonly CommitFetcher _commits = new(options, origins, clock);
 
@@ -24,15 +24,15 @@ internal sealed class CommitProofBackfill(
     /// Builds the commit proof for the plan's existing catalogue entry, fetching from the plan's server. The access
     /// token may be empty. Returns a note for the user, or an empty string.
     /// </summary>
-    public async Task<string> AddAsync(HubPlan plan, string token, CancellationToken cancellation)
+    public async Task<string> AddAsync(HuggingFaceAddPlan plan, string token, CancellationToken cancellation)
     {
         if (plan.Known is not { ProofHash: null } entry ||
-            CommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";
+            GitCommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
         if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id)) return "";
-        var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
-        if (content is null) return CommitProofCreation.None(problem).Note;
+        if (content is null) return CommitProofCreationResult.None(problem).Note;
         var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
         try
         {
@@ -40,8 +40,9 @@ internal sealed class CommitProofBackfill(
                 plan.Choice.Hub, entry.Model, token, commit, [.. content.Manifest.Files.Select(file => file.Path)],
                 folder, _ => { }, cancellation);
             var stored = await Task.Run(
-                () => CommitProofCreation.VerifyAndStore(
-                    proof, entry.Revision, content.Manifest, HeldFiles.CreatePathResolver(held, entry.ModelId),
+                () => CommitProofCreationResult.VerifyAndStore(
+                    proof, entry.Revision, content.Manifest,
+                    LocalModelFileLocator.CreatePathResolver(held, entry.ModelId),
                     isHashed: false, store, cancellation),
                 cancellation);
             if (stored.Hash is not null)
@@ -50,7 +51,7 @@ internal sealed class CommitProofBackfill(
         }
         catch (Exception e) when (e is GitException or IOException or UnauthorizedAccessException)
         {
-            return CommitProofCreation.None(e.Message).Note;
+            return CommitProofCreationResult.None(e.Message).Note;
         }
     }
 }

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
@@ -12,19 +11,19 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// Verifies a downloaded file against the hashes listed by Hugging Face. Also computes its torrent hashes while it is
 /// still in the page cache.
 /// </summary>
-internal sealed class DownloadVerifier(IngestStore ingest, IngestKey key) : IDisposable
+internal sealed class DownloadVerifier(ImportHashCache ingest, ImportHashCacheKey key) : IDisposable
 {
     // The hub lists a SHA-256 for large files; small ones have only a git hash.
     private const long MaxBytesWithoutSha256 = 256 << 20;
 
     private readonly ModelHasher _hasher = new();
-    private readonly IngestJournal _journal = new(ingest, key);
+    private readonly FileHashJournal _journal = new(ingest, key);
 
     /// <summary>
     /// Returns null if the file matches the hash listed by Hugging Face, otherwise a description of the mismatch.
     /// </summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public async Task<string?> VerifyAsync(HubFile file, string path, CancellationToken cancellation)
+    public async Task<string?> VerifyAsync(HuggingFaceFile file, string path, CancellationToken cancellation)
     {
         var sha256 = await HashAsync(file, path, cancellation);
         if (file.Sha256.Length > 0)
@@ -37,14 +36,14 @@ internal sealed class DownloadVerifier(IngestStore ingest, IngestKey key) : IDis
     /// <summary>Flushes the hash journal.</summary>
     public void Dispose() => _journal.Flush();
 
-    private async Task<Hash256> HashAsync(HubFile file, string path, CancellationToken cancellation)
+    private async Task<Hash256> HashAsync(HuggingFaceFile file, string path, CancellationToken cancellation)
     {
-        var stamp = FileStamp.Read(path) ?? throw new IOException($"'{path}' no longer exists");
+        var stamp = FileChangeStamp.Read(path) ?? throw new IOException($"'{path}' no longer exists");
         try
         {
             return await _hasher.HashFileAsync(new ScannedFile(file.Path, path, stamp), key, _journal, cancellation);
         }
-        catch (IOException) when (FileStamp.Read(path) is { } now && now != stamp && now.HasSameContentAs(stamp))
+        catch (IOException) when (FileChangeStamp.Read(path) is { } now && now != stamp && now.HasSameContentAs(stamp))
         {
             // Another model linked or unlinked the same file in the meantime.
             return await HashAsync(file, path, cancellation);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Threading.Channels;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Linux;
@@ -16,8 +15,9 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// errors. Verifies each file as soon as it is complete, and resumes an interrupted download.
 /// </summary>
 internal sealed class ModelDownload(
-    HubModel model, DownloadFolder folder, OriginFiles files, OriginServer server, RangeSource source, RangeLog log,
-    DownloadVerifier check, Func<Timings> timings, Clock clock, JobProgress progress, Action checkCanContinue)
+    HuggingFaceModel model, ModelDownloadFolder folder, OriginFileUrls files, OriginServerState server,
+    OriginRangeDownloader source, DownloadedRangeLog log,
+    DownloadVerifier check, Func<Timings> timings, Clock clock, DownloadJobProgress progress, Action checkCanContinue)
 {
     private const long RangeBytes = 16 << 20;
 
@@ -56,7 +56,7 @@ internal sealed class ModelDownload(
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         List<Task> work = [VerifyFilesAsync(ended.Token)];
-        for (var i = 0; i < OriginServer.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
+        for (var i = 0; i < OriginServerState.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
         while (work.Count > 0)
         {
             var done = await Task.WhenAny(work);
@@ -178,9 +178,9 @@ internal sealed class ModelDownload(
 
     private string GetPath(int file) => Path.Combine(folder.Files, model.Files[file].Path);
 
-    private static ControlException CreateRejectedError(string path, OriginError error) => new(
-        error.Fault == OriginFault.Gone ? ControlExit.NotFound : ControlExit.Refused,
-        error.Fault == OriginFault.Gone ? "gone" : "refused",
+    private static ControlException CreateRejectedError(string path, OriginRequestError error) => new(
+        error.Fault == OriginRequestFault.Gone ? ControlExit.NotFound : ControlExit.Refused,
+        error.Fault == OriginRequestFault.Gone ? "gone" : "refused",
         $"Hugging Face does not serve '{path}': {error.Detail}; the partial download is kept; run the same " +
         "'add' " +
         "to resume");

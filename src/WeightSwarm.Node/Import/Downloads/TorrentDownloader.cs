@@ -1,4 +1,3 @@
-using System.Net;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
@@ -11,28 +10,29 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// Downloads third-party torrents. Each gets its own engine, so the daemon's seeding is not affected.
 /// </summary>
 internal sealed class TorrentDownloader(
-    IEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock)
+    ITorrentEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500),
         _timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Resolves a magnet link or .torrent to a plan, without downloading its files.</summary>
     /// <exception cref="ControlException">The torrent is invalid, or no peer sent its metadata.</exception>
-    internal async Task<TorrentPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
+    internal async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
     {
-        if (request.Magnet.Length == 0) return TorrentPlan.Create(request, request.Metainfo, [], [], options);
+        if (request.Magnet.Length == 0) return TorrentAddPlan.Create(request, request.Metainfo, [], [], options);
         var link = MagnetLink.Parse(request.Magnet) ?? throw ControlException.Usage(
             "bad-magnet",
             $"'{request.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
-        TorrentPlan.Validate(request, torrentName: "");
-        if (options.IsLoopbackOnly) link = link with { Trackers = [.. link.Trackers.Where(TorrentPlan.IsLoopback)] };
-        var peers = TorrentPlan.FilterAllowed(link.Peers, options).ToList();
-        var found = await MagnetLookup.FindAsync(CreateEngineOptions(), link.ToString(), peers, _timeout, cancellation)
+        TorrentAddPlan.Validate(request, torrentName: "");
+        if (options.IsLoopbackOnly) link = link with { Trackers = [.. link.Trackers.Where(TorrentAddPlan.IsLoopback)] };
+        var peers = TorrentAddPlan.FilterAllowed(link.Peers, options).ToList();
+        var found = await MagnetMetadataFetcher.FindAsync(
+            CreateEngineOptions(), link.ToString(), peers, _timeout, cancellation)
             ?? throw new ControlException(
                 ControlExit.Incomplete, "no-peer",
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
                 "later, or give the .torrent file");
-        return TorrentPlan.Create(request, found, link.Trackers, peers, options);
+        return TorrentAddPlan.Create(request, found, link.Trackers, peers, options);
     }
 
     /// <summary>Downloads until every piece is durably on disk, reusing existing data.</summary>
@@ -43,7 +43,7 @@ internal sealed class TorrentDownloader(
     /// <param name="cancellation">Stops the download and keeps its data.</param>
     /// <exception cref="IOException">A disk error occurred.</exception>
     internal async Task RunAsync(
-        TorrentList torrent, string folder, JobProgress progress, Action checkCanContinue,
+        StoredTorrentSource torrent, string folder, DownloadJobProgress progress, Action checkCanContinue,
         CancellationToken cancellation)
     {
         try
@@ -58,13 +58,13 @@ internal sealed class TorrentDownloader(
             () =>
             {
                 foreach (var file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
-                    Durable.FlushFile(file);
+                    FileFlusher.FlushFile(file);
             },
             cancellation);
     }
 
     private async Task FetchAsync(
-        TorrentList torrent, string folder, JobProgress progress, Action checkCanContinue,
+        StoredTorrentSource torrent, string folder, DownloadJobProgress progress, Action checkCanContinue,
         CancellationToken cancellation)
     {
         await using var engine = await Task.Run(() => engines.Create(CreateEngineOptions()), cancellation);
@@ -92,7 +92,7 @@ internal sealed class TorrentDownloader(
     /// Creates the engine options. In loopback mode no traffic leaves the machine, whatever addresses a tracker
     /// returns.
     /// </summary>
-    private TorrentEngineOptions CreateEngineOptions() => EngineHost.CreateOptions(options, port: 0) with
+    private TorrentEngineOptions CreateEngineOptions() => TorrentEngineHost.CreateOptions(options, port: 0) with
     {
         // With more threads, libtorrent 2.0 may hash a piece before it is written. If the file's hashes arrive from
         // another peer at that moment, as they can after a magnet link, it reports a valid hybrid torrent as
@@ -104,5 +104,5 @@ internal sealed class TorrentDownloader(
     private static IOException CreateError(TorrentFileError error) => new(
         error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
             : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
-        error.NoSpace ? DiskFaults.NoSpace : 0);
+        error.NoSpace ? DiskErrorClassifier.NoSpace : 0);
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -18,12 +17,13 @@ internal static class SliceSizeDetector
     /// Returns the number of pieces per slice that fits the most files, preferring a catalogue entry's value; null if
     /// no file is split into slices.
     /// </summary>
-    public static int? Detect(Metainfo metainfo, string folder, DiskModel model)
+    public static int? Detect(Metainfo metainfo, string folder, RecoverableDiskModel model)
     {
         var samples = metainfo.Files.Where(file => file.Pieces > 1)
             .SelectMany(file => ListSamples(metainfo, folder, file)).Take(MaxSamples).ToList();
         if (samples.Count == 0) return null;
-        return (int)DiskModel.ReadEntries(folder).Concat(model.Entries).Select(entry => (long)entry.PiecesPerSlice)
+        return (int)RecoverableDiskModel.ReadEntries(folder).Concat(model.Entries)
+            .Select(entry => (long)entry.PiecesPerSlice)
             .Concat(samples.SelectMany(GuessSizes)).Select(size => Math.Clamp(size, 1, metainfo.Pieces)).Distinct()
             .MaxBy(size => samples.Count(sample => CountPieces(sample, size) == sample.Pieces));
     }

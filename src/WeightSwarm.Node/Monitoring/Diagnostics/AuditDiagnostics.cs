@@ -8,7 +8,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports copies on other nodes that failed an audit.</summary>
 internal sealed class AuditDiagnostics(SwarmInbox inbox) : IDiagnosticSource
 {
-    /// <inheritdoc/>
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         var failed = await inbox.QueryAsync(

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -11,13 +10,12 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// publishes the results.
 /// </summary>
 internal sealed partial class DiagnosticMonitor(
-    DiagnosticList diagnostics, LatestDiagnostics latest, SwarmInbox inbox, Clock clock, HostFailure failure,
-    ILogger<DiagnosticMonitor> log)
+    DiagnosticCollector diagnostics, LatestDiagnostics latest, SwarmInbox inbox, Clock clock,
+    BackgroundFailureHandler failure, ILogger<DiagnosticMonitor> log)
     : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _step = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         Dictionary<(string Name, string About), Diagnostic> known = [];
@@ -35,7 +33,7 @@ internal sealed partial class DiagnosticMonitor(
                 known = found;
                 latest.Set(all);
             }
-            catch (Exception e) when (e is StoreException or IOException or UnauthorizedAccessException)
+            catch (Exception e) when (e is NodeStoreException or IOException or UnauthorizedAccessException)
             {
                 LogCheckFailed(e.Message);
             }

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -11,7 +10,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// </summary>
 internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store) : IDiagnosticSource
 {
-    /// <inheritdoc/>
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         Task.FromResult<IEnumerable<Diagnostic>>(
             [.. ledger.GetStatus().Select(CheckDonation).OfType<Diagnostic>(), .. CheckDrain()]);
@@ -50,18 +48,18 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
         var path = status.Donation.Path;
         var (kind, condition) = fault.Cause switch
         {
-            DonationCause.Away => (DiagnosticKinds.DonationUnavailable, "unavailable"),
-            DonationCause.ReadOnly => (DiagnosticKinds.DiskReadOnly, "unavailable"),
-            DonationCause.NotPermitted => (DiagnosticKinds.WrongOwner, "unavailable"),
-            DonationCause.Unreadable => (DiagnosticKinds.DiskFails, "unavailable"),
-            DonationCause.Failing => (DiagnosticKinds.DiskFails, "being drained"),
-            DonationCause.NoSparseFiles => (DiagnosticKinds.DiskUnsuited, "unusable"),
+            DonationFaultCause.Away => (DiagnosticKinds.DonationUnavailable, "unavailable"),
+            DonationFaultCause.ReadOnly => (DiagnosticKinds.DiskReadOnly, "unavailable"),
+            DonationFaultCause.NotPermitted => (DiagnosticKinds.WrongOwner, "unavailable"),
+            DonationFaultCause.Unreadable => (DiagnosticKinds.DiskFails, "unavailable"),
+            DonationFaultCause.Failing => (DiagnosticKinds.DiskFails, "being drained"),
+            DonationFaultCause.NoSparseFiles => (DiagnosticKinds.DiskUnsuited, "unusable"),
             // Failed writes are reported by the writer.
             _ => (null, ""),
         };
         return kind is null ? null
             : new Diagnostic(kind, path, $"The donation {path} is {condition}: {fault.Description}",
-                Sentence.Capitalise(fault.Remedy))
+                SentenceText.Capitalise(fault.Remedy))
             {
                 SinceMs = status.Donation.Drain?.SinceMs ?? 0,
             };

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
@@ -14,12 +13,11 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports catalogued models that are about to be lost, and the owner's incomplete models.</summary>
 internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, Clock clock) : IDiagnosticSource
 {
-    /// <inheritdoc/>
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         // Counting a large catalogue is slow, so do it off the core's thread.
         var view = await inbox.QueryAsync(core => core?.View, cancellation);
-        return view is null ? [] : CheckModels(OwnDonation.ApplyTo(view, ledger), clock.Now);
+        return view is null ? [] : CheckModels(OwnDonationViewUpdater.ApplyTo(view, ledger), clock.Now);
     }
 
     /// <summary>Returns the problems with models in the given view of the network.</summary>
@@ -35,7 +33,7 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
             .Where(m => m is { Risk: Risk.Critical or Risk.Lost, Fetching: 0 } && m.Entry.Slices > 0).ToList();
         if (endangered.Count == 0) return null;
         var models = view.Models.ToDictionary(model => model.Entry.ModelId);
-        var (next, unwanted) = (new NextCopyEstimator(view, now), new UnplaceableSlices(view, now));
+        var (next, unwanted) = (new NextCopyEstimator(view, now), new UnplaceableSliceFinder(view, now));
         var stuck = endangered.Select(m => (m.Entry, m.Risk, WhyNobody: unwanted.Explain(models[m.Entry.ModelId])))
             // If another copy is about to be made, no action is needed.
             .Where(m => m.WhyNobody is not null || next.Estimate(models[m.Entry.ModelId]) is not { IsExpected: true })
@@ -44,7 +42,7 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
         var (first, risk, why) = stuck[0];
         var text = stuck.Count > 1
             ? $"{stuck.Count} models have at most one copy, and no node is making another: " +
-                Sentence.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
+                SentenceText.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
             : risk == Risk.Lost ? $"Part of {first.Model} is lost: no node has a copy that counts"
             : $"{first.Model} is down to its last copy, and no node is making another";
         return new Diagnostic(
@@ -67,7 +65,8 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
             && m.Holders.Any(holder => holder.Node == view.Self && holder.InPlace)).Select(m => m.Entry.Model).ToList();
         return incompleteModels.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.ModelIncomplete, "",
-            $"{Sentence.JoinFirst(incompleteModels)} {(incompleteModels.Count == 1 ? "is" : "are")} missing files " +
+            $"{SentenceText.JoinFirst(incompleteModels)} {(incompleteModels.Count == 1 ? "is" : "are")} missing " +
+            $"files " +
             "and cannot run without them",
             $"`weightswarm show {ShellText.Quote(incompleteModels[0])}` lists the missing files: put them in the " +
             $"model's folder and `weightswarm add` it again");

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -17,7 +16,6 @@ internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger
     // When a stream to another node was last seen open, monotonic milliseconds.
     private long _linkedMs = clock.Now.MonotonicMs;
 
-    /// <inheritdoc/>
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         var (isMember, isLinked, view) = await inbox.QueryAsync(
@@ -26,7 +24,8 @@ internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger
         if (isLinked || !isMember) Interlocked.Exchange(ref _linkedMs, now.MonotonicMs);
         if (!isMember) return [NoNetwork];
         var silentMs = now.MonotonicMs - Interlocked.Read(ref _linkedMs);
-        return CheckMembership(view is null ? null : OwnDonation.ApplyTo(view, ledger), now, silentMs) is { } diagnostic
+        return CheckMembership(
+            view is null ? null : OwnDonationViewUpdater.ApplyTo(view, ledger), now, silentMs) is { } diagnostic
             ? [diagnostic] : [];
     }
 
@@ -73,7 +72,7 @@ internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger
             DiagnosticKinds.NoSpareNode, "",
             $"Each model should have {wanted} {(wanted == 1 ? "copy" : "copies")}, and there are enough nodes for " +
             $"{independentNodes}: if one node leaves, no other can take over" +
-            (view.Policy.Domains == DomainRule.Subnet ? ". Nodes in one home count as one" : ""), InviteRemedy);
+            (view.Policy.Domains == FailureDomainRule.Subnet ? ". Nodes in one home count as one" : ""), InviteRemedy);
     }
 
     /// <summary>
@@ -92,7 +91,7 @@ internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger
         {
             if (node.Draining || node.GetAbsentMs(now) > view.Policy.Timings.GraceMs
                 || node.DonatedBytes == 0 && !holders.Contains(node.Id)) continue;
-            var domains = view.Policy.Domains == DomainRule.Subnet ? FailureDomains.FromNode(node) : [];
+            var domains = view.Policy.Domains == FailureDomainRule.Subnet ? FailureDomains.FromNode(node) : [];
             if (domains.Any(taken.Contains)) continue;
             taken.UnionWith(domains);
             independentNodes++;

@@ -3,9 +3,8 @@ using WeightSwarm.Node.Networking.Pausing;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports why the node is paused.</summary>
-internal sealed class PauseDiagnostics(WorkGate gate) : IDiagnosticSource
+internal sealed class PauseDiagnostics(WorkPauseGate gate) : IDiagnosticSource
 {
-    /// <inheritdoc/>
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         Task.FromResult<IEnumerable<Diagnostic>>([.. gate.Reasons.Select(reason => new Diagnostic(
             DiagnosticKinds.Paused, reason.Name, $"Paused {reason.Description}", reason.Remedy))]);

@@ -5,9 +5,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when other nodes cannot connect to this one.</summary>
-internal sealed class PortDiagnostics(SwarmInbox inbox, GossipServer gossip, EngineHost engine) : IDiagnosticSource
+internal sealed class PortDiagnostics(SwarmInbox inbox, GossipServer gossip, TorrentEngineHost engine)
+    : IDiagnosticSource
 {
-    /// <inheritdoc/>
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         if (!await inbox.QueryAsync(core => core?.IsBehindNat == true, cancellation)) return [];

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
@@ -11,7 +10,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// </summary>
 internal sealed class ProposalDiagnostics(SwarmInbox inbox, NetworkService network) : IDiagnosticSource
 {
-    /// <inheritdoc/>
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         var isFounder = network.IsFounder;
@@ -28,7 +26,7 @@ internal sealed class ProposalDiagnostics(SwarmInbox inbox, NetworkService netwo
             yield return new Diagnostic(
                 DiagnosticKinds.ProposalsWait, "",
                 $"{Plural.Format(waiting.Count, "proposed model")} for you to accept or refuse: " +
-                Sentence.JoinFirst(waiting),
+                SentenceText.JoinFirst(waiting),
                 $"`weightswarm proposals` lists them; `weightswarm proposals accept {ShellText.Quote(waiting[0])}` " +
                 "accepts the first")
             {

@@ -6,7 +6,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports problems with local replicas.</summary>
 internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedger ledger) : IDiagnosticSource
 {
-    /// <inheritdoc/>
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         if (warnings.All.Count == 0) return Task.FromResult<IEnumerable<Diagnostic>>([]);
@@ -19,11 +18,12 @@ internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedge
     {
         var (kind, about) = warning.Subject switch
         {
-            ReplicaWarnings.Space space => (DiagnosticKinds.DiskFull, donations.GetValueOrDefault(space.Donation, "")),
-            ReplicaWarnings.Damage damage =>
+            ReplicaWarnings.FullVolumeSubject space =>
+                (DiagnosticKinds.DiskFull, donations.GetValueOrDefault(space.Donation, "")),
+            ReplicaWarnings.CorruptSliceSubject damage =>
                 (DiagnosticKinds.CopyDamaged, FormattableString.Invariant($"{damage.Folder} slice {damage.Slice}")),
-            ReplicaWarnings.LeftBehind left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
-            ReplicaWarnings.Files files => (
+            ReplicaWarnings.LeftoverFilesSubject left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
+            ReplicaWarnings.ModelFilesSubject files => (
                 donations.Values.Any(path => files.Folder.StartsWith(path + "/", StringComparison.Ordinal))
                     ? DiagnosticKinds.FilesRefused : DiagnosticKinds.FolderChanged,
                 files.Folder),

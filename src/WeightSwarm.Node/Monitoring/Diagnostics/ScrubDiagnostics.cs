@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -8,12 +7,11 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports local slices that are overdue for a scrub.</summary>
-internal sealed class ScrubDiagnostics(IHeldModels held, ScrubProgress scrub, SwarmInbox inbox, Clock clock)
+internal sealed class ScrubDiagnostics(IHeldModelSource held, ScrubProgressTracker scrub, SwarmInbox inbox, Clock clock)
     : IDiagnosticSource
 {
     private const int DayMs = 86_400_000;
 
-    /// <inheritdoc/>
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, cancellation) ?? Timings.Real;
@@ -32,7 +30,7 @@ internal sealed class ScrubDiagnostics(IHeldModels held, ScrubProgress scrub, Sw
     /// <param name="periodMs">The approximate time within which every byte is re-read.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     internal static IEnumerable<Diagnostic> FindOverdue(
-        IEnumerable<SliceReadTime> reads, Func<LocalModelKey, string> getName, long periodMs, long nowMs)
+        IEnumerable<SliceScrubTime> reads, Func<LocalModelKey, string> getName, long periodMs, long nowMs)
     {
         var latest = nowMs - ScrubSchedule.GetMaxIntervalMs(periodMs) - ScrubSchedule.GetSuspectPeriodMs(periodMs);
         var late = reads.Select(read => (read.Key, LastMs: GetLastReadMs(read, nowMs)))
@@ -47,6 +45,6 @@ internal sealed class ScrubDiagnostics(IHeldModels held, ScrubProgress scrub, Sw
     }
 
     // A fetch dated in the future by a wrong clock must not hide that the reads have stopped.
-    private static long GetLastReadMs(SliceReadTime read, long nowMs) =>
+    private static long GetLastReadMs(SliceScrubTime read, long nowMs) =>
         read.VerifiedMs > nowMs && read.ReadMs > 0 ? read.ReadMs.Value : Math.Max(read.VerifiedMs, read.ReadMs ?? 0);
 }

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
@@ -20,7 +19,7 @@ public static class StateFolderCheck
         if (Posix.IsReadOnly(folder))
             yield return new Diagnostic(
                 DiagnosticKinds.DiskReadOnly, folder, $"The state folder {folder} is on a read-only disk",
-                Sentence.Capitalise(FileSystems.FormatRemountHint(folder)));
+                SentenceText.Capitalise(FileSystemIdentifier.FormatRemountHint(folder)));
         var (_, free) = Posix.GetSpace(folder);
         if (free < NeededBytes)
             yield return new Diagnostic(
@@ -37,7 +36,7 @@ public static class StateFolderCheck
                 DiagnosticKinds.WrongOwner, folder,
                 $"The state folder {folder} contains files that belong to another " +
                 "user, as happens after a start with sudo, so the daemon may be unable to write to them: " +
-                $"{Sentence.JoinFirst([.. others.Select(path => Path.GetFileName(path))])}",
+                $"{SentenceText.JoinFirst([.. others.Select(path => Path.GetFileName(path))])}",
                 $"Restore their ownership: `sudo chown -R --reference={ShellText.Quote(folder)} " +
                 $"{ShellText.Quote(folder)}`");
         foreach (var key in Directory.EnumerateFiles(folder, "*.key"))

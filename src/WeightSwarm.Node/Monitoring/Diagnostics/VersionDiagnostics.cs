@@ -1,5 +1,3 @@
-using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -9,7 +7,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports version differences between the nodes of a network.</summary>
 internal sealed class VersionDiagnostics(SwarmInbox inbox) : IDiagnosticSource
 {
-    /// <inheritdoc/>
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckVersions(core)], cancellation);
 

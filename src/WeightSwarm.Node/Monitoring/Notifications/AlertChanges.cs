@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;

@@ -1,6 +1,5 @@
 using System.Net.Mail;
 using System.Net.Sockets;
-using System.Text;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
@@ -10,8 +9,8 @@ internal static class MailSender
     private const string Host = "127.0.0.1";
 
     /// <summary>Sends a notification to one address through the given local SMTP port.</summary>
-    public static async Task<Delivery> SendAsync(
-        string to, Notice notice, int port, CancellationToken cancellation)
+    public static async Task<NotificationDeliveryResult> SendAsync(
+        string to, Notification notice, int port, CancellationToken cancellation)
     {
         var server = $"this machine's mail server ({Host}:{port})";
         var from = MailAddress.TryCreate($"weightswarm@{Environment.MachineName}", out var own)
@@ -29,12 +28,12 @@ internal static class MailSender
         try
         {
             await client.SendMailAsync(message, cancellation);
-            return new Delivery(true, $"{server} accepted it");
+            return new NotificationDeliveryResult(true, $"{server} accepted it");
         }
         catch (SmtpException e)
         {
             var isAbsent = e.InnerException is SocketException or IOException { InnerException: SocketException };
-            return new Delivery(false, isAbsent
+            return new NotificationDeliveryResult(false, isAbsent
                 ? $"no response from {server}: install one, such as Postfix, or use a webhook"
                 : $"{server} rejected it: {e.Message.TrimEnd('.')}");
         }

@@ -13,15 +13,16 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
     private readonly WebhookCaller _webhooks = new(options);
 
     /// <summary>Returns null if this daemon can use the receiver; otherwise the reason.</summary>
-    public string? GetFault(Receiver receiver) => receiver.Kind switch
+    public string? GetFault(NotificationRecipient receiver) => receiver.Kind switch
     {
-        ReceiverKind.Command => CommandRunner.GetFault(receiver.Address),
-        ReceiverKind.Webhook => _webhooks.GetFault(receiver.Address),
+        NotificationChannel.Command => NotificationCommandRunner.GetFault(receiver.Address),
+        NotificationChannel.Webhook => _webhooks.GetFault(receiver.Address),
         _ => null,
     };
 
     /// <summary>Sends a notification and waits up to 30 seconds for the response.</summary>
-    public async Task<Delivery> SendAsync(Receiver receiver, Notice notice, CancellationToken stopping)
+    public async Task<NotificationDeliveryResult> SendAsync(
+        NotificationRecipient receiver, Notification notice, CancellationToken stopping)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         cancellation.CancelAfter(_timeout);
@@ -29,25 +30,26 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
         {
             return receiver.Kind switch
             {
-                ReceiverKind.Command => await CommandRunner.RunAsync(receiver.Address, notice, cancellation.Token),
-                ReceiverKind.Webhook => await _webhooks.CallAsync(
-                    receiver.Address, NoticeJson.Serialize(notice, $"{key.Id}", clock.Now.UnixMs), cancellation.Token),
+                NotificationChannel.Command =>
+                    await NotificationCommandRunner.RunAsync(receiver.Address, notice, cancellation.Token),
+                NotificationChannel.Webhook => await _webhooks.CallAsync(
+                    receiver.Address, NotificationJson.Serialize(notice, $"{key.Id}", clock.Now.UnixMs),
+                    cancellation.Token),
                 _ => await MailSender.SendAsync(
                     receiver.Address, notice, settings.AtStartup.Get<int>(SettingTable.SmtpPort), cancellation.Token),
             };
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
-            return new Delivery(false, FormattableString.Invariant(
+            return new NotificationDeliveryResult(false, FormattableString.Invariant(
                 $"no response within {_timeout.TotalSeconds} seconds"));
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             // A misbehaving receiver must not stop the node.
-            return new Delivery(false, e.Message.TrimEnd('.'));
+            return new NotificationDeliveryResult(false, e.Message.TrimEnd('.'));
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _webhooks.Dispose();
 }

@@ -1,6 +1,4 @@
-using System.Net;
 using System.Net.Http.Headers;
-using System.Text;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
@@ -32,9 +30,9 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
             : $"this daemon listens only on {options.Listen}, so it does not contact other machines";
 
     /// <summary>Posts a notification and returns the outcome.</summary>
-    public async Task<Delivery> CallAsync(string address, byte[] json, CancellationToken cancellation)
+    public async Task<NotificationDeliveryResult> CallAsync(string address, byte[] json, CancellationToken cancellation)
     {
-        if (GetFault(address) is { } fault) return new Delivery(false, fault);
+        if (GetFault(address) is { } fault) return new NotificationDeliveryResult(false, fault);
         using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = new ByteArrayContent(json) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json", "utf-8");
         request.Headers.TryAddWithoutValidation("User-Agent", $"WeightSwarm/{DaemonVersion.Text}");
@@ -43,19 +41,19 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
             using var response = await _http.SendAsync(request, cancellation);
             var status = $"returned {(int)response.StatusCode} {response.ReasonPhrase}".TrimEnd();
             if (response.StatusCode is >= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest)
-                return new Delivery(
+                return new NotificationDeliveryResult(
                     false, $"{status}: the server redirects to {response.Headers.Location}, and redirects are not " +
                     "followed: add that address instead, if it is yours");
-            return new Delivery(
+            return new NotificationDeliveryResult(
                 response.IsSuccessStatusCode, status + await ReadBodyStartAsync(response, cancellation));
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
-            return new Delivery(false, $"no response: {e.InnerException?.Message ?? e.Message}".TrimEnd('.'));
+            return new NotificationDeliveryResult(
+                false, $"no response: {e.InnerException?.Message ?? e.Message}".TrimEnd('.'));
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
     /// <summary>Reads the start of the response body, which is enough to explain a rejection.</summary>

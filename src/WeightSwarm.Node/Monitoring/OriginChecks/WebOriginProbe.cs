@@ -6,7 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
 /// <summary>Fetches the first piece of a model's largest file from a plain web server and verifies its hash.</summary>
-internal sealed class WebOriginProbe(OriginTracker origins, Clock clock)
+internal sealed class WebOriginProbe(DownloadOriginTracker origins, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
@@ -18,22 +18,22 @@ internal sealed class WebOriginProbe(OriginTracker origins, Clock clock)
         var file = metainfo.Files.MaxBy(file => file.Bytes)!;
         return (await FetchAsync(origin, metainfo, file, cancellation))?.Fault switch
         {
-            null => new OriginProbeResult(OriginState.There),
-            OriginFault.Gone => new OriginProbeResult(OriginState.Gone),
-            OriginFault.Refused => new OriginProbeResult(OriginState.Gated),
-            OriginFault.WrongContent or OriginFault.WrongBytes =>
-                new OriginProbeResult(OriginState.Replaced, file.Path),
-            OriginFault.NotAllowed => new OriginProbeResult(OriginState.Unknown),
-            _ => new OriginProbeResult(OriginState.Unreachable),
+            null => new OriginProbeResult(DownloadOriginState.There),
+            OriginRequestFault.Gone => new OriginProbeResult(DownloadOriginState.Gone),
+            OriginRequestFault.Refused => new OriginProbeResult(DownloadOriginState.Gated),
+            OriginRequestFault.WrongContent or OriginRequestFault.WrongBytes =>
+                new OriginProbeResult(DownloadOriginState.Replaced, file.Path),
+            OriginRequestFault.NotAllowed => new OriginProbeResult(DownloadOriginState.Unknown),
+            _ => new OriginProbeResult(DownloadOriginState.Unreachable),
         };
     }
 
-    private async Task<OriginError?> FetchAsync(
+    private async Task<OriginRequestError?> FetchAsync(
         Origin origin, Metainfo metainfo, MetainfoFile file, CancellationToken cancellation)
     {
-        using var client = new OriginClient(() => origins.Rule);
-        var (response, error) = await new RangeSource(client, clock).OpenAsync(
-            new OriginFiles(origin, _ => (file.Path, file.Bytes)), file: 0,
+        using var client = new OriginHttpClient(() => origins.Rule);
+        var (response, error) = await new OriginRangeDownloader(client, clock).OpenAsync(
+            new OriginFileUrls(origin, _ => (file.Path, file.Bytes)), file: 0,
             new ByteRange(0, Math.Min(file.Bytes, metainfo.PieceLength) - 1), origins.Timings, cancellation);
         using (response)
         {
@@ -47,7 +47,7 @@ internal sealed class WebOriginProbe(OriginTracker origins, Clock clock)
                 verifier.Append(buffer.AsSpan(0, read));
             }
             return verifier.BadPiece is null
-                ? null : new OriginError(OriginFault.WrongBytes, "the server returned different data");
+                ? null : new OriginRequestError(OriginRequestFault.WrongBytes, "the server returned different data");
         }
     }
 }

@@ -1,6 +1,3 @@
-using System.Net;
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Torrents;
@@ -16,8 +13,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// only a dial candidate until a member key responds there. Disabled on loopback.
 /// </summary>
 internal sealed partial class DhtRendezvous(
-    DaemonOptions options, EngineHost engine, SwarmInbox inbox, GossipServer server, ReachabilityTracker reach,
-    Clock clock, HostFailure failure, ILogger<DhtRendezvous> log) : BackgroundLoop(failure)
+    DaemonOptions options, TorrentEngineHost engine, SwarmInbox inbox, GossipServer server, ReachabilityTracker reach,
+    Clock clock, BackgroundFailureHandler failure, ILogger<DhtRendezvous> log) : BackgroundLoop(failure)
 {
     private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;
     private const string NodesCounter = "dht.dht_nodes";
@@ -27,15 +24,14 @@ internal sealed partial class DhtRendezvous(
         _idlePollInterval = TimeSpan.FromSeconds(10), _saveTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HashSet<IPEndPoint> _found = [];
-    private readonly AddressRule _rule = CreateAddressRule(options);
-    private DhtSchedule _schedule = new();
+    private readonly OriginAddressPolicy _rule = CreateAddressRule(options);
+    private DhtLookupSchedule _schedule = new();
     private NetworkId? _network;
     private bool _justBootstrapped = true;
 
     /// <summary>Returns a network's DHT key.</summary>
     public static byte[] GetDhtKey(NetworkId network) => Sha1.Compute(network.Hash.ToArray());
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         if (options.IsLoopbackOnly)
@@ -61,7 +57,7 @@ internal sealed partial class DhtRendezvous(
                 core => (core?.Network, core is not null && !core.Peers.Any()), stopping);
             if (network != _network)
             {
-                (_network, _schedule) = (network, new DhtSchedule());
+                (_network, _schedule) = (network, new DhtLookupSchedule());
                 _found.Clear();
             }
             var port = reach.Current.ExternalPort ?? server.Port;
@@ -98,7 +94,7 @@ internal sealed partial class DhtRendezvous(
             using var timeout = new CancellationTokenSource(_saveTimeout, clock.Time);
             // Do not overwrite the state of an earlier run with an empty routing table.
             if (await CountDhtNodesAsync(timeout.Token) == 0) return;
-            DhtFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(timeout.Token));
+            DhtStateFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(timeout.Token));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException
             or TorrentEngineException or ObjectDisposedException)
@@ -116,7 +112,7 @@ internal sealed partial class DhtRendezvous(
     /// Creates the filter for addresses found in the DHT. It stops strangers from making this node dial its owner's
     /// LAN, unless the owner configured the DHT, which is then trusted.
     /// </summary>
-    private static AddressRule CreateAddressRule(DaemonOptions options) =>
+    private static OriginAddressPolicy CreateAddressRule(DaemonOptions options) =>
         new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
 
     [LoggerMessage(1020, LogLevel.Debug, "DHT lookup: {Nodes} nodes known, {Found} addresses found for this network")]

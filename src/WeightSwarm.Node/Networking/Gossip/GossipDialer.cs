@@ -1,17 +1,14 @@
-using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>An outbound gossip stream whose peer has been authenticated by its key.</summary>
-internal sealed class DialledCall(
+internal sealed class OutboundGossipCall(
     NodeId peer, GrpcChannel channel, AsyncDuplexStreamingCall<Frame, Frame> call) : IAsyncDisposable
 {
     /// <summary>
@@ -37,12 +34,13 @@ internal sealed class DialledCall(
 /// matters: it must hash to the expected node id, if there is one.
 /// </summary>
 internal sealed partial class GossipDialer(
-    X509Certificate2 certificate, GossipGate gate, ILogger<GossipDialer> log)
+    X509Certificate2 certificate, GossipAdmissionControl gate, ILogger<GossipDialer> log)
 {
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(10), _keepAlive = TimeSpan.FromSeconds(40);
 
     /// <summary>Opens a stream; null if there is no response or a different node responds.</summary>
-    internal async Task<DialledCall?> DialAsync(IPEndPoint address, NodeId? expected, CancellationToken cancellation)
+    internal async Task<OutboundGossipCall?> DialAsync(
+        IPEndPoint address, NodeId? expected, CancellationToken cancellation)
     {
         if (gate.IsBanned(address.Address)) return null;
         NodeId? proved = null;
@@ -63,9 +61,9 @@ internal sealed partial class GossipDialer(
             var call = new V1.Gossip.GossipClient(channel).Session(cancellationToken: cancellation);
             var headers = await call.ResponseHeadersAsync.WaitAsync(_connectTimeout, cancellation);
             if (proved is { } peer)
-                return new DialledCall(peer, channel, call)
+                return new OutboundGossipCall(peer, channel, call)
                 {
-                    AcceptsProof = headers.Get(DialledCall.ProofHeader) is not null,
+                    AcceptsProof = headers.Get(OutboundGossipCall.ProofHeader) is not null,
                 };
         }
         catch (Exception e) when (e is RpcException or HttpRequestException or TimeoutException or IOException)
@@ -87,11 +85,11 @@ internal sealed partial class GossipDialer(
         SslOptions = new SslClientAuthenticationOptions
         {
             EnabledSslProtocols = SslProtocols.Tls13,
-            CertificateChainPolicy = PeerKey.CreateNoChainPolicy(),
+            CertificateChainPolicy = PeerCertificateIdentity.CreateNoChainPolicy(),
             ClientCertificates = [certificate],
             LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate,
             RemoteCertificateValidationCallback = (_, presented, _, _) =>
-                PeerKey.GetNodeId(presented) is { } key && accept(key),
+                PeerCertificateIdentity.GetNodeId(presented) is { } key && accept(key),
         },
     };
 

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
@@ -14,9 +13,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>Serves the gossip port: a single gRPC service over mutual TLS 1.3.</summary>
 internal sealed class GossipServer(
-    DaemonOptions options, X509Certificate2 certificate, SessionTable sessions, GossipGate gate) : WebServer("gossip")
+    DaemonOptions options, X509Certificate2 certificate, GossipStreamTable sessions, GossipAdmissionControl gate)
+    : IsolatedWebServer("gossip")
 {
-    /// <inheritdoc/>
     protected override void Listen(KestrelServerOptions kestrel)
     {
         ConfigureLimits(kestrel.Limits);
@@ -31,11 +30,11 @@ internal sealed class GossipServer(
                 ClientCertificateMode = ClientCertificateMode.RequireCertificate,
                 // Certificates are self-signed. Only the key matters; its node id is passed to the core.
                 ClientCertificateValidation = (presented, _, _) =>
-                    PeerKey.GetNodeId(presented) is { } peer && !gate.IsBanned(peer),
-                OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = PeerKey.CreateNoChainPolicy(),
+                    PeerCertificateIdentity.GetNodeId(presented) is { } peer && !gate.IsBanned(peer),
+                OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = PeerCertificateIdentity.CreateNoChainPolicy(),
                 HandshakeTimeout = TimeSpan.FromSeconds(5),
             });
-            endpoint.Use(next => connection => GossipGate.OnHandshakeCompletedAsync(connection, next));
+            endpoint.Use(next => connection => GossipAdmissionControl.OnHandshakeCompletedAsync(connection, next));
         });
     }
 
@@ -51,25 +50,23 @@ internal sealed class GossipServer(
             GossipLimits.FrameBytes + 64 * 1024;
     }
 
-    /// <inheritdoc/>
     protected override void AddServices(IServiceCollection services) => services.AddPlainGrpc(GossipLimits.FrameBytes);
 
-    /// <inheritdoc/>
     protected override void Map(WebApplication app) =>
         app.MapGrpcService(V1.Gossip.BindService(new GossipService(sessions, gate)));
 
-    private sealed class GossipService(SessionTable sessions, GossipGate gate) : V1.Gossip.GossipBase
+    private sealed class GossipService(GossipStreamTable sessions, GossipAdmissionControl gate) : V1.Gossip.GossipBase
     {
         public override async Task Session(
             IAsyncStreamReader<Frame> requestStream, IServerStreamWriter<Frame> responseStream,
                 ServerCallContext context)
         {
             var connection = context.GetHttpContext().Connection;
-            if (PeerKey.GetNodeId(connection.ClientCertificate) is not { } peer)
+            if (PeerCertificateIdentity.GetNodeId(connection.ClientCertificate) is not { } peer)
                 throw new RpcException(
                     new Status(StatusCode.Unauthenticated, "a P-256 client certificate is required"));
             var remote = new IPEndPoint(UnmapIPv4(connection.RemoteIpAddress), connection.RemotePort);
-            await context.WriteResponseHeadersAsync(new Metadata { { DialledCall.ProofHeader, "1" } });
+            await context.WriteResponseHeadersAsync(new Metadata { { OutboundGossipCall.ProofHeader, "1" } });
             if (!gate.IsBanned(peer))
                 await sessions.AcceptAsync(peer, remote, requestStream, responseStream);
             if (gate.IsBanned(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.CloseAfterDelay();

@@ -1,7 +1,5 @@
-using System.Net;
 using System.Threading.Channels;
 using Grpc.Core;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.V1;
 
@@ -10,7 +8,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <summary>Callbacks for the frames and protocol violations received on a gossip stream.</summary>
 /// <param name="Frame">Called for each received frame. Invoke the action once the frame has been handled.</param>
 /// <param name="Violation">Called when the peer violates the transport protocol.</param>
-internal sealed record StreamSink(Action<Frame, Action> Frame, Action<Violation, string> Violation);
+internal sealed record GossipStreamCallbacks(Action<Frame, Action> Frame, Action<ProtocolViolation, string> Violation);
 
 /// <summary>
 /// An open gossip stream with a bounded send queue, a bounded receive window, and a send and a receive loop. A peer
@@ -72,7 +70,7 @@ internal sealed class GossipStream(
     }
 
     /// <summary>Runs the send and receive loops until either ends, for whatever reason.</summary>
-    public async Task RunAsync(StreamSink sink, CancellationToken stopping)
+    public async Task RunAsync(GossipStreamCallbacks sink, CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token, stopping);
         var sending = PumpOutAsync(end.Token);
@@ -81,7 +79,7 @@ internal sealed class GossipStream(
         if (await Task.WhenAny(sending, receiving) == receiving && _closing) await sending;
         await end.CancelAsync();
         await Task.WhenAll(sending, receiving);
-        if (_slow) sink.Violation(Violation.SlowReader, "does not read its stream");
+        if (_slow) sink.Violation(ProtocolViolation.SlowReader, "does not read its stream");
     }
 
     public void Dispose()
@@ -116,14 +114,14 @@ internal sealed class GossipStream(
                 Interlocked.Add(ref _queued, -bytes);
             }
         }
-        catch (Exception e) when (StreamErrors.IsStreamEnd(e))
+        catch (Exception e) when (GossipStreamErrorClassifier.IsStreamEnd(e))
         {
             _slow |= timeout.IsCancellationRequested && !end.IsCancellationRequested;
             _outgoing.Writer.TryComplete();
         }
     }
 
-    private async Task PumpInAsync(StreamSink sink, CancellationToken end)
+    private async Task PumpInAsync(GossipStreamCallbacks sink, CancellationToken end)
     {
         try
         {
@@ -135,10 +133,11 @@ internal sealed class GossipStream(
                 sink.Frame(reader.Current, () => OnFrameHandled(bytes));
             }
         }
-        catch (Exception e) when (StreamErrors.IsStreamEnd(e))
+        catch (Exception e) when (GossipStreamErrorClassifier.IsStreamEnd(e))
         {
             _outgoing.Writer.TryComplete();
-            if (StreamErrors.IsMalformedInput(e)) sink.Violation(Violation.Malformed, "malformed or oversized frame");
+            if (GossipStreamErrorClassifier.IsMalformedInput(e))
+                sink.Violation(ProtocolViolation.Malformed, "malformed or oversized frame");
         }
     }
 

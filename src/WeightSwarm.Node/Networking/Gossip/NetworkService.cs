@@ -1,8 +1,5 @@
-using System.Collections.Immutable;
-using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
@@ -19,7 +16,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class NetworkService(
     DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmInbox inbox,
-    GossipServer server, OwnEndpoints endpoints, SessionTable sessions, GossipGate gate) : IHostedService, IDisposable
+    GossipServer server, AdvertisedEndpoints endpoints, GossipStreamTable sessions, GossipAdmissionControl gate)
+    : IHostedService, IDisposable
 {
     private readonly SemaphoreSlim _membershipLock = new(1, 1);
     private readonly long _startedMs = clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -30,16 +28,13 @@ internal sealed class NetworkService(
     /// <summary>Whether this node holds the founder's key of its network.</summary>
     public bool IsFounder => Network is { } network && File.Exists(state.GetFounderKeyPath(network));
 
-    /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         if (store.Membership.Get() is { } membership) await StartCoreAsync(membership.Network, membership.InvitePeers);
     }
 
-    /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <inheritdoc/>
     public void Dispose() => _membershipLock.Dispose();
 
     /// <summary>
@@ -57,10 +52,10 @@ internal sealed class NetworkService(
     /// network. If the change cannot be stored, or the daemon is killed before it is, the node resumes its old network.
     /// The caller holds <see cref="LockAsync"/>.
     /// </summary>
-    internal async Task ReplaceAsync(MembershipChange change)
+    internal async Task ReplaceAsync(NetworkMembershipChange change)
     {
         await inbox.StopCoreAsync(core => RecordDraft.SignAll(
-            Departure.DraftRetractions(core), key, core.Network,
+            NetworkDeparture.DraftRetractions(core), key, core.Network,
             store.Sequence.Next(core.ClockSuspectReason is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
         try
         {
@@ -86,7 +81,7 @@ internal sealed class NetworkService(
     }
 
     /// <summary>Sets this node's owner and location. Stores the change durably and announces it immediately.</summary>
-    public void SetLabels(NodeLabels labels)
+    public void SetLabels(FailureDomainLabels labels)
     {
         store.Labels.Save(labels);
         RefreshDescription();
@@ -97,7 +92,7 @@ internal sealed class NetworkService(
 
     /// <summary>Creates an invite containing the addresses of this node and some peers.</summary>
     /// <exception cref="ControlException">The node belongs to no network.</exception>
-    public async Task<Invite> CreateInviteAsync(CancellationToken cancellation)
+    public async Task<NetworkInvite> CreateInviteAsync(CancellationToken cancellation)
     {
         var addresses = await inbox.QueryAsync(
             core => core?.Nodes.Keys.OrderBy(n => n != core.Self)
@@ -105,7 +100,7 @@ internal sealed class NetworkService(
                 cancellation);
         if (Network is not { } network || addresses is null) throw SwarmInbox.NoNetwork();
         if (!options.ListensOnAllAddresses) addresses.Insert(0, new IPEndPoint(options.Listen, server.Port));
-        return new Invite(network, [.. addresses.Distinct().Take(4)]);
+        return new NetworkInvite(network, [.. addresses.Distinct().Take(4)]);
     }
 
     /// <summary>
@@ -147,10 +142,10 @@ internal sealed class NetworkService(
         foreach (var record in store.Records.LoadAll()) yield return record.Envelope;
     }
 
-    private SelfDescription BuildDescription()
+    private NodeSelfDescription BuildDescription()
     {
         var labels = store.Labels.Get();
-        return new SelfDescription(
+        return new NodeSelfDescription(
             endpoints.Current, labels.Operator, labels.Site, store.Drain.Get() is not null, DaemonVersion.Text,
             _startedMs)
         {

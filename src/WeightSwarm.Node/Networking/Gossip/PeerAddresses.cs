@@ -1,5 +1,3 @@
-using System.Net;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 
@@ -14,17 +12,18 @@ internal static class PeerAddresses
     public static IReadOnlyList<IPEndPoint> GetGossipAddresses(SwarmCore? core, NodeId node)
     {
         if (core is null || !core.Nodes.TryGetValue(node, out var record)) return [];
-        IReadOnlyList<IPEndPoint> addresses = [.. NodeAddresses.GetGossip(record)];
-        return addresses.Count > 0 || !HasIPv6(core) ? addresses : [.. NodeAddresses.GetIPv6Gossip(record)];
+        IReadOnlyList<IPEndPoint> addresses = [.. NodeRecordAddresses.GetGossip(record)];
+        return addresses.Count > 0 || !HasIPv6(core) ? addresses : [.. NodeRecordAddresses.GetIPv6Gossip(record)];
     }
 
     /// <summary>Returns a node's BitTorrent addresses; empty if it is unknown.</summary>
     public static IReadOnlyList<IPEndPoint> GetTorrentAddresses(SwarmCore? core, NodeId node) =>
-        core is not null && core.Nodes.TryGetValue(node, out var record) ? [.. NodeAddresses.GetTorrent(record)] : [];
+        core is not null && core.Nodes.TryGetValue(node, out var record) ? [.. NodeRecordAddresses.GetTorrent(record)]
+            : [];
 
     /// <summary>Whether some nodes cannot dial the given node, because it has only IPv6 addresses or none.</summary>
     public static bool IsBehindNat(SwarmCore? core, NodeId node) =>
-        core is null || !core.Nodes.TryGetValue(node, out var record) || !NodeAddresses.GetGossip(record).Any();
+        core is null || !core.Nodes.TryGetValue(node, out var record) || !NodeRecordAddresses.GetGossip(record).Any();
 
     private static bool HasIPv6(SwarmCore core) =>
         core.Nodes.TryGetValue(core.Self, out var own) && own.Endpoints.Any(e => e.Ip.Length == 16);

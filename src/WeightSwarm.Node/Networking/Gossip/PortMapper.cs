@@ -1,5 +1,3 @@
-using System.Net;
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -12,14 +10,14 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// loopback.
 /// </summary>
 internal sealed partial class PortMapper(
-    DaemonOptions options, EngineHost engine, GossipServer server, NetworkService network, SwarmInbox inbox,
-    ReachabilityTracker reach, Clock clock, HostFailure failure, ILogger<PortMapper> log) : BackgroundLoop(failure)
+    DaemonOptions options, TorrentEngineHost engine, GossipServer server, NetworkService network, SwarmInbox inbox,
+    ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure, ILogger<PortMapper> log)
+    : BackgroundLoop(failure)
 {
     private const long RetryIntervalMs = 30 * 60_000, NewAddressRetryMs = 5 * 60_000;
 
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         if (options.IsLoopbackOnly)

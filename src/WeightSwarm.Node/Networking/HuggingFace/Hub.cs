@@ -31,7 +31,6 @@ internal sealed record Hub(Uri Root)
     /// <summary>Returns the URL of the model's web page.</summary>
     public string GetPageUrl(string model) => Root.AbsoluteUri + model;
 
-    /// <inheritdoc/>
     public override string ToString() => Root.AbsoluteUri.TrimEnd('/');
 
     private Uri Combine(string path) => new(Root.AbsoluteUri + path);

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Gossip;
@@ -15,7 +14,7 @@ internal sealed record ModelContent(Entry Entry, Manifest Manifest, Metainfo Met
 /// <summary>
 /// Gets a catalogue entry's manifest and .torrent, locally or from peers, and checks that all three agree.
 /// </summary>
-internal sealed class ModelContentProvider(ContentFetcher fetcher)
+internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
 {
     private const long MaxManifestBytes = 64L << 20;
 
@@ -33,7 +32,7 @@ internal sealed class ModelContentProvider(ContentFetcher fetcher)
     /// <summary>
     /// Reads a model's manifest and .torrent from local storage only; returns null and the reason on failure.
     /// </summary>
-    internal static (ModelContent? Content, string Problem) Read(ContentStore store, Entry entry) =>
+    internal static (ModelContent? Content, string Problem) Read(ContentAddressedStore store, Entry entry) =>
         store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
             ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");
 
@@ -46,7 +45,7 @@ internal sealed class ModelContentProvider(ContentFetcher fetcher)
         var read = Manifest.Parse(manifestBytes);
         if (read.Manifest is not { } manifest) return (null,
             $"the manifest of {entry.Model} is invalid: {read.Reason}");
-        return EntryValidator.Validate(entry, metainfo, manifest) is { } fault
+        return CatalogueEntryValidator.Validate(entry, metainfo, manifest) is { } fault
             ? (null, $"the metadata fetched for {entry.Model} is invalid: {fault}")
             : (new ModelContent(entry, manifest, metainfo), "");
     }

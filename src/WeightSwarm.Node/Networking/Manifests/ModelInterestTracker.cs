@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Swarm;
 

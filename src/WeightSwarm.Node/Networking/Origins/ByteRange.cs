@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>An inclusive range of bytes in a file (RFC 9110 section 14).</summary>

@@ -39,7 +39,6 @@ internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFile fil
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _hash.Dispose();
 
     private void StartPiece()

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -6,7 +5,7 @@ namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>Polls the pause conditions, and pauses or resumes BitTorrent accordingly.</summary>
 internal sealed partial class PauseLoop(
-    WorkGate gate, EngineHost engine, Clock clock, HostFailure failure, ILogger<PauseLoop> log)
+    WorkPauseGate gate, TorrentEngineHost engine, Clock clock, BackgroundFailureHandler failure, ILogger<PauseLoop> log)
     : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
@@ -34,7 +33,6 @@ internal sealed partial class PauseLoop(
         }
     }
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         using var timer = new PeriodicTimer(_interval, clock.Time);
@@ -42,7 +40,6 @@ internal sealed partial class PauseLoop(
         while (await timer.WaitForNextTickAsync(stopping));
     }
 
-    /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);

@@ -19,37 +19,38 @@ internal sealed class BandwidthLimiter : IDisposable
     private readonly NodeStore _store;
     private readonly LiveSettings _settings;
     private readonly Clock _clock;
-    private readonly List<Member> _members;
-    private LimitSchedule? _commanded;
+    private readonly List<LimitedEngine> _members;
+    private RateLimitSchedule? _commanded;
 
     /// <summary>Creates the limiter for the daemon's torrent engine; other engines can be added later.</summary>
-    public BandwidthLimiter(EngineHost host, NodeStore store, LiveSettings settings, Clock clock)
+    public BandwidthLimiter(TorrentEngineHost host, NodeStore store, LiveSettings settings, Clock clock)
     {
         (_store, _settings, _clock) = (store, settings, clock);
-        _members = [new Member(host.Engine)];
+        _members = [new LimitedEngine(host.Engine)];
         settings.Changed += Wake;
     }
 
     /// <summary>The rate limit rules that were set through the CLI and stored by the daemon.</summary>
-    public LimitSchedule Commanded
+    public RateLimitSchedule Commanded
     {
         get
         {
-            lock (_lock) return _commanded ??= new LimitSchedule(_store.Limits.Load());
+            lock (_lock) return _commanded ??= new RateLimitSchedule(_store.Limits.Load());
         }
     }
 
     /// <summary>The rate limit rules from the configuration file, the environment and the daemon's options.</summary>
-    public LimitSchedule Configured => new(LimitSettings.ToRules(_settings.Latest));
+    public RateLimitSchedule Configured => new(RateLimitSettingsMapper.ToRules(_settings.Latest));
 
     /// <summary>All rate limit rules. Where two cover the same times, the one set through the CLI wins.</summary>
-    public LimitSchedule Schedule => new([.. Commanded.Rules, .. Configured.Rules]);
+    public RateLimitSchedule Schedule => new([.. Commanded.Rules, .. Configured.Rules]);
 
     /// <summary>Returns the limits currently in force and when they next change.</summary>
-    public LimitDecision GetCurrentDecision() => Schedule.Evaluate(_clock.Time.GetUtcNow(), _clock.Time.LocalTimeZone);
+    public EffectiveRateLimits GetCurrentDecision() =>
+        Schedule.Evaluate(_clock.Time.GetUtcNow(), _clock.Time.LocalTimeZone);
 
     /// <summary>Stores new rules in place of <see cref="Commanded"/>; they are in force on return.</summary>
-    public Task SetAsync(LimitSchedule schedule, CancellationToken cancellation)
+    public Task SetAsync(RateLimitSchedule schedule, CancellationToken cancellation)
     {
         lock (_lock)
         {
@@ -65,7 +66,7 @@ internal sealed class BandwidthLimiter : IDisposable
     /// </summary>
     public async Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation)
     {
-        var member = new Member(engine);
+        var member = new LimitedEngine(engine);
         lock (_lock) _members.Add(member);
         Wake();
         await ApplyAsync(cancellation);
@@ -81,14 +82,14 @@ internal sealed class BandwidthLimiter : IDisposable
         try
         {
             var limits = GetCurrentDecision().Limits;
-            Member[] members;
+            LimitedEngine[] members;
             lock (_lock) members = [.. _members];
             if (members.Length > 1)
                 foreach (var member in members)
                     await member.MeasureAsync(_clock, cancellation);
-            var ups = LimitShares.Compute(
+            var ups = RateLimitAllocator.Compute(
                 limits.Up, [.. members.Select(m => m.UpRate)], [.. members.Select(m => m.Assigned.Up)]);
-            var downs = LimitShares.Compute(
+            var downs = RateLimitAllocator.Compute(
                 limits.Down, [.. members.Select(m => m.DownRate)], [.. members.Select(m => m.Assigned.Down)]);
             // Lower limits before raising others, so that the sum never exceeds the total.
             var shares = members.Select((m, i) => (Member: m, Share: new RateLimits(ups[i], downs[i])));
@@ -125,7 +126,6 @@ internal sealed class BandwidthLimiter : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _settings.Changed -= Wake;
@@ -145,19 +145,19 @@ internal sealed class BandwidthLimiter : IDisposable
                 _wakeSignal.Release();
     }
 
-    private void Leave(Member member)
+    private void Leave(LimitedEngine member)
     {
         lock (_lock) _members.Remove(member);
         Wake();
     }
 
-    private sealed class Membership(BandwidthLimiter bandwidth, Member member) : IDisposable
+    private sealed class Membership(BandwidthLimiter bandwidth, LimitedEngine member) : IDisposable
     {
         public void Dispose() => bandwidth.Leave(member);
     }
 
     /// <summary>A torrent engine with its share of the rate limits and its recently measured transfer rates.</summary>
-    private sealed class Member(ITorrentEngine engine)
+    private sealed class LimitedEngine(ITorrentEngine engine)
     {
         private (long Up, long Down, long Ms)? _last;
 

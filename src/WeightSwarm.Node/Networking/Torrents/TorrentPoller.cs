@@ -65,6 +65,6 @@ internal sealed class TorrentPoller
     {
         await foreach (var engineEvent in _engine.ReadEventsAsync(CancellationToken.None))
             if (engineEvent is TorrentFileError error) _fileError.TrySetResult(error);
-            else if (engineEvent is PieceFailed) onPieceFailed?.Invoke();
+            else if (engineEvent is PieceHashFailed) onPieceFailed?.Invoke();
     }
 }

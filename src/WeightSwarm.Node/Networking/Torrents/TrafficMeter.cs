@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Torrents;
 internal readonly record struct TrafficRates(long Up, long Down);
 
 /// <summary>Measures current transfer rates and this node's total upload. Thread-safe.</summary>
-internal sealed class TrafficMeter(EngineHost host, NodeStore store, Clock clock) : IDisposable
+internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Clock clock) : IDisposable
 {
     private const string Sent = "net.sent_payload_bytes", Received = "net.recv_payload_bytes";
     // Range of intervals between two readings that gives a meaningful current rate.
@@ -64,7 +64,6 @@ internal sealed class TrafficMeter(EngineHost host, NodeStore store, Clock clock
         Interlocked.Exchange(ref _savedBytes, sent);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _rateLock.Dispose();
 
     private async Task<Reading> ReadAsync(CancellationToken cancellation)

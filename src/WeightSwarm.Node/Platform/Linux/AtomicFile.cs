@@ -34,6 +34,6 @@ internal static class AtomicFile
             File.Delete(temporary);
             throw;
         }
-        Durable.FlushFolder(folder);
+        FileFlusher.FlushFolder(folder);
     }
 }

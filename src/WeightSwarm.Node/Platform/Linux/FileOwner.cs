@@ -33,7 +33,7 @@ public static class FileOwner
     public static void Change(string path, uint from, uint to)
     {
         var descriptor = Libc.Open(
-            path, OpenFlags.PathOnly | OpenFlags.Current.NoFollow | OpenFlags.CloseOnExec, 0);
+            path, LinuxOpenFlags.PathOnly | LinuxOpenFlags.Current.NoFollow | LinuxOpenFlags.CloseOnExec, 0);
         if (descriptor < 0 && Marshal.GetLastPInvokeError() == LinuxFiles.NotFound) return;
         if (descriptor < 0) throw CreateException(path);
         try

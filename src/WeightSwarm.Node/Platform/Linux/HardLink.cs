@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>The result of creating a hard link.</summary>
-public enum LinkOutcome
+public enum HardLinkResult
 {
     /// <summary>The link was created.</summary>
     Created,
@@ -27,11 +27,11 @@ public static class HardLink
     /// <param name="file">Absolute path; must not be a symbolic link.</param>
     /// <param name="linkPath">Absolute path of the link; its folder must exist.</param>
     /// <param name="reason">The system's error message; empty on success.</param>
-    public static LinkOutcome Create(string file, string linkPath, out string reason) =>
+    public static HardLinkResult Create(string file, string linkPath, out string reason) =>
         ToOutcome(Libc.Link(file, linkPath), out reason);
 
     /// <summary>Links an open file, even if its original path has since changed.</summary>
-    public static LinkOutcome Create(SafeHandle file, string linkPath, out string reason) => ToOutcome(
+    public static HardLinkResult Create(SafeHandle file, string linkPath, out string reason) => ToOutcome(
         Libc.LinkAt(Libc.CurrentFolder, LinuxFiles.GetProcPath(file), Libc.CurrentFolder, linkPath, FollowLink),
         out reason);
 
@@ -41,17 +41,17 @@ public static class HardLink
     /// </summary>
     public static bool TryReflink(SafeHandle source, SafeHandle target) => Libc.Ioctl(target, Clone, source) == 0;
 
-    private static LinkOutcome ToOutcome(int result, out string reason)
+    private static HardLinkResult ToOutcome(int result, out string reason)
     {
         var error = result == 0 ? 0 : Marshal.GetLastPInvokeError();
         reason = error == 0 ? "" : LinuxFiles.Describe(error);
         return error switch
         {
-            0 => LinkOutcome.Created,
-            LinuxFiles.Exists => LinkOutcome.Exists,
-            LinuxFiles.OtherVolume => LinkOutcome.OtherVolume,
-            NotPermitted or LinuxFiles.NoAccess => LinkOutcome.NotPermitted,
-            _ => LinkOutcome.Failed,
+            0 => HardLinkResult.Created,
+            LinuxFiles.Exists => HardLinkResult.Exists,
+            LinuxFiles.OtherVolume => HardLinkResult.OtherVolume,
+            NotPermitted or LinuxFiles.NoAccess => HardLinkResult.NotPermitted,
+            _ => HardLinkResult.Failed,
         };
     }
 
@@ -66,7 +66,7 @@ public static class HardLink
         {
             if (FileMetadata.Read(file) is not { Kind: FileKind.File } facts || facts.Bytes != bytes) return false;
             Directory.CreateDirectory(Path.GetDirectoryName(linkPath)!);
-            if (Create(file, linkPath, out _) != LinkOutcome.Created) return false;
+            if (Create(file, linkPath, out _) != HardLinkResult.Created) return false;
             if (FileMetadata.Read(file) is { Links: > 1 } first && FileMetadata.Read(linkPath) is { Links: > 1 } second
                 && first.Inode == second.Inode) return true;
             // Some network file systems hide hard links. Punching a hole in one file would then damage the other.

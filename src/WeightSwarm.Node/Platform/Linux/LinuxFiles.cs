@@ -21,7 +21,7 @@ internal static class LinuxFiles
     private const int SetSignal = 10, SetLease = 1024, ReadLease = 0, NoLease = 2, Urgent = 23, TryAgain = 11;
 
     /// <summary>Calls statx(2) on a path. On failure, returns null and sets the error number.</summary>
-    public static FileStamp? Stat(string path, bool followLinks, out int error)
+    public static FileChangeStamp? Stat(string path, bool followLinks, out int error)
     {
         var failed = Libc.Statx(Libc.CurrentFolder, path, followLinks ? 0 : NoFollow, BasicStats, out var stat) != 0;
         error = failed ? Marshal.GetLastPInvokeError() : 0;
@@ -30,7 +30,7 @@ internal static class LinuxFiles
 
     /// <summary>Calls statx(2) on an open file.</summary>
     /// <exception cref="IOException">The call failed.</exception>
-    public static FileStamp Stat(SafeHandle file)
+    public static FileChangeStamp Stat(SafeHandle file)
     {
         var held = false;
         file.DangerousAddRef(ref held);
@@ -67,7 +67,7 @@ internal static class LinuxFiles
     /// </summary>
     private static int RenameOverPlaceholder(string from, string to)
     {
-        var descriptor = Libc.Open(to, CreateNew | OpenFlags.CloseOnExec, OwnerOnly);
+        var descriptor = Libc.Open(to, CreateNew | LinuxOpenFlags.CloseOnExec, OwnerOnly);
         if (descriptor < 0) return Marshal.GetLastPInvokeError();
         _ = Libc.Close(descriptor);
         var error = Rename(from, to, flags: 0);
@@ -94,7 +94,7 @@ internal static class LinuxFiles
     /// </summary>
     public static int FlushFolder(string path)
     {
-        var fd = Libc.Open(path, OpenFlags.Current.Folder | OpenFlags.CloseOnExec, 0);
+        var fd = Libc.Open(path, LinuxOpenFlags.Current.Folder | LinuxOpenFlags.CloseOnExec, 0);
         if (fd < 0) return Marshal.GetLastPInvokeError();
         var error = Libc.Fsync(fd) == 0 ? 0 : Marshal.GetLastPInvokeError();
         _ = Libc.Close(fd);
@@ -135,7 +135,7 @@ internal static class LinuxFiles
     /// <summary>Returns the system's message for an error number.</summary>
     public static string Describe(int error) => Marshal.GetPInvokeErrorMessage(error);
 
-    private static FileStamp ToStamp(in StatxResult s) => new(
+    private static FileChangeStamp ToStamp(in StatxResult s) => new(
         (long)s.Size, ToNanoseconds(s.ModifiedSeconds, s.ModifiedNanoseconds),
         ToNanoseconds(s.ChangedSeconds, s.ChangedNanoseconds), s.Inode, ((ulong)s.DeviceMajor << 32) | s.DeviceMinor,
         GetKind(s.Mode));

@@ -17,7 +17,7 @@ internal static class Posix
     /// <summary>Reads the beginning of a file without taking .NET's advisory lock on it.</summary>
     internal static byte[] ReadUnlocked(string path, int maxBytes)
     {
-        var descriptor = Libc.Open(path, OpenFlags.CloseOnExec, 0);
+        var descriptor = Libc.Open(path, LinuxOpenFlags.CloseOnExec, 0);
         if (descriptor < 0) throw CreateException("open", path);
         using var handle = new Microsoft.Win32.SafeHandles.SafeFileHandle(descriptor, ownsHandle: true);
         var bytes = new byte[maxBytes];

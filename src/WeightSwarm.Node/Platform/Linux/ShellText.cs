@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>Quotes paths and names for the shell commands that messages suggest to the user.</summary>

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
@@ -9,7 +7,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 internal static class VolumeReadAhead
 {
     /// <summary>Returns the read-ahead size in bytes, or 0 if unknown.</summary>
-    /// <param name="device">A device number from <see cref="FileStamp"/>.</param>
+    /// <param name="device">A device number from <see cref="FileChangeStamp"/>.</param>
     public static long GetBytes(ulong device)
     {
         var number = string.Create(CultureInfo.InvariantCulture, $"{device >> 32}:{(uint)device}");

@@ -8,12 +8,12 @@ namespace WeightSwarm.Node.Platform.Runtime;
 /// </summary>
 internal abstract class BackgroundLoop : IHostedService, IDisposable
 {
-    private readonly HostFailure _failure;
+    private readonly BackgroundFailureHandler _failure;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private bool _disposed;
 
-    protected BackgroundLoop(HostFailure failure) => _failure = failure;
+    protected BackgroundLoop(BackgroundFailureHandler failure) => _failure = failure;
 
     /// <summary>The loop's name in messages.</summary>
     protected virtual string Name => GetType().Name;
@@ -23,7 +23,6 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
     /// </summary>
     protected abstract Task ExecuteAsync(CancellationToken stopping);
 
-    /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _running = Task.Run(RunAsync, CancellationToken.None);
@@ -37,7 +36,6 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
         await _running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         Dispose(true);

@@ -1,5 +1,3 @@
-using WeightSwarm.Core.Common.Values;
-
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>Provides monotonic and wall-clock time.</summary>

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Settings;

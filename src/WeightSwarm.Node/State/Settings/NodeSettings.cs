@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace WeightSwarm.Node.State.Settings;
 
 /// <summary>A setting's explicit or default value.</summary>
@@ -17,14 +15,14 @@ public sealed record SettingValue(
 /// </summary>
 public sealed class NodeSettings
 {
-    private readonly SettingFile _file;
+    private readonly ConfigFile _file;
     private readonly List<SettingValue> _values = [];
     private readonly List<SettingError> _faults = [];
 
-    private NodeSettings(SettingInput input)
+    private NodeSettings(DaemonSettingInputs input)
     {
         Input = input;
-        _file = SettingFile.Read(input.File, input.IsExplicit);
+        _file = ConfigFile.Read(input.File, input.IsExplicit);
         _faults.AddRange(_file.Faults);
         var named = _file.Entries.Where(IsKnown).ToLookup(entry => entry.Name);
         CheckItems();
@@ -43,7 +41,7 @@ public sealed class NodeSettings
     }
 
     /// <summary>The sources that the settings were read from.</summary>
-    public SettingInput Input { get; }
+    public DaemonSettingInputs Input { get; }
 
     /// <summary>Whether there is a configuration file.</summary>
     public bool HasFile => _file.Exists;
@@ -55,7 +53,7 @@ public sealed class NodeSettings
     public IReadOnlyList<SettingError> Faults { get; }
 
     /// <summary>Reads the settings from all sources.</summary>
-    public static NodeSettings Read(SettingInput input) => new(input);
+    public static NodeSettings Read(DaemonSettingInputs input) => new(input);
 
     /// <summary>Returns the value of a single-valued setting, or its default if it is not set.</summary>
     public T Get<T>(Setting setting) => (T)GetValue(setting).Values[0];
@@ -90,7 +88,7 @@ public sealed class NodeSettings
             : ParseValue(setting, -1, texts, new SettingLocation(SettingSource.Environment, setting.Variable));
     }
 
-    private SettingValue? FromFile(Setting setting, SettingEntry entry) => ParseValue(
+    private SettingValue? FromFile(Setting setting, ConfigFileEntry entry) => ParseValue(
         setting, entry.Item, entry.Texts, new SettingLocation(SettingSource.File, _file.Path, entry.Line));
 
     /// <summary>Parses a setting's raw text values. If one is invalid, records an error and returns null.</summary>
@@ -107,11 +105,11 @@ public sealed class NodeSettings
         return null;
     }
 
-    private bool IsKnown(SettingEntry entry)
+    private bool IsKnown(ConfigFileEntry entry)
     {
         var setting = SettingTable.All.FirstOrDefault(setting => setting.Name == entry.Name);
         if (setting is not null && setting.IsRepeated == entry.Item >= 0) return true;
-        var problem = setting is null ? $"there is no such setting; {SettingNames.Suggest(entry.Name)}"
+        var problem = setting is null ? $"there is no such setting; {SettingNameSuggester.Suggest(entry.Name)}"
             : setting.IsRepeated ? $"this setting belongs under [[{setting.Section}]], with double brackets"
             : $"this setting belongs under [{setting.Section}], with single brackets";
         _faults.Add(new SettingError(

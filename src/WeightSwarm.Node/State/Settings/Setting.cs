@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.State.Settings;
 /// <param name="Kind">The type of value.</param>
 /// <param name="Default">The default value as it would be written; empty if there is none.</param>
 /// <param name="Description">The description for the help, the sample file and the documentation.</param>
-public sealed record Setting(string Name, SettingKind Kind, string Default, string Description)
+public sealed record Setting(string Name, SettingValueType Kind, string Default, string Description)
 {
     /// <summary>The environment variable that sets this setting; empty if there is none.</summary>
     public string Variable { get; init; } = "";

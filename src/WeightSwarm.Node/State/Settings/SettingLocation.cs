@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace WeightSwarm.Node.State.Settings;
 
 /// <summary>Where a setting's value came from, in ascending order of precedence.</summary>

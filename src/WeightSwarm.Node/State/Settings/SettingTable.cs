@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Globalization;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Settings;
@@ -12,7 +10,7 @@ public static class SettingTable
 {
     /// <summary>The listen address for gossip and BitTorrent.</summary>
     public static Setting Listen { get; } = new(
-        "network.listen", SettingKind.Address, "::",
+        "network.listen", SettingValueType.Address, "::",
         "Listen address for gossip and BitTorrent: :: for all IPv4 and IPv6 addresses, 0.0.0.0 for all IPv4 " +
         "addresses; with a loopback address no traffic leaves this machine")
     {
@@ -35,7 +33,7 @@ public static class SettingTable
 
     /// <summary>TCP port that serves models to the LAN.</summary>
     public static Setting LanPort { get; } = new(
-        "network.lan-port", SettingKind.Port, "",
+        "network.lan-port", SettingValueType.Port, "",
         "TCP port that serves models to other machines on the local network; disabled if not set")
     {
         Variable = "WEIGHTSWARM_LAN_PORT",
@@ -45,7 +43,7 @@ public static class SettingTable
 
     /// <summary>Whether models may be downloaded from URLs on this machine or at private addresses.</summary>
     public static Setting LocalOrigins { get; } = new(
-        "network.local-origins", SettingKind.Boolean, "false",
+        "network.local-origins", SettingValueType.Boolean, "false",
         "Also allow downloads from model origins on this machine or at private IP addresses")
     {
         Variable = "WEIGHTSWARM_LOCAL_ORIGINS",
@@ -54,7 +52,7 @@ public static class SettingTable
 
     /// <summary>Whether this node checks that its models are still available from their download origins.</summary>
     public static Setting WatchOrigins { get; } = new(
-        "network.watch-origins", SettingKind.Boolean, "true",
+        "network.watch-origins", SettingValueType.Boolean, "true",
         "Check once a week whether the models on this node are still available from their origins")
     {
         Variable = "WEIGHTSWARM_WATCH_ORIGINS",
@@ -63,7 +61,7 @@ public static class SettingTable
 
     /// <summary>DHT bootstrap nodes.</summary>
     public static Setting DhtNodes { get; } = new(
-        "network.dht-nodes", SettingKind.DhtNode, "",
+        "network.dht-nodes", SettingValueType.DhtNode, "",
         "DHT bootstrap nodes to use instead of the standard mainline ones")
     {
         Variable = "WEIGHTSWARM_DHT_NODES",
@@ -74,7 +72,7 @@ public static class SettingTable
 
     /// <summary>The upload rate limit.</summary>
     public static Setting Upload { get; } = new(
-        "limits.upload", SettingKind.Rate, "unlimited", "Maximum upload rate to other machines")
+        "limits.upload", SettingValueType.Rate, "unlimited", "Maximum upload rate to other machines")
     {
         Variable = "WEIGHTSWARM_UPLOAD",
         Flag = "--upload",
@@ -84,7 +82,7 @@ public static class SettingTable
 
     /// <summary>The download rate limit.</summary>
     public static Setting Download { get; } = new(
-        "limits.download", SettingKind.Rate, "unlimited", "Maximum download rate from other machines")
+        "limits.download", SettingValueType.Rate, "unlimited", "Maximum download rate from other machines")
     {
         Variable = "WEIGHTSWARM_DOWNLOAD",
         Flag = "--download",
@@ -94,7 +92,7 @@ public static class SettingTable
 
     /// <summary>The time windows in which the rate limits of a schedule section apply.</summary>
     public static Setting ScheduleTimes { get; } = CreateScheduleSetting(
-        "when", SettingKind.Times, "mon-fri 08:00-18:00",
+        "when", SettingValueType.Times, "mon-fri 08:00-18:00",
         "When this section's rates apply, in this machine's local time; the section may be repeated") with
     {
         IsList = true,
@@ -103,17 +101,17 @@ public static class SettingTable
 
     /// <summary>Overrides <see cref="Upload"/> during the scheduled times.</summary>
     public static Setting ScheduleUpload { get; } = CreateScheduleSetting(
-        "upload", SettingKind.Rate, "500 kB/s",
+        "upload", SettingValueType.Rate, "500 kB/s",
         "Maximum upload rate at these times; if not set, the same as at other times");
 
     /// <summary>Overrides <see cref="Download"/> during the scheduled times.</summary>
     public static Setting ScheduleDownload { get; } = CreateScheduleSetting(
-        "download", SettingKind.Rate, "2 MB/s",
+        "download", SettingValueType.Rate, "2 MB/s",
         "Maximum download rate at these times; if not set, the same as at other times");
 
     /// <summary>The amount of disk space donated to the network in <see cref="DonationPath"/>.</summary>
     public static Setting DonationSize { get; } = new(
-        "donations.size", SettingKind.Size, "",
+        "donations.size", SettingValueType.Size, "",
         "Disk space to donate to the network, with one section per folder; 'weightswarm donate 0 PATH' takes it back")
     {
         Example = "500GB",
@@ -124,7 +122,7 @@ public static class SettingTable
 
     /// <summary>The folder in which disk space is donated to the network.</summary>
     public static Setting DonationPath { get; } = new(
-        "donations.path", SettingKind.Folder, "",
+        "donations.path", SettingValueType.Folder, "",
         "The donation folder, which must exist; defaults to 'donation' in the state folder")
     {
         Example = "/mnt/disk2/weightswarm",
@@ -134,7 +132,7 @@ public static class SettingTable
 
     /// <summary>Whether transfers and checks continue on battery power.</summary>
     public static Setting WorkOnBattery { get; } = new(
-        "pause.work-on-battery", SettingKind.Boolean, "false",
+        "pause.work-on-battery", SettingValueType.Boolean, "false",
         "Keep uploading, downloading and verifying while this machine is on battery power")
     {
         Variable = "WEIGHTSWARM_WORK_ON_BATTERY",
@@ -144,7 +142,7 @@ public static class SettingTable
 
     /// <summary>Whether transfers and checks continue on a metered connection.</summary>
     public static Setting WorkOnMetered { get; } = new(
-        "pause.work-on-metered", SettingKind.Boolean, "false",
+        "pause.work-on-metered", SettingValueType.Boolean, "false",
         "Keep uploading, downloading and verifying while NetworkManager reports a metered connection")
     {
         Variable = "WEIGHTSWARM_WORK_ON_METERED",
@@ -154,7 +152,7 @@ public static class SettingTable
 
     /// <summary>The recipients of problem notifications.</summary>
     public static Setting NotifyTo { get; } = new(
-        "notify.to", SettingKind.Receiver, "",
+        "notify.to", SettingValueType.Receiver, "",
         "Mail addresses, webhooks and programs to notify when something needs your attention, in addition to those " +
         "from 'weightswarm notify add'")
     {
@@ -165,7 +163,7 @@ public static class SettingTable
 
     /// <summary>The webhooks that receive periodic heartbeats while the node is running.</summary>
     public static Setting NotifyAlive { get; } = new(
-        "notify.alive", SettingKind.Receiver, "",
+        "notify.alive", SettingValueType.Receiver, "",
         "Webhooks to call every five minutes while the node is running, so that an external monitor can detect when " +
         "it stops")
     {
@@ -176,11 +174,11 @@ public static class SettingTable
 
     /// <summary>The port of the local mail server.</summary>
     public static Setting SmtpPort { get; } = new(
-        "notify.smtp-port", SettingKind.Port, "25", "Port of this machine's mail server, on 127.0.0.1");
+        "notify.smtp-port", SettingValueType.Port, "25", "Port of this machine's mail server, on 127.0.0.1");
 
     /// <summary>The minimum log level.</summary>
     public static Setting LogLevel { get; } = new(
-        "log.level", SettingKind.Level, "information",
+        "log.level", SettingValueType.Level, "information",
         "Log level: trace, debug, information, warning, error, critical or none")
     {
         Variable = "WEIGHTSWARM_LOG",
@@ -200,13 +198,15 @@ public static class SettingTable
     ];
 
     private static Setting CreatePortSetting(string protocol, int defaultPort, string description) => new(
-        $"network.{protocol}-port", SettingKind.Port, defaultPort.ToString(CultureInfo.InvariantCulture), description)
+        $"network.{protocol}-port", SettingValueType.Port, defaultPort.ToString(CultureInfo.InvariantCulture),
+        description)
     {
         Variable = $"WEIGHTSWARM_{protocol.ToUpperInvariant()}_PORT",
         Flag = $"--{protocol}-port",
     };
 
-    private static Setting CreateScheduleSetting(string key, SettingKind kind, string example, string description) =>
+    private static Setting CreateScheduleSetting(
+        string key, SettingValueType kind, string example, string description) =>
         new(
         $"limits.schedule.{key}", kind, "", description)
     {

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>

@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// The single, lock-protected connection to the node's SQLite database. Writes are durable (WAL, synchronous=FULL)
-/// before they return. Any corruption raises <see cref="StoreCorruptException"/> and blocks all further writes.
+/// before they return. Any corruption raises <see cref="DatabaseCorruptException"/> and blocks all further writes.
 /// </summary>
 internal sealed class Database : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class Database : IDisposable
     private readonly Lock _lock = new();
     private readonly SqliteConnection _connection;
     private readonly string _path;
-    private StoreCorruptException? _corruption;
+    private DatabaseCorruptException? _corruption;
     private bool _isClosed;
 
     private Database(SqliteConnection connection, string path) => (_connection, _path) = (connection, path);
@@ -25,11 +25,11 @@ internal sealed class Database : IDisposable
     internal string FilePath => _path;
 
     /// <summary>Checks the file, creates or migrates it, and opens it for reading and writing.</summary>
-    /// <exception cref="StoreCorruptException">The file is corrupt or not a database.</exception>
-    /// <exception cref="StoreException">The file is newer than this program, or cannot be opened.</exception>
+    /// <exception cref="DatabaseCorruptException">The file is corrupt or not a database.</exception>
+    /// <exception cref="NodeStoreException">The file is newer than this program, or cannot be opened.</exception>
     internal static Database Open(string path)
     {
-        var version = DatabaseCheck.CheckAndGetVersion(path);
+        var version = DatabaseIntegrityCheck.CheckAndGetVersion(path);
         var connection = new SqliteConnection(ConnectionString(path, SqliteOpenMode.ReadWriteCreate));
         var database = new Database(connection, path);
         try
@@ -68,11 +68,11 @@ internal sealed class Database : IDisposable
     /// <summary>
     /// Registers a callback that runs during a write for each inserted, updated or deleted row, with its table name.
     /// </summary>
-    internal void SetChangeCallback(Action<string, RowChange> changed)
+    internal void SetChangeCallback(Action<string, SqliteRowChange> changed)
     {
         lock (_lock)
             raw.sqlite3_update_hook(
-                _connection.Handle, (_, type, _, table, _) => changed(table, (RowChange)type), null);
+                _connection.Handle, (_, type, _, table, _) => changed(table, (SqliteRowChange)type), null);
     }
 
     /// <summary>
@@ -81,7 +81,7 @@ internal sealed class Database : IDisposable
     /// </summary>
     /// <param name="path">The destination, which must not exist.</param>
     /// <param name="cancellation">Aborts the backup, leaving an unusable copy.</param>
-    /// <exception cref="StoreException">The copy cannot be written, or this file is damaged.</exception>
+    /// <exception cref="NodeStoreException">The copy cannot be written, or this file is damaged.</exception>
     internal void CopyTo(string path, CancellationToken cancellation)
     {
         const int stepPages = 256; // 1 MiB, so that the lock is held only briefly
@@ -145,20 +145,20 @@ internal sealed class Database : IDisposable
     {
         // After a failed start, loops briefly outlive the store. They treat this exception as a normal shutdown.
         ObjectDisposedException.ThrowIf(_isClosed, this);
-        if (_corruption is not null) throw new StoreCorruptException(_path, _corruption.Message, _corruption);
+        if (_corruption is not null) throw new DatabaseCorruptException(_path, _corruption.Message, _corruption);
         try
         {
             return work();
         }
-        catch (SqliteException e) when (DatabaseCheck.IsCorruption(e))
+        catch (SqliteException e) when (DatabaseIntegrityCheck.IsCorruption(e))
         {
             raw.sqlite3_db_config(_connection.Handle, NoCheckpointOnClose, 1, out _);
-            _corruption = new StoreCorruptException(_path, e.Message, e);
+            _corruption = new DatabaseCorruptException(_path, e.Message, e);
             throw _corruption;
         }
         catch (SqliteException e) when (_environmentErrors.Contains(e.SqliteErrorCode))
         {
-            throw new StoreException(
+            throw new NodeStoreException(
                 $"the database {_path} cannot be used: {e.Message.TrimEnd('.')}. " +
                 "Check the free space and the permissions of its folder", e);
         }

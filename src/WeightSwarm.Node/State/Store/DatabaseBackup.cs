@@ -10,28 +10,28 @@ internal static class DatabaseBackup
     /// <summary>
     /// Writes a new backup beside the old one, and replaces the old one only if the new one is intact.
     /// </summary>
-    /// <exception cref="StoreCorruptException">The database itself is corrupt.</exception>
-    /// <exception cref="StoreException">There is not enough free space, or the write failed.</exception>
+    /// <exception cref="DatabaseCorruptException">The database itself is corrupt.</exception>
+    /// <exception cref="NodeStoreException">There is not enough free space, or the write failed.</exception>
     internal static void Save(Database database, CancellationToken cancellation)
     {
-        var (path, unfinished) = (database.FilePath, database.FilePath + DatabaseRescue.UnfinishedSuffix);
+        var (path, unfinished) = (database.FilePath, database.FilePath + CorruptDatabaseRecovery.UnfinishedSuffix);
         try
         {
-            DatabaseRescue.Delete(unfinished);
+            CorruptDatabaseRecovery.Delete(unfinished);
             EnsureFreeSpace(path);
             database.CopyTo(unfinished, cancellation);
             CheckCopy(path, unfinished);
-            Durable.FlushFile(unfinished);
-            File.Move(unfinished, path + DatabaseRescue.CopySuffix, overwrite: true);
-            Durable.FlushFolder(Path.GetDirectoryName(path)!);
+            FileFlusher.FlushFile(unfinished);
+            File.Move(unfinished, path + CorruptDatabaseRecovery.CopySuffix, overwrite: true);
+            FileFlusher.FlushFolder(Path.GetDirectoryName(path)!);
         }
-        catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
         {
-            throw new StoreException($"the backup of {path} cannot be written: {e.Message}", e);
+            throw new NodeStoreException($"the backup of {path} cannot be written: {e.Message}", e);
         }
         finally
         {
-            DatabaseRescue.Delete(unfinished);
+            CorruptDatabaseRecovery.Delete(unfinished);
         }
     }
 
@@ -40,12 +40,12 @@ internal static class DatabaseBackup
     {
         try
         {
-            DatabaseCheck.CheckAndGetVersion(copy);
+            DatabaseIntegrityCheck.CheckAndGetVersion(copy);
         }
-        catch (StoreCorruptException e)
+        catch (DatabaseCorruptException e)
         {
-            DatabaseCheck.CheckAndGetVersion(path);
-            throw new StoreException($"the backup of {path} failed verification: {e.Detail}", e);
+            DatabaseIntegrityCheck.CheckAndGetVersion(path);
+            throw new NodeStoreException($"the backup of {path} failed verification: {e.Detail}", e);
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using Microsoft.Data.Sqlite;
 
 namespace WeightSwarm.Node.State.Store;
@@ -45,8 +44,8 @@ internal static class DatabasePageSalvage
         }
         finally
         {
-            DatabaseRescue.Delete(scratch);
-            DatabaseRescue.Delete(head);
+            CorruptDatabaseRecovery.Delete(scratch);
+            CorruptDatabaseRecovery.Delete(head);
         }
     }
 

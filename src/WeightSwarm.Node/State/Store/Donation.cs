@@ -13,8 +13,8 @@ internal sealed record Donation(
     Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning, Drain? Drain = null)
 {
     /// <summary>
-    /// The <see cref="DeadlineClock"/> time after which data over the donation's quota is deleted even if it has no
-    /// replicas elsewhere; null for never.
+    /// The <see cref="DeletionDeadlineClock"/> time after which data over the donation's quota is deleted even if it
+    /// has no replicas elsewhere; null for never.
     /// </summary>
     public long? DeadlineMs { get; init; }
 }

@@ -22,7 +22,7 @@ internal sealed class DonationStore
     /// <summary>Durably adds the donation, or replaces the one with the same id.</summary>
     public void Save(Donation donation) => _database.Write(session =>
     {
-        var id = ("$id", (object?)Columns.ToBlob(donation.Id));
+        var id = ("$id", (object?)SqliteColumnCodec.ToBlob(donation.Id));
         session.Execute(
             "INSERT INTO donation (id, path, quota_bytes, reserve_bytes, created_ms, is_returning) " +
             "VALUES ($id, $path, $quota, $reserve, $created, $returning) " +
@@ -45,13 +45,13 @@ internal sealed class DonationStore
 
     /// <summary>Returns a donation folder's generation counter, which detects a stale database; initially 0.</summary>
     public long GetGeneration(Guid id) => _database.Read(session => session.Scalar(
-        "SELECT number FROM donation_generation WHERE donation = $id", ("$id", Columns.ToBlob(id)))) ?? 0;
+        "SELECT number FROM donation_generation WHERE donation = $id", ("$id", SqliteColumnCodec.ToBlob(id)))) ?? 0;
 
     /// <summary>Durably saves a donation folder's generation counter, which detects a stale database.</summary>
     public void SaveGeneration(Guid id, long number) => _database.Write(
         "INSERT INTO donation_generation (donation, number) VALUES ($id, $number) " +
         "ON CONFLICT (donation) DO UPDATE SET number = excluded.number",
-        ("$id", Columns.ToBlob(id)), ("$number", number));
+        ("$id", SqliteColumnCodec.ToBlob(id)), ("$number", number));
 
     /// <summary>
     /// Deletes an empty donation. Returns false and changes nothing if it still contains a local model.
@@ -59,8 +59,8 @@ internal sealed class DonationStore
     public bool Delete(Guid id) => _database.Write(session =>
     {
         var inUse = session.Scalar(
-            "SELECT count(*) FROM local_model WHERE donation = $id", ("$id", Columns.ToBlob(id))) > 0;
-        if (!inUse) session.Execute("DELETE FROM donation WHERE id = $id", ("$id", Columns.ToBlob(id)));
+            "SELECT count(*) FROM local_model WHERE donation = $id", ("$id", SqliteColumnCodec.ToBlob(id))) > 0;
+        if (!inUse) session.Execute("DELETE FROM donation WHERE id = $id", ("$id", SqliteColumnCodec.ToBlob(id)));
         return !inUse;
     });
 }

@@ -1,6 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -26,7 +24,6 @@ internal sealed class NodeKey : ISigner, IDisposable
         Id = NodeId.FromPublicKey(PublicKey);
     }
 
-    /// <inheritdoc/>
     public byte[] PublicKey { get; }
 
     /// <summary>SHA-256 of <see cref="PublicKey"/>. For a founder's key, this is the network id.</summary>
@@ -36,7 +33,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     public static NodeKey Generate() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
     /// <summary>Reads the key at <paramref name="path"/>, or creates it if it does not exist.</summary>
-    /// <exception cref="SetupException">See <see cref="Load"/>.</exception>
+    /// <exception cref="DaemonSetupException">See <see cref="Load"/>.</exception>
     public static NodeKey LoadOrCreate(string path)
     {
         if (FileMetadata.Read(path) is not null) return Load(path);
@@ -46,7 +43,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     }
 
     /// <summary>Reads the key at <paramref name="path"/>.</summary>
-    /// <exception cref="SetupException">The key is missing, unreadable, accessible to other users, or not a P-256
+    /// <exception cref="DaemonSetupException">The key is missing, unreadable, accessible to other users, or not a P-256
     /// key.</exception>
     public static NodeKey Load(string path)
     {
@@ -61,14 +58,14 @@ internal sealed class NodeKey : ISigner, IDisposable
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
             key.Dispose();
-            throw new SetupException(
+            throw new DaemonSetupException(
                 $"the key {path} is not a P-256 private key in PKCS#8 PEM ({e.Message}): restore it from a backup, " +
                 "or move it away to start with a new identity", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             key.Dispose();
-            throw new SetupException($"the key {path} cannot be read: {e.Message}", e);
+            throw new DaemonSetupException($"the key {path} cannot be read: {e.Message}", e);
         }
     }
 
@@ -106,11 +103,11 @@ internal sealed class NodeKey : ISigner, IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new SetupException($"the key {path} cannot be read: {e.Message}", e);
+            throw new DaemonSetupException($"the key {path} cannot be read: {e.Message}", e);
         }
         if ((mode & GroupAndOther) == 0) return;
         var octal = Convert.ToString((int)mode, 8).PadLeft(4, '0');
-        throw new SetupException(
+        throw new DaemonSetupException(
             $"the key {path} has mode {octal}: other users can access it. Run: chmod 600 {ShellText.Quote(path)} " +
             "(and " +
             "if others may have read it, start with a new key)");

@@ -26,37 +26,37 @@ internal sealed class NodeStore : IDisposable
     private NodeStore(Database database, string folder, TimeProvider time, string bootId, bool rescued)
     {
         _database = database;
-        Membership = new MembershipStore(database, time);
-        Sequence = new SequenceStore(database, new SequenceMark(Path.Combine(folder, "sequence")));
-        Records = new RecordStore(database);
+        Membership = new NetworkMembershipStore(database, time);
+        Sequence = new RecordSequenceStore(database, new SequenceHighWaterMark(Path.Combine(folder, "sequence")));
+        Records = new GossipRecordStore(database);
         Donations = new DonationStore(database);
-        Models = new LocalModelStore(database, time);
-        Entries = new LocalEntryStore(database);
-        Offers = new OfferStore(database);
-        Ingest = new IngestStore(database, time);
-        Peers = new PeerStore(database);
-        Reputation = new ReputationStore(database);
-        Limits = new LimitStore(database);
-        Labels = new LabelStore(database);
-        Drills = new DrillStore(database);
-        CopyHistory = new CopyHistoryStore(database);
-        Scrubs = new ScrubStore(database, time);
-        Deadlines = new DeadlineClock(database, time);
-        Trash = new TrashStore(database, time, Deadlines);
-        Drain = new DrainStore(database);
-        Pause = new PauseStore(database);
+        Models = new LocalModelFolderStore(database, time);
+        Entries = new LocalCatalogueEntryStore(database);
+        Offers = new ModelOfferStore(database);
+        Ingest = new ImportHashCache(database, time);
+        Peers = new KnownPeerStore(database);
+        Reputation = new PeerReputationStore(database);
+        Limits = new RateLimitRuleStore(database);
+        Labels = new FailureDomainLabelStore(database);
+        Drills = new TestRestoreStore(database);
+        CopyHistory = new ReplicaCountHistoryStore(database);
+        Scrubs = new ScrubStateStore(database, time);
+        Deadlines = new DeletionDeadlineClock(database, time);
+        Trash = new SliceTrashStore(database, time, Deadlines);
+        Drain = new NodeDrainRequestStore(database);
+        Pause = new NodePauseRequestStore(database);
         UploadTotal = new UploadTotalStore(database);
-        Shortages = new ShortageStore(database);
-        Declines = new DeclineStore(database);
-        Lifetimes = new LifetimeStore(database);
-        Audits = new AuditStore(database);
-        Unshared = new UnsharedStore(database);
+        Shortages = new FreeSpaceShortageStore(database);
+        Declines = new DeclineRuleStore(database);
+        Lifetimes = new NodeLifetimeStore(database);
+        Audits = new AuditResultStore(database);
+        Unshared = new UnsharedModelStore(database);
         ConfiguredDonations = new ConfiguredDonationStore(database);
-        Notices = new NoticeStore(database);
-        Content = new ContentStore(folder);
+        Notices = new NotificationStore(database);
+        Content = new ContentAddressedStore(folder);
         ClosedCleanly = database.Read(
             session => session.GetMeta(CleanKey)) != 0;
-        Rescue = DatabaseRescue.Read(database);
+        Rescue = CorruptDatabaseRecovery.Read(database);
         WasRebuilt = rescued && Rescue is { CopyMs: null };
         database.SetChangeCallback(OnRowChanged);
         MarkClean(0);
@@ -66,8 +66,8 @@ internal sealed class NodeStore : IDisposable
 
     /// <summary>Opens or creates the store in the state folder, which must exist.</summary>
     /// <remarks>A corrupt database is set aside and replaced with its backup; see <see cref="Rescue"/>.</remarks>
-    /// <exception cref="StoreCorruptException">The database is corrupt and cannot be set aside.</exception>
-    /// <exception cref="StoreException">The database cannot be opened, or has a newer version.</exception>
+    /// <exception cref="DatabaseCorruptException">The database is corrupt and cannot be set aside.</exception>
+    /// <exception cref="NodeStoreException">The database cannot be opened, or has a newer version.</exception>
     public static NodeStore Open(string folder, TimeProvider time) => Open(folder, time, PowerCutRecovery.ReadBootId());
 
     /// <summary>Opens or creates the node's database with an explicit kernel boot id, which detects reboots.</summary>
@@ -100,66 +100,66 @@ internal sealed class NodeStore : IDisposable
     public bool WasRebuilt { get; }
 
     /// <summary>Details of the last recovery from corruption; null if there was none or it has been cleared.</summary>
-    public StoreRescue? Rescue { get; private set; }
+    public DatabaseRecoveryInfo? Rescue { get; private set; }
 
     /// <summary>The node's network membership.</summary>
-    public MembershipStore Membership { get; }
+    public NetworkMembershipStore Membership { get; }
     /// <summary>Sequence numbers for the signed records that this node publishes.</summary>
-    public SequenceStore Sequence { get; }
+    public RecordSequenceStore Sequence { get; }
     /// <summary>The signed gossip records that this node has accepted.</summary>
-    public RecordStore Records { get; }
+    public GossipRecordStore Records { get; }
     /// <summary>The folders whose disk space is donated to the network.</summary>
     public DonationStore Donations { get; }
     /// <summary>Local model folders and their verified slices.</summary>
-    public LocalModelStore Models { get; }
+    public LocalModelFolderStore Models { get; }
     /// <summary>The catalogue entries of the models on this node.</summary>
-    public LocalEntryStore Entries { get; }
+    public LocalCatalogueEntryStore Entries { get; }
     /// <summary>The models that this node offers to its network.</summary>
-    public OfferStore Offers { get; }
+    public ModelOfferStore Offers { get; }
     /// <summary>Cached file hashes from an unfinished <c>add</c> command.</summary>
-    public IngestStore Ingest { get; }
+    public ImportHashCache Ingest { get; }
     /// <summary>The peers to dial at startup.</summary>
-    public PeerStore Peers { get; }
+    public KnownPeerStore Peers { get; }
     /// <summary>This node's first-hand reputation data on other nodes.</summary>
-    public ReputationStore Reputation { get; }
+    public PeerReputationStore Reputation { get; }
     /// <summary>The disk space donations created from the configuration file.</summary>
     public ConfiguredDonationStore ConfiguredDonations { get; }
     /// <summary>The recipients of problem notifications.</summary>
-    public NoticeStore Notices { get; }
+    public NotificationStore Notices { get; }
     /// <summary>The owner's bandwidth limits.</summary>
-    public LimitStore Limits { get; }
+    public RateLimitRuleStore Limits { get; }
     /// <summary>The node's failure domain labels.</summary>
-    public LabelStore Labels { get; }
+    public FailureDomainLabelStore Labels { get; }
     /// <summary>Test restore results.</summary>
-    public DrillStore Drills { get; }
+    public TestRestoreStore Drills { get; }
     /// <summary>The replica count history of each model.</summary>
-    public CopyHistoryStore CopyHistory { get; }
+    public ReplicaCountHistoryStore CopyHistory { get; }
     /// <summary>The times and results of scrubs (periodic re-verification of local data).</summary>
-    public ScrubStore Scrubs { get; }
+    public ScrubStateStore Scrubs { get; }
     /// <summary>Slices that the node has given up but not yet deleted from disk.</summary>
-    public TrashStore Trash { get; }
+    public SliceTrashStore Trash { get; }
     /// <summary>The clock for deletion deadlines and the trash retention period.</summary>
-    internal DeadlineClock Deadlines { get; }
+    internal DeletionDeadlineClock Deadlines { get; }
 
     /// <summary>The owner's request to move all replicas off this node.</summary>
-    public DrainStore Drain { get; }
+    public NodeDrainRequestStore Drain { get; }
     /// <summary>The owner's pause request.</summary>
-    public PauseStore Pause { get; }
+    public NodePauseRequestStore Pause { get; }
 
     /// <summary>The node's upload total.</summary>
     public UploadTotalStore UploadTotal { get; }
     /// <summary>How long each of the owner's volumes has been short of free space.</summary>
-    public ShortageStore Shortages { get; }
+    public FreeSpaceShortageStore Shortages { get; }
     /// <summary>The owner's rules for which models not to host.</summary>
-    public DeclineStore Declines { get; }
+    public DeclineRuleStore Declines { get; }
     /// <summary>Node lifetime statistics.</summary>
-    public LifetimeStore Lifetimes { get; }
+    public NodeLifetimeStore Lifetimes { get; }
     /// <summary>The results of this node's audits of others.</summary>
-    public AuditStore Audits { get; }
+    public AuditResultStore Audits { get; }
     /// <summary>The models that this node has stopped sharing.</summary>
-    public UnsharedStore Unshared { get; }
+    public UnsharedModelStore Unshared { get; }
     /// <summary>Manifests and .torrent files by hash.</summary>
-    public ContentStore Content { get; }
+    public ContentAddressedStore Content { get; }
 
     /// <summary>
     /// Waits for a change to data that cannot be restored from the disks or from other nodes, counting changes since
@@ -171,8 +171,8 @@ internal sealed class NodeStore : IDisposable
     /// <summary>
     /// Replaces the database backup with a new one, if that is intact. Reads and writes continue meanwhile.
     /// </summary>
-    /// <exception cref="StoreCorruptException">The database is corrupt.</exception>
-    /// <exception cref="StoreException">There is not enough free space, or the write failed.</exception>
+    /// <exception cref="DatabaseCorruptException">The database is corrupt.</exception>
+    /// <exception cref="NodeStoreException">There is not enough free space, or the write failed.</exception>
     public void SaveBackup(CancellationToken cancellation) => DatabaseBackup.Save(_database, cancellation);
 
     /// <summary>
@@ -181,7 +181,7 @@ internal sealed class NodeStore : IDisposable
     /// </summary>
     public void ClearRescue()
     {
-        DatabaseRescue.Clear(_database);
+        CorruptDatabaseRecovery.Clear(_database);
         Rescue = null;
     }
 
@@ -195,7 +195,7 @@ internal sealed class NodeStore : IDisposable
             Deadlines.Flush();
             MarkClean(1);
         }
-        catch (StoreException)
+        catch (NodeStoreException)
         {
             // The next start treats this as a crash, which is correct because the last write failed.
         }
@@ -210,20 +210,22 @@ internal sealed class NodeStore : IDisposable
     {
         try
         {
-            if (DatabaseRescue.IsLost(path)) throw new StoreCorruptException(path, "the file is missing or empty");
+            if (CorruptDatabaseRecovery.IsLost(path))
+                throw new DatabaseCorruptException(path, "the file is missing or empty");
             return (Database.Open(path), false);
         }
-        catch (StoreCorruptException damage)
+        catch (DatabaseCorruptException damage)
         {
-            DatabaseRescue.Run(path, damage, time.GetUtcNow().ToUnixTimeMilliseconds());
+            CorruptDatabaseRecovery.Run(path, damage, time.GetUtcNow().ToUnixTimeMilliseconds());
             return (Database.Open(path), true);
         }
     }
 
     // Ignore updates to local_model rows, where the engine frequently saves its resume data.
-    private void OnRowChanged(string table, RowChange change)
+    private void OnRowChanged(string table, SqliteRowChange change)
     {
-        if (!_irreplaceableTables.Contains(table) || table == "local_model" && change == RowChange.Changed) return;
+        if (!_irreplaceableTables.Contains(table) || table == "local_model" && change == SqliteRowChange.Changed)
+            return;
         if (_irreplaceableChanged.CurrentCount == 0) _irreplaceableChanged.Release();
     }
 

@@ -17,15 +17,15 @@ internal static class SliceRenumbering
             ("$model", to.ModelId.ToArray()));
         foreach (var (id, key, isDonated) in folders)
         {
-            var partial = Renumber(session, id, FolderMarks.GetPartial(session, key), from, to);
+            var partial = Renumber(session, id, ModelFolderMarkStore.GetPartial(session, key), from, to);
             if (!isDonated) continue;
-            if (FolderMarks.GetNumber(session, key, FolderMark.Cut) is null)
-                FolderMarks.Set(session, key, FolderMark.Cut, from.PiecesPerSlice);
-            FolderMarks.Clear(session, key, FolderMark.Partial);
+            if (ModelFolderMarkStore.GetNumber(session, key, ModelFolderMark.Cut) is null)
+                ModelFolderMarkStore.Set(session, key, ModelFolderMark.Cut, from.PiecesPerSlice);
+            ModelFolderMarkStore.Clear(session, key, ModelFolderMark.Partial);
             if (partial.IsEmpty) continue;
-            FolderMarks.Set(session, key, FolderMark.Partial, partial.ToBitmap());
+            ModelFolderMarkStore.Set(session, key, ModelFolderMark.Partial, partial.ToBitmap());
             // Slices that an earlier change left incomplete may now be complete again.
-            FolderMarks.Set(session, key, FolderMark.Scan, 1);
+            ModelFolderMarkStore.Set(session, key, ModelFolderMark.Scan, 1);
         }
     }
 
@@ -37,7 +37,7 @@ internal static class SliceRenumbering
             "SELECT slice, verified_ms FROM local_slice WHERE local_model = $id UNION ALL " +
             "SELECT slice, trashed_ms FROM local_trash WHERE local_model = $id AND emptying = 0");
         var suspect = ReadTimes(session, id, "SELECT slice, since_ms FROM doubted_slice WHERE local_model = $id");
-        LocalModelStore.ClearSlices(session, id);
+        LocalModelFolderStore.ClearSlices(session, id);
         List<int> partial = [];
         for (var slice = 0; slice < to.Slices; slice++)
         {

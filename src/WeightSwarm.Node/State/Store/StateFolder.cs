@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -45,7 +42,7 @@ public sealed class StateFolder : IDisposable
     /// Returns the default state folder: /var/lib/weightswarm for root, otherwise $XDG_STATE_HOME/weightswarm or
     /// ~/.local/state/weightswarm.
     /// </summary>
-    /// <exception cref="SetupException">There is no home folder.</exception>
+    /// <exception cref="DaemonSetupException">There is no home folder.</exception>
     public static string GetDefaultPath(bool isRoot, Func<string, string?> environment)
     {
         if (isRoot) return SystemPath;
@@ -53,25 +50,26 @@ public sealed class StateFolder : IDisposable
         if (environment("XDG_STATE_HOME") is { } state && Path.IsPathRooted(state))
             return Path.Combine(state, "weightswarm");
         if (environment("HOME") is { Length: > 0 } home) return Path.Combine(home, ".local", "state", "weightswarm");
-        throw new SetupException("HOME is not set, so there is no default state folder: specify one with --state DIR");
+        throw new DaemonSetupException(
+            "HOME is not set, so there is no default state folder: specify one with --state DIR");
     }
 
     /// <summary>Returns the control socket path for the state folder at <paramref name="path"/>.</summary>
-    /// <exception cref="SetupException">The path is too long for a Unix socket.</exception>
+    /// <exception cref="DaemonSetupException">The path is too long for a Unix socket.</exception>
     public static string GetControlSocketPath(string path)
     {
         var socket = Path.Combine(Path.GetFullPath(path), "control.sock");
         var bytes = Encoding.UTF8.GetByteCount(socket);
         if (bytes <= MaxSocketPathBytes) return socket;
-        throw new SetupException(string.Create(
+        throw new DaemonSetupException(string.Create(
             CultureInfo.InvariantCulture,
             $"the control socket {socket} has a path of {bytes} bytes, and Linux allows {MaxSocketPathBytes}: ") +
             "choose a shorter state folder with --state DIR, or a short symbolic link to it");
     }
 
     /// <summary>Creates the folder (mode 0750) if necessary and locks it.</summary>
-    /// <exception cref="SetupException">Another daemon is using the folder, it is not writable, or its path is too
-    /// long.</exception>
+    /// <exception cref="DaemonSetupException">Another daemon is using the folder, it is not writable, or its path is
+    /// too long.</exception>
     public static StateFolder Acquire(string path)
     {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
@@ -82,7 +80,7 @@ public sealed class StateFolder : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new SetupException($"the state folder {full} cannot be created: {e.Message}", e);
+            throw new DaemonSetupException($"the state folder {full} cannot be created: {e.Message}", e);
         }
         return new StateFolder(full, AcquireLock(full));
     }
@@ -90,12 +88,12 @@ public sealed class StateFolder : IDisposable
     /// <summary>
     /// Removes a control socket left by an earlier daemon. The lock guarantees that nothing is listening on it.
     /// </summary>
-    /// <exception cref="SetupException">The path exists and is not a socket.</exception>
+    /// <exception cref="DaemonSetupException">The path exists and is not a socket.</exception>
     public void RemoveStaleControlSocket()
     {
         if (FileMetadata.Read(ControlSocketPath) is not { } facts) return;
         if (facts.Kind != FileKind.Socket)
-            throw new SetupException(
+            throw new DaemonSetupException(
                 $"{ControlSocketPath} is not a socket: move it away so that the daemon can create one there");
         File.Delete(ControlSocketPath);
     }
@@ -119,15 +117,15 @@ public sealed class StateFolder : IDisposable
         }
         catch (UnauthorizedAccessException e)
         {
-            throw new SetupException($"the state folder {folder} cannot be written: {e.Message}", e);
+            throw new DaemonSetupException($"the state folder {folder} cannot be written: {e.Message}", e);
         }
         catch (IOException e) when (FileMetadata.Read(path) is not null && IsHeld(e))
         {
-            throw new SetupException($"a daemon already runs on {folder} (pid {ReadPid(path)})", e);
+            throw new DaemonSetupException($"a daemon already runs on {folder} (pid {ReadPid(path)})", e);
         }
         catch (IOException e)
         {
-            throw new SetupException($"the state folder {folder} cannot be locked: {e.Message}", e);
+            throw new DaemonSetupException($"the state folder {folder} cannot be locked: {e.Message}", e);
         }
     }
 

@@ -4,17 +4,17 @@ namespace WeightSwarm.Node.State.Store;
 /// Thrown when the node's database or stored state cannot be used. The message names the file, the problem and the
 /// remedy.
 /// </summary>
-public class StoreException : IOException
+public class NodeStoreException : IOException
 {
     /// <summary>Creates the exception with a message for the machine's owner.</summary>
-    public StoreException(string message) : base(message) { }
+    public NodeStoreException(string message) : base(message) { }
 
     /// <summary>Creates the exception with a message for the machine's owner and its cause.</summary>
-    public StoreException(string message, Exception inner) : base(message, inner) { }
+    public NodeStoreException(string message, Exception inner) : base(message, inner) { }
 }
 
 /// <summary>The database file is corrupt. It is left unmodified, and the message gives the remedy.</summary>
-public sealed class StoreCorruptException : StoreException
+public sealed class DatabaseCorruptException : NodeStoreException
 {
     private const string RestartRemedy =
         "Start the daemon again: it will set the file aside and continue from its backup copy";
@@ -26,11 +26,11 @@ public sealed class StoreCorruptException : StoreException
     public string Detail { get; }
 
     /// <summary>Creates the exception from the file's path and SQLite's description.</summary>
-    public StoreCorruptException(string databasePath, string detail, Exception? inner = null)
+    public DatabaseCorruptException(string databasePath, string detail, Exception? inner = null)
         : this(databasePath, detail, RestartRemedy, inner) { }
 
     /// <summary>Creates the exception with a remedy other than a restart.</summary>
-    internal StoreCorruptException(string databasePath, string detail, string remedy, Exception? inner)
+    internal DatabaseCorruptException(string databasePath, string detail, string remedy, Exception? inner)
         : base($"the database {databasePath} is damaged ({detail.TrimEnd('.')}). {remedy}.", inner!) =>
         (DatabasePath, Detail) = (databasePath, detail.TrimEnd('.'));
 }

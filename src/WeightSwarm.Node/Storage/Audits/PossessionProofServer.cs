@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Pausing;
@@ -8,7 +6,6 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
-using LeafProof = WeightSwarm.Core.Protocol.Proofs.LeafProof;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
@@ -16,22 +13,19 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// Answers proof-of-possession challenges: reads the requested Merkle leaves from disk and signs the response.
 /// </summary>
 internal sealed partial class PossessionProofServer(
-    ReplicaTable replica, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
-    ILogger<PossessionProofServer> log) : ChallengeServer<PossessionChallenge>(maxQueued: 256, failure)
+    ReplicaTable replica, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
+    BackgroundFailureHandler failure,
+    ILogger<PossessionProofServer> log) : ProofChallengeServer<PossessionChallenge>(maxQueued: 256, failure)
 {
-    private readonly ChallengeBudget _budget = new(clock.Time);
+    private readonly ChallengeRateLimiter _budget = new(clock.Time);
 
-    /// <inheritdoc/>
     protected override PossessionChallenge? Parse(Challenge message) => PossessionChallenge.Read(message);
 
-    /// <inheritdoc/>
     protected override bool TryAdmit(NodeId peer) => _budget.TryTake(peer);
 
-    /// <inheritdoc/>
     protected override void OnRejected(PossessionChallenge challenge, NodeId peer) =>
         LogBusy(peer.ShortId, challenge.Slice);
 
-    /// <inheritdoc/>
     protected override async Task<Answer?> AnswerAsync(
         PossessionChallenge challenge, NodeId peer, CancellationToken stopping)
     {
@@ -48,23 +42,23 @@ internal sealed partial class PossessionProofServer(
         // A slice that the core no longer advertises is not a replica, even if it has not reached the trash yet.
         var state = held && snapshot.Advertised ? AnswerState.Held
             : held || trash ? AnswerState.Trash : AnswerState.NotHeld;
-        IReadOnlyList<LeafProof> proofs = [];
+        IReadOnlyList<MerkleLeafProof> proofs = [];
         if (state != AnswerState.NotHeld && !gate.IsPaused && Prove(challenge) is { } proven) proofs = proven;
         else if (state != AnswerState.NotHeld) state = AnswerState.Busy;
-        return PossessionAnswer.Create(key, snapshot.Network, challenge, state, proofs, snapshot.TicketMs);
+        return PossessionChallengeAnswer.Create(key, snapshot.Network, challenge, state, proofs, snapshot.TicketMs);
     }
 
     private sealed record CoreSnapshot(NetworkId Network, long TicketMs, bool Advertised);
 
     /// <summary>Builds a Merkle proof for each challenged leaf, or returns null if the files cannot be read.</summary>
-    private List<LeafProof>? Prove(PossessionChallenge challenge)
+    private List<MerkleLeafProof>? Prove(PossessionChallenge challenge)
     {
         if (replica.GetContent(challenge.Model) is not { } content) return null;
-        var layout = SliceLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
         try
         {
-            List<LeafProof> proofs = [];
-            foreach (var place in LeafDraw.Select(
+            List<MerkleLeafProof> proofs = [];
+            foreach (var place in ChallengeLeafSelector.Select(
                 layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves))
             {
                 var piece = replica.ReadPiece(challenge.Model, layout.GetPieceIndex(place));

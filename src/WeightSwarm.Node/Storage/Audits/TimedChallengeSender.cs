@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
@@ -15,9 +13,9 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// checks that the response matches and arrived in time.
 /// </summary>
 internal sealed partial class TimedChallengeSender(
-    ReplicaTable replica, ChallengeExchange exchange, SwarmInbox inbox, WorkGate gate, HostFailure failure,
-    ILogger<TimedChallengeSender> log)
-    : ChallengeSender<CoreOutput.RequestTimedHash>(inbox, failure)
+    ReplicaTable replica, ProofChallengeExchange exchange, SwarmInbox inbox, WorkPauseGate gate,
+    BackgroundFailureHandler failure, ILogger<TimedChallengeSender> log)
+    : ProofChallengeSender<CoreOutput.RequestTimedHash>(inbox, failure)
 {
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmInbox _inbox = inbox;
@@ -27,39 +25,41 @@ internal sealed partial class TimedChallengeSender(
     /// </summary>
     protected override int MaxConcurrent => 1;
 
-    /// <inheritdoc/>
     protected override async Task<CoreInput> RunChallengeAsync(
         CoreOutput.RequestTimedHash request, CancellationToken cancellation) =>
         new CoreInput.TimedEnded(request.Copy, request.Nonce, await ChallengeAsync(request, cancellation));
 
-    private async Task<TimedOutcome> ChallengeAsync(CoreOutput.RequestTimedHash request, CancellationToken cancellation)
+    private async Task<TimedHashOutcome> ChallengeAsync(
+        CoreOutput.RequestTimedHash request, CancellationToken cancellation)
     {
         var (copy, timeout) = (request.Copy, TimeSpan.FromMilliseconds(request.TimeoutMs));
-        if (gate.IsPaused || replica.GetContent(copy.Model) is not { } content) return TimedOutcome.Unknown;
-        var challenge = new TimedChallenge(request.Nonce, copy.Model, copy.Slice, request.Spans);
-        var layout = SliceLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
-        var runs = SpanDraw.Select(layout, request.Nonce, copy.Model, copy.Slice, request.Spans);
+        if (gate.IsPaused || replica.GetContent(copy.Model) is not { } content) return TimedHashOutcome.Unknown;
+        var challenge = new TimedHashChallenge(request.Nonce, copy.Model, copy.Slice, request.Spans);
+        var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        var runs = TimedHashSpanSelector.Select(layout, request.Nonce, copy.Model, copy.Slice, request.Spans);
         // Connect first, so that dialling is not included in the measured time.
-        if (!await exchange.EnsureConnectedAsync(copy.Holder, timeout, cancellation)) return TimedOutcome.Unknown;
+        if (!await exchange.EnsureConnectedAsync(copy.Holder, timeout, cancellation)) return TimedHashOutcome.Unknown;
         var (answer, elapsed) = await exchange.SendAsync(
             copy.Holder, request.Nonce, challenge.ToMessage(), timeout, cancellation);
-        if (answer is null) return TimedOutcome.Unknown;
+        if (answer is null) return TimedHashOutcome.Unknown;
         try
         {
             // Hash only after the answer, or two nodes on one machine would compete for the disk.
-            var expected = SpanHash.Compute(replica, challenge, layout, runs, cancellation);
-            var isLate = elapsed.TotalMilliseconds > TimedAnswer.GetTimeLimitMs(SpanDraw.CountBytes(layout, runs));
+            var expected = TimedChallengeHasher.Compute(replica, challenge, layout, runs, cancellation);
+            var isLate = elapsed.TotalMilliseconds > TimedHashAnswer.GetTimeLimitMs(
+                TimedHashSpanSelector.CountBytes(layout, runs));
             if (await _inbox.QueryAsync(core => core?.Network, cancellation) is not { } network)
-                return TimedOutcome.Unknown;
-            var outcome = TimedAnswer.Check(
+                return TimedHashOutcome.Unknown;
+            var outcome = TimedHashAnswer.Check(
                 answer, copy.Holder, network, _verifier, challenge, expected, isLate);
-            if (outcome == TimedOutcome.Different) LogDifferent(copy.Holder.ShortId, content.Entry.Model, copy.Slice);
+            if (outcome == TimedHashOutcome.Different)
+                LogDifferent(copy.Holder.ShortId, content.Entry.Model, copy.Slice);
             return outcome;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogNotReadable(content.Entry.Model, copy.Slice, e.Message);
-            return TimedOutcome.Unknown;
+            return TimedHashOutcome.Unknown;
         }
     }
 

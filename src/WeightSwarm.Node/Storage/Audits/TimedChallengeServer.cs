@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Pausing;
@@ -16,23 +14,21 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// the hash. Has its own queue, so it does not delay ordinary proofs of possession.
 /// </summary>
 internal sealed partial class TimedChallengeServer(
-    ReplicaTable replica, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
-    ILogger<TimedChallengeServer> log)
-    : ChallengeServer<TimedChallenge>(maxQueued: 8, failure)
+    ReplicaTable replica, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
+    BackgroundFailureHandler failure, ILogger<TimedChallengeServer> log)
+    : ProofChallengeServer<TimedHashChallenge>(maxQueued: 8, failure)
 {
-    private readonly TimedBudget _budget = new(clock.Time);
+    private readonly TimedChallengeRateLimiter _budget = new(clock.Time);
 
     private sealed record CoreSnapshot(NetworkId Network, bool Held, bool PeerHolds);
 
-    /// <inheritdoc/>
-    protected override TimedChallenge? Parse(Challenge message) => TimedChallenge.Read(message);
+    protected override TimedHashChallenge? Parse(Challenge message) => TimedHashChallenge.Read(message);
 
-    /// <inheritdoc/>
-    protected override void OnRejected(TimedChallenge challenge, NodeId peer) => LogBusy(peer.ShortId, challenge.Slice);
+    protected override void OnRejected(TimedHashChallenge challenge, NodeId peer) =>
+        LogBusy(peer.ShortId, challenge.Slice);
 
-    /// <inheritdoc/>
     protected override async Task<Answer?> AnswerAsync(
-        TimedChallenge challenge, NodeId peer, CancellationToken stopping)
+        TimedHashChallenge challenge, NodeId peer, CancellationToken stopping)
     {
         var snapshot = await inbox.QueryAsync(
             core => core is null || !core.Nodes.ContainsKey(peer) ? null : new CoreSnapshot(
@@ -41,23 +37,24 @@ internal sealed partial class TimedChallengeServer(
                 .Any(h => h.Node == peer && h.Verified.Contains(challenge.Slice)) ?? false), stopping);
         if (snapshot is null) return null;
         if (!snapshot.Held || !replica.GetSliceState(challenge.Model, challenge.Slice).Held)
-            return TimedAnswer.Create(key, snapshot.Network, challenge, AnswerState.NotHeld, null);
+            return TimedHashAnswer.Create(key, snapshot.Network, challenge, AnswerState.NotHeld, null);
         // A peer that does not hold the slice cannot check the hash, so read nothing for it.
         var hash = snapshot.PeerHolds && !gate.IsPaused && _budget.TryTake(peer)
             ? ComputeHash(challenge, stopping) : null;
         if (hash is null) LogBusy(peer.ShortId, challenge.Slice);
-        return TimedAnswer.Create(
+        return TimedHashAnswer.Create(
             key, snapshot.Network, challenge, hash is null ? AnswerState.Busy : AnswerState.Held, hash);
     }
 
-    private Core.Common.Values.Hash256? ComputeHash(TimedChallenge challenge, CancellationToken stopping)
+    private Core.Common.Values.Hash256? ComputeHash(TimedHashChallenge challenge, CancellationToken stopping)
     {
         if (replica.GetContent(challenge.Model) is not { } content) return null;
-        var layout = SliceLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
-        var runs = SpanDraw.Select(layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans);
+        var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        var runs = TimedHashSpanSelector.Select(
+            layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans);
         try
         {
-            return SpanHash.Compute(replica, challenge, layout, runs, stopping);
+            return TimedChallengeHasher.Compute(replica, challenge, layout, runs, stopping);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,5 +1,3 @@
-using WeightSwarm.Core.Common.Values;
-
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>The reason that a donation cannot be used.</summary>
-internal enum DonationCause
+internal enum DonationFaultCause
 {
     /// <summary>The folder is missing, or its volume is unresponsive or has been replaced.</summary>
     Away,
@@ -23,7 +23,7 @@ internal enum DonationCause
 /// <param name="Cause">The kind of problem.</param>
 /// <param name="Description">The description, phrased to follow a colon.</param>
 /// <param name="Remedy">The fix, phrased the same way, with commands in backticks; empty if there is none.</param>
-internal sealed record DonationFault(DonationCause Cause, string Description, string Remedy)
+internal sealed record DonationFault(DonationFaultCause Cause, string Description, string Remedy)
 {
     public override string ToString() => Remedy.Length == 0 ? Description : $"{Description}: {Remedy}";
 }

@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -13,13 +10,13 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal sealed class DonationLedger
 {
     private static readonly DonationFault _backoffFault = new(
-        DonationCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
+        DonationFaultCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
 
     private readonly Lock _lock = new();
     private readonly DonationStore _store;
-    private readonly DonationRules _rules;
+    private readonly DonationValidator _rules;
     private readonly NodeId _self;
-    private readonly IVolumes _volumes;
+    private readonly IVolumeInspector _volumes;
     private readonly TimeProvider _time;
     private readonly long _started;
     private readonly Dictionary<Guid, DonationAccount> _accounts = [];
@@ -30,10 +27,10 @@ internal sealed class DonationLedger
     /// subfolder "donation" is the default donation.
     /// </summary>
     public DonationLedger(
-        DonationStore store, NodeId self, string stateFolder, IVolumes volumes, TimeProvider time)
+        DonationStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
     {
         (_store, _self, _volumes, _time, _started) = (store, self, volumes, time, time.GetTimestamp());
-        _rules = new DonationRules(self, stateFolder, volumes);
+        _rules = new DonationValidator(self, stateFolder, volumes);
         _donations = [.. store.List()];
         foreach (var donation in _donations) _accounts[donation.Id] = new DonationAccount(donation.Id);
     }
@@ -68,7 +65,7 @@ internal sealed class DonationLedger
     internal string DefaultPath => _rules.DefaultPath;
 
     /// <summary>Returns the error that <see cref="TakeOver"/> would fail with, or null if it would succeed.</summary>
-    internal DonateResult? CheckTakeOver(long quotaBytes, TakeOverCandidate folder) =>
+    internal DonateResult? CheckTakeOver(long quotaBytes, DonationTakeOverCandidate folder) =>
         _rules.CheckTakeOver(quotaBytes, folder, _donations);
 
     /// <summary>
@@ -76,7 +73,7 @@ internal sealed class DonationLedger
     /// call returns.
     /// </summary>
     /// <exception cref="IOException">The marker cannot be written.</exception>
-    internal DonateResult TakeOver(long quotaBytes, TakeOverCandidate folder)
+    internal DonateResult TakeOver(long quotaBytes, DonationTakeOverCandidate folder)
     {
         lock (_lock)
         {
@@ -410,7 +407,7 @@ internal sealed class DonationLedger
             (DonationMarker.Create(_self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
             Directory.CreateDirectory(DonationFolder.GetModelsFolder(donation.Path));
             Directory.CreateDirectory(DonationFolder.GetTrashFolder(donation.Path));
-            Durable.FlushFolder(donation.Path);
+            FileFlusher.FlushFolder(donation.Path);
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -440,7 +437,7 @@ internal sealed class DonationLedger
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             return CreateAwayStatus(
-                account, donation, new DonationFault(DonationCause.Unreadable,
+                account, donation, new DonationFault(DonationFaultCause.Unreadable,
                     $"{donation.Path} cannot be read ({e.Message})", "check its disk, owner and permissions"));
         }
         var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).Sum(a => a.ReservedBytes);
@@ -449,7 +446,7 @@ internal sealed class DonationLedger
             volume.FreeBytes - volume.ReserveBytes - onVolume);
         var isBackingOff = state == DonationState.Present && account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero;
         var lacksSparseFiles = state == DonationState.Present && account.Form == DonationLayout.FullyAllocated;
-        if (lacksSparseFiles) fault = DonationRules.CreateNoSparseFilesFault(donation.Path);
+        if (lacksSparseFiles) fault = DonationValidator.CreateNoSparseFilesFault(donation.Path);
         var takesSlices = state == DonationState.Present && !isBackingOff && !lacksSparseFiles;
         return new DonationStatus(
             donation, state, isBackingOff

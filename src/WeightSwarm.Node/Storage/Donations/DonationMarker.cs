@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
@@ -54,7 +53,7 @@ internal sealed record DonationMarker(
             if (FileMetadata.Read(path) is not { } facts) return null;
             if (facts.Kind != FileKind.File || facts.Bytes > MaxBytes)
                 throw new InvalidDataException($"{path} is not a marker file");
-            return JsonSerializer.Deserialize(File.ReadAllBytes(path), MarkerJson.Default.DonationMarker)
+            return JsonSerializer.Deserialize(File.ReadAllBytes(path), DonationMarkerJsonContext.Default.DonationMarker)
                 ?? throw new InvalidDataException($"{path} is empty");
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
@@ -64,8 +63,8 @@ internal sealed record DonationMarker(
     }
 
     internal void Write(string folder) => AtomicFile.Write(
-        GetPath(folder), JsonSerializer.SerializeToUtf8Bytes(this, MarkerJson.Default.DonationMarker), Mode0640,
-        replace: true);
+        GetPath(folder), JsonSerializer.SerializeToUtf8Bytes(this, DonationMarkerJsonContext.Default.DonationMarker),
+        Mode0640, replace: true);
 }
 
 /// <summary>
@@ -73,4 +72,4 @@ internal sealed record DonationMarker(
 /// </summary>
 [JsonSourceGenerationOptions(WriteIndented = true)]
 [JsonSerializable(typeof(DonationMarker))]
-internal sealed partial class MarkerJson : JsonSerializerContext;
+internal sealed partial class DonationMarkerJsonContext : JsonSerializerContext;

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// whether or not other replicas exist. Any moment with enough space resets the timer. Only daemon uptime counts,
 /// because peers cannot make copies while it is stopped.
 /// </summary>
-internal sealed class LowSpacePolicy(ShortageStore store, Clock clock)
+internal sealed class LowSpacePolicy(FreeSpaceShortageStore store, Clock clock)
 {
     private const long SaveIntervalMs = 600_000;
 
@@ -34,10 +34,10 @@ internal sealed class LowSpacePolicy(ShortageStore store, Clock clock)
     /// Applies the grace period and deadline to a demand to free space on a nearly full volume, returning null during
     /// the grace period. Demands with other reasons pass through unchanged. Must be called periodically.
     /// </summary>
-    public ReleaseDemand? Apply(Guid donation, ReleaseDemand? demand, Timings timings)
+    public SpaceReleaseRequest? Apply(Guid donation, SpaceReleaseRequest? demand, Timings timings)
     {
         var now = clock.Now;
-        if (demand is not { Reason: ReleaseReason.LowSpace })
+        if (demand is not { Reason: SliceReleaseReason.LowSpace })
         {
             // A shortage from an earlier run is recorded only in the store.
             if (_shortages.Remove(donation) || _known.Add(donation)) store.Save(donation, 0);

@@ -21,7 +21,7 @@ internal sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device,
 }
 
 /// <summary>Queries volumes. Thread-safe.</summary>
-internal interface IVolumes
+internal interface IVolumeInspector
 {
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
     VolumeInfo? GetVolume(string folder);
@@ -33,16 +33,15 @@ internal interface IVolumes
 }
 
 /// <summary>Queries this machine's volumes.</summary>
-internal sealed class LinuxVolumes : IVolumes
+internal sealed class LinuxVolumeInspector : IVolumeInspector
 {
-    /// <inheritdoc/>
     public VolumeInfo? GetVolume(string folder)
     {
         try
         {
             if (FileMetadata.Read(folder) is not { Kind: FileKind.Folder }) return null;
             var (total, free) = Posix.GetSpace(folder);
-            return new VolumeInfo(total, free, FileSystems.GetId(folder), Posix.GetWriteError(folder))
+            return new VolumeInfo(total, free, FileSystemIdentifier.GetId(folder), Posix.GetWriteError(folder))
             {
                 IsReadOnly = Posix.IsReadOnly(folder),
             };
@@ -52,6 +51,5 @@ internal sealed class LinuxVolumes : IVolumes
             return null;
         }
     }
-    /// <inheritdoc/>
     public bool SupportsSparseFiles(string folder) => SparseFiles.AreSupportedIn(folder);
 }

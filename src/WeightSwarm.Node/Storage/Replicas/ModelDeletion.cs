@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -19,8 +17,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed partial class ModelDeletion(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, HoldingTracker holdings,
-    IdenticalFiles identical, LocalModels locals, DonationVolumeMonitor volumes, ModelLoader loader, Clock clock,
-    SliceImporter importer, ILogger<ModelDeletion> log)
+    IdenticalFileFinder identical, LocalModelServer locals, DonationVolumeMonitor volumes, ModelLoader loader,
+    Clock clock, SliceImporter importer, ILogger<ModelDeletion> log)
 {
     private const long RetryMs = 60_000;
 
@@ -28,7 +26,7 @@ internal sealed partial class ModelDeletion(
 
     /// <summary>
     /// Deletes a model from all donations. Folders that cannot be deleted now stay marked for deletion
-    /// (<see cref="FolderMark.Delete"/>).
+    /// (<see cref="ModelFolderMark.Delete"/>).
     /// </summary>
     public async Task DeleteAsync(Hash256 model, CancellationToken stopping)
     {
@@ -43,7 +41,7 @@ internal sealed partial class ModelDeletion(
         store.Models.MarkForDeletion(model);
         foreach (var local in store.Models.ListFolders(model)) await EraseAsync(local, stopping);
         store.Entries.Remove(model);
-        IdenticalFiles.OnUnlinked(linked);
+        IdenticalFileFinder.OnUnlinked(linked);
         await holdings.SettleReservationsAsync(stopping);
         holdings.PublishCapacity();
     }
@@ -52,16 +50,16 @@ internal sealed partial class ModelDeletion(
     public async Task UpdateAsync(CancellationToken stopping)
     {
         if (clock.Now.MonotonicMs < _retryAtMs) return;
-        foreach (var key in store.Models.Marks.List(FolderMark.Delete))
+        foreach (var key in store.Models.Marks.List(ModelFolderMark.Delete))
             if (store.Models.Find(key) is { } local)
                 await EraseAsync(local, stopping);
     }
 
-    private async Task EraseAsync(LocalModel local, CancellationToken stopping)
+    private async Task EraseAsync(LocalModelFolder local, CancellationToken stopping)
     {
         if (local.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)
             return;
-        var (key, subject) = (local.Key, new ReplicaWarnings.Files(local.Key.Folder));
+        var (key, subject) = (local.Key, new ReplicaWarnings.ModelFilesSubject(local.Key.Folder));
         try
         {
             await locals.OnDeletingAsync(id, stopping);
@@ -73,7 +71,7 @@ internal sealed partial class ModelDeletion(
             warnings.Clear(subject);
             LogDeleted(key.Folder);
         }
-        catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
         {
             _retryAtMs = clock.Now.MonotonicMs + RetryMs;
             warnings.Set(subject, $"{key.Folder} cannot be deleted: {e.Message}",
@@ -82,7 +80,7 @@ internal sealed partial class ModelDeletion(
         await ledger.RecountAsync(id, stopping);
     }
 
-    private void EraseFiles(LocalModel local, string donation)
+    private void EraseFiles(LocalModelFolder local, string donation)
     {
         importer.WaitForWrite();
         var (model, folder) = local.Key;
@@ -92,11 +90,11 @@ internal sealed partial class ModelDeletion(
                 File.Delete(piece);
         if (!Directory.Exists(folder)) return;
         if (store.Entries.Get(model) is { } entry
-            && ModelContentProvider.Read(store.Content, entry).Content is { } content)
+            && ModelMetadataProvider.Read(store.Content, entry).Content is { } content)
             SliceEraser.EraseAll(content, locals.OpenFiles(content, local.Key, local.Donation), folder);
         else
             Directory.Delete(folder, recursive: true);
-        Durable.FlushFolder(DonationFolder.GetModelsFolder(donation));
+        FileFlusher.FlushFolder(DonationFolder.GetModelsFolder(donation));
     }
 
     [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} at the owner's request")]

@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -15,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>Loads the local replicas that the database lists, and unloads them. No model files are modified.</summary>
 internal sealed partial class ModelLoader(
     NodeStore store, SwarmInbox inbox, FetchQueue queue, ReplicaTable table, HoldingTracker holdings,
-    ModelTorrents torrents, ModelOpener opener, FilesInPlace inPlace, DonationVolumeMonitor volumes,
+    ModelTorrentManager torrents, NewReplicaPreparer opener, InPlaceFileServer inPlace, DonationVolumeMonitor volumes,
     ILogger<ModelLoader> log)
 {
     /// <summary>

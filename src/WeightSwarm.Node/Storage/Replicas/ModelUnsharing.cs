@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -14,8 +12,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// in donations are given up as usual, once peers have proved that they hold them, unless the owner requests deletion.
 /// </summary>
 internal sealed class ModelUnsharing(
-    NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, FilesInPlace inPlace,
-    TrashBin trash, ModelDeletion deletion, ReplicaReconciler reconciler)
+    NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, InPlaceFileServer inPlace,
+    SliceTrashBin trash, ModelDeletion deletion, ReplicaReconciler reconciler)
 {
     /// <summary>Immediately stops serving in-place files, cancels fetches and clears the model's warnings.</summary>
     public async Task UnshareAsync(Hash256 model, bool deleteFiles, CancellationToken stopping)
@@ -34,13 +32,14 @@ internal sealed class ModelUnsharing(
     /// <summary>
     /// Returns a demand to free the space that models no longer shared take up in a donation; null if there are none.
     /// </summary>
-    public ReleaseDemand? GetDemand(DonationStatus status)
+    public SpaceReleaseRequest? GetDemand(DonationStatus status)
     {
         var unshared = store.Unshared.List();
         if (unshared.Count == 0 || status.State == DonationState.Away) return null;
         var held = table.GetHeldSlices(status.Donation.Id).Where(model => unshared.Contains(model.Key))
             .ToImmutableSortedDictionary(model => model.Key, model => model.Value);
         return held.IsEmpty ? null
-            : new ReleaseDemand(status.Donation.Path, ReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, held);
+            : new SpaceReleaseRequest(
+                status.Donation.Path, SliceReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, held);
     }
 }

@@ -21,15 +21,15 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// operations (getting metadata from peers, disk scans, fsync) run in the background and queue their results.
 /// </summary>
 internal sealed class ReplicaLoop(
-    FetchQueue queue, EngineHost engine, Clock clock, SliceFetcher fetcher, TrashBin trash, HoldingTracker holdings,
-    FilesInPlace inPlace, DonationVolumeMonitor volumes, SliceRepair repair, ModelTorrents torrents,
-    EngineEventHandler events,
-    ModelUnsharing unsharing, ModelIngester arrivals, FileDeduplicator merger, ReplicaUpdate update,
-    ReplicaReconciler reconciler, SliceImporter importer, HostFailure failure) : BackgroundLoop(failure)
+    FetchQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,
+    HoldingTracker holdings,
+    InPlaceFileServer inPlace, DonationVolumeMonitor volumes, SliceRepair repair, ModelTorrentManager torrents,
+    TorrentEngineEventHandler events,
+    ModelUnsharing unsharing, ModelIngester arrivals, FileDeduplicator merger, ReplicaStatePoller update,
+    ReplicaReconciler reconciler, SliceImporter importer, BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         try
@@ -46,7 +46,7 @@ internal sealed class ReplicaLoop(
 
     private async Task PumpEventsAsync(CancellationToken stopping)
     {
-        PieceRun? run = null;
+        VerifiedPieceBatch? run = null;
         await foreach (var engineEvent in engine.Engine.ReadEventsAsync(stopping))
         {
             if (engineEvent is not PieceVerified piece)
@@ -55,7 +55,7 @@ internal sealed class ReplicaLoop(
                 run = null;
                 queue.Post(new FetchQueue.EngineEvent(engineEvent));
             }
-            else if (run?.TryAppend(piece) != true) queue.Post(run = new PieceRun(piece));
+            else if (run?.TryAppend(piece) != true) queue.Post(run = new VerifiedPieceBatch(piece));
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class ReplicaLoop(
         FetchQueue.Imported imported => importer.OnImportedAsync(imported, stopping),
         FetchQueue.StrayPiecesScanned strays => volumes.OnStraysScannedAsync(strays, stopping),
         FetchQueue.EngineEvent engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
-        PieceRun run => events.OnVerifiedAsync(run, stopping),
+        VerifiedPieceBatch run => events.OnVerifiedAsync(run, stopping),
         FetchQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
         FetchQueue.FilesCompared compared => merger.OnComparedAsync(compared, stopping),
         FetchQueue.TrashSlices request => MoveToTrashAsync(request, stopping),

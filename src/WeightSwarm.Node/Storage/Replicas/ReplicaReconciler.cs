@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
@@ -12,19 +10,21 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
 /// Keeps local replicas consistent with the database and the current network: every local model with a known catalogue
-/// entry is loaded, and is shared only while its catalogue status (<see cref="Listing"/>) allows. A pass that finds no
-/// change reads no files.
+/// entry is loaded, and is shared only while its catalogue status (<see cref="ModelListing"/>) allows. A pass that
+/// finds no change reads no files.
 /// </summary>
 internal sealed partial class ReplicaReconciler(
-    NodeStore store, DonationLedger ledger, Listings listings, ReplicaTable table, HoldingTracker holdings,
-    EntryResolver resolver, ModelLoader loader, OriginFeeds origins, Clock clock, ILogger<ReplicaReconciler> log)
+    NodeStore store, DonationLedger ledger, ModelListingLookup listings, ReplicaTable table, HoldingTracker holdings,
+    LocalModelContentResolver resolver, ModelLoader loader, OriginFallbackManager origins, Clock clock,
+    ILogger<ReplicaReconciler> log)
 {
     private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
 
-    private readonly Dictionary<Hash256, Applied> _applied = [];
+    private readonly Dictionary<Hash256, LastReconciledState> _applied = [];
 
     /// <summary>The inputs that a model was last reconciled with, and when (monotonic) to retry a failure.</summary>
-    private readonly record struct Applied(Listing Listing, Entry? Stored, long RetryAtMs, long BackoffMs);
+    private readonly record struct LastReconciledState(
+        ModelListing Listing, Entry? Stored, long RetryAtMs, long BackoffMs);
 
     /// <summary>Loads, shares or unloads every local model to match the database and the current network.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -56,13 +56,13 @@ internal sealed partial class ReplicaReconciler(
         if (table.Models.TryGetValue(key.Model, out var loaded))
         {
             if (!loaded.InPlace && loaded.LocalKey != key && donation is { } other)
-                loaded.Imports.TryAdd(new ImportSource(other, key.Folder), 0);
+                loaded.Imports.TryAdd(new SecondaryModelFolder(other, key.Folder), 0);
             return;
         }
         if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
             || donation is { } id && ledger.GetStatus(id) is null) return;
         if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
-        store.Models.Marks.Set(key, FolderMark.Scan);
+        store.Models.Marks.Set(key, ModelFolderMark.Scan);
         store.Models.Add(key, donation, files);
         LogRebuilding(rebuild.Entry.Model, key.Folder);
         await RefreshAsync(key.Model, stopping);
@@ -86,12 +86,12 @@ internal sealed partial class ReplicaReconciler(
         work.Done.SetFromTask(replaced);
     }
 
-    private async Task ReconcileAsync(Hash256 model, Listing listing, CancellationToken stopping)
+    private async Task ReconcileAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
     {
         var stored = store.Entries.Get(model);
         var isSame = _applied.TryGetValue(model, out var last) && ReferenceEquals(last.Stored, stored)
             && (last.Listing.State, last.Listing.IsPrivate) == (listing.State, listing.IsPrivate)
-            && LocalEntryStore.AreEqual(last.Listing.Entry, listing.Entry)
+            && LocalCatalogueEntryStore.AreEqual(last.Listing.Entry, listing.Entry)
             && (!table.Models.TryGetValue(model, out var replica) || replica.Listing == listing.State);
         if (isSame && clock.Now.MonotonicMs < last.RetryAtMs)
         {
@@ -101,14 +101,14 @@ internal sealed partial class ReplicaReconciler(
         }
         var isDone = await ApplyAsync(model, listing, stopping);
         var backoff = isSame ? Math.Min(2 * last.BackoffMs, MaxRetryMs) : FirstRetryMs;
-        _applied[model] = new Applied(
+        _applied[model] = new LastReconciledState(
             listing, store.Entries.Get(model), isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
 
     /// <summary>
     /// Applies a model's catalogue status to its local replica. Returns false if this must be retried.
     /// </summary>
-    private async Task<bool> ApplyAsync(Hash256 model, Listing listing, CancellationToken stopping)
+    private async Task<bool> ApplyAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
     {
         var replica = table.Models.GetValueOrDefault(model);
         var (content, isFinal) = resolver.Resolve(model, listing, stopping);
@@ -121,7 +121,7 @@ internal sealed partial class ReplicaReconciler(
         }
         var isShared = listing.Shares(content.Entry);
         var isResliced = (replica?.Entry ?? store.Entries.Get(model)) is { } old
-            && !LocalEntryStore.HaveSameSlices(old, content.Entry);
+            && !LocalCatalogueEntryStore.HaveSameSlices(old, content.Entry);
         if (replica is not null && !isResliced && replica.IsShared == isShared
             && (!isShared || replica.IsPrivate == listing.IsPrivate))
         {
@@ -141,5 +141,5 @@ internal sealed partial class ReplicaReconciler(
     private partial void LogRebuilding(string model, string folder);
 
     [LoggerMessage(2034, LogLevel.Information, "{Model} is no longer seeded ({State}); its files are kept")]
-    private partial void LogNotShared(string model, ListingState state);
+    private partial void LogNotShared(string model, ModelListingState state);
 }

@@ -34,7 +34,7 @@ internal sealed class SliceImporter(
                 || ledger.GetStatus(replica.Donation!.Value) is not { State: DonationState.Present } status
                 || status.AvailableBytes < neededBytes || store.Unshared.List().Contains(replica.Entry.ModelId))
                 continue;
-            store.Models.Marks.Set(replica.LocalKey, FolderMark.Scan);
+            store.Models.Marks.Set(replica.LocalKey, ModelFolderMark.Scan);
             _isCopying = replica.NeedsScan = replica.IsScanningForStrays = true;
             queue.RunInBackground(() => Task.Run<FetchQueue.Work?>(
                 () => new FetchQueue.Imported(replica, source, Copy(replica, source, status.Donation, stopping))));
@@ -58,9 +58,9 @@ internal sealed class SliceImporter(
     public void WaitForWrite() => _writing.EnterScope().Dispose();
 
     /// <summary>Copies the missing slices, and returns the free bytes needed before a retry is worthwhile.</summary>
-    private long Copy(LocalReplica replica, ImportSource source, Donation target, CancellationToken stopping)
+    private long Copy(LocalReplica replica, SecondaryModelFolder source, Donation target, CancellationToken stopping)
     {
-        var (entry, subject) = (replica.Entry, new ReplicaWarnings.Files(source.Folder));
+        var (entry, subject) = (replica.Entry, new ReplicaWarnings.ModelFilesSubject(source.Folder));
         var problem = $"{entry.Model}: parts in {source.Folder} are not shared, because they cannot be copied to the "
             + $"rest of the model in {target.Path}";
         try
@@ -80,12 +80,12 @@ internal sealed class SliceImporter(
         }
     }
 
-    private long CopySlices(LocalReplica replica, ImportSource source, CancellationToken stopping)
+    private long CopySlices(LocalReplica replica, SecondaryModelFolder source, CancellationToken stopping)
     {
         var (entry, metainfo) = (replica.Entry, replica.Content.Metainfo);
-        var folder = new PieceFolder(
+        var folder = new PieceSourceFolder(
             Path.Combine(source.Folder, metainfo.Name),
-            DiskFiles.Open(replica.Content, ledger.UsesSliceFiles(source.Donation), source.Folder));
+            ModelDiskLayout.Open(replica.Content, ledger.UsesSliceFiles(source.Donation), source.Folder));
         var buffer = new byte[metainfo.PieceLength];
         foreach (var slice in Enumerable.Range(0, entry.Slices).Where(slice => replica[slice] == SliceState.Missing))
         {
@@ -115,7 +115,7 @@ internal sealed class SliceImporter(
         {
             if (!table.IsCurrent(replica) || !Directory.Exists(replica.SaveFolder)) return;
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            WriteProtection.TryClear(path);
+            FileWriteProtection.TryClear(path);
             using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
             if (RandomAccess.GetLength(handle) < file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
             RandomAccess.Write(handle, bytes, (piece - file.FirstPiece) * replica.Entry.PieceLength);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Scrub;
@@ -33,7 +32,8 @@ internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string
 /// The result of verifying a slice. <c>Bad</c> lists the bad pieces found so far, in order. If <c>IsComplete</c> is
 /// set, the entire slice was read and every other piece is intact.
 /// </summary>
-internal sealed record SliceFinding(LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsComplete)
+internal sealed record SliceVerificationResult(
+    LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsComplete)
 {
     /// <summary>
     /// The model's repair count (<see cref="HeldModel.Repairs"/>) before the read started, used to detect a stale

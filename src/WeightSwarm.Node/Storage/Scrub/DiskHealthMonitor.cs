@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
@@ -13,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// attributed to a person rather than the disk: they are repaired and speed up the scrub, but nothing more.
 /// </summary>
 internal sealed partial class DiskHealthMonitor(
-    ScrubStore store, DonationLedger ledger, Clock clock, ILogger<DiskHealthMonitor> log)
+    ScrubStateStore store, DonationLedger ledger, Clock clock, ILogger<DiskHealthMonitor> log)
 {
     /// <summary>
     /// Number of bad pieces within a day after which a disk is considered to be failing and is emptied.
@@ -27,7 +26,7 @@ internal sealed partial class DiskHealthMonitor(
     /// <param name="finding">Must have bad pieces. They are counted only once the slice has been read in full, because
     /// only then is a replaced file recognisable.</param>
     /// <param name="timings">The timing profile that defines a day.</param>
-    public bool RecordFinding(HeldModel model, SliceFinding finding, Timings timings)
+    public bool RecordFinding(HeldModel model, SliceVerificationResult finding, Timings timings)
     {
         var folder = model.Donation is { } id ? ledger.GetStatus(id)?.Donation.Path ?? model.Root : model.Root;
         var today = store.GetFaultsSince(clock.Now.UnixMs - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))
@@ -57,7 +56,7 @@ internal sealed partial class DiskHealthMonitor(
         foreach (var drained in ledger.DrainVolume(donation, reason)) LogDrained(drained.Path, reason);
     }
 
-    private static int CountBadPieces(HeldModel model, SliceFinding finding, List<DiskFault> today)
+    private static int CountBadPieces(HeldModel model, SliceVerificationResult finding, List<DiskFault> today)
     {
         var count = 0;
         foreach (var pieces in finding.Bad.Where(bad => bad.Fault == PieceFault.HashMismatch).GroupBy(bad => bad.Path))
@@ -73,7 +72,7 @@ internal sealed partial class DiskHealthMonitor(
         return count;
     }
 
-    private static int CountPiecesInSlice(HeldModel model, DiskFile file, int piece)
+    private static int CountPiecesInSlice(HeldModel model, ModelDiskFile file, int piece)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(model.Content.Entry.GetSliceIndex(piece));
         return Math.Min(first + count, file.FirstPiece + file.Pieces) - Math.Max(first, file.FirstPiece);

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal static class FileSizeCheck
 {
     /// <summary>Returns one result for each slice with pieces in missing or truncated files, in slice order.</summary>
-    public static IReadOnlyList<SliceFinding> FindAbsent(HeldModel model, IScrubReader reader)
+    public static IReadOnlyList<SliceVerificationResult> FindAbsent(HeldModel model, IScrubReader reader)
     {
         var entry = model.Content.Entry;
         return
@@ -17,14 +17,14 @@ internal static class FileSizeCheck
             .. model.Files.All.Where(file => file.Pieces > 0)
                 .SelectMany(file => FindAbsent(model, file, reader))
                 .GroupBy(bad => entry.GetSliceIndex(bad.Piece))
-                .Select(slice => new SliceFinding(model.Key, slice.Key, [.. slice], IsComplete: false)
+                .Select(slice => new SliceVerificationResult(model.Key, slice.Key, [.. slice], IsComplete: false)
                 {
                     Repairs = model.Repairs,
                 }),
         ];
     }
 
-    private static IEnumerable<BadPiece> FindAbsent(HeldModel model, DiskFile file, IScrubReader reader)
+    private static IEnumerable<BadPiece> FindAbsent(HeldModel model, ModelDiskFile file, IScrubReader reader)
     {
         var (entry, pieceLength) = (model.Content.Entry, model.Content.Metainfo.PieceLength);
         var first = entry.GetSliceIndex(file.FirstPiece);
@@ -50,14 +50,14 @@ internal static class FileSizeCheck
             var (content, bytes) = reader.Stat(path, followLinks);
             return content switch
             {
-                PathContent.Nothing => (PieceFault.Missing, 0, "is missing"),
-                PathContent.Other => (PieceFault.NotAFile, 0, "is not a regular file"),
+                PathEntryKind.Nothing => (PieceFault.Missing, 0, "is missing"),
+                PathEntryKind.Other => (PieceFault.NotAFile, 0, "is not a regular file"),
                 _ => (PieceFault.Truncated, bytes, FormattableString.Invariant($"ends after {bytes} bytes")),
             };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            var fault = e is IOException io && DiskFaults.IsDiskError(io)
+            var fault = e is IOException io && DiskErrorClassifier.IsDiskError(io)
                 ? PieceFault.Unreadable : PieceFault.AccessDenied;
             return (fault, 0, $"cannot be read: {e.Message}");
         }

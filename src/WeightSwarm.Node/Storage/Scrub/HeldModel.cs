@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <param name="Suspect">Formerly held slices awaiting re-verification.</param>
 /// <param name="Repairing">Formerly held slices whose bad pieces are being fetched.</param>
 internal sealed record HeldModel(
-    LocalModelKey Key, ModelContent Content, Guid? Donation, DiskFiles Files, string Root, SliceSet Held,
+    LocalModelKey Key, ModelContent Content, Guid? Donation, ModelDiskLayout Files, string Root, SliceSet Held,
     SliceSet Suspect, SliceSet Repairing)
 {
     /// <summary>The number of slice repairs so far, used to detect findings that predate a repair.</summary>
@@ -28,7 +28,7 @@ internal sealed record HeldModel(
 }
 
 /// <summary>Lists the models on this node's disks for verification, and receives the results.</summary>
-internal interface IHeldModels
+internal interface IHeldModelSource
 {
     /// <summary>Returns the models currently on disk.</summary>
     IReadOnlyList<HeldModel> List();
@@ -37,5 +37,5 @@ internal interface IHeldModels
     /// Reports the result of verifying a slice. Completes once a corrupt slice is no longer advertised and the
     /// BitTorrent engine has dropped its bad pieces.
     /// </summary>
-    Task ReportFindingAsync(SliceFinding finding);
+    Task ReportFindingAsync(SliceVerificationResult finding);
 }

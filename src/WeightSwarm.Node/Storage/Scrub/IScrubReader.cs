@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>The kind of entry at a path.</summary>
-internal enum PathContent
+internal enum PathEntryKind
 {
     Nothing,
     File,
@@ -19,7 +19,7 @@ internal interface IScrubReader
     /// Returns the kind and length of the entry at an absolute path. <paramref name="followLinks"/> is for the owner's
     /// files, which may be symbolic links.
     /// </summary>
-    (PathContent Content, long Bytes) Stat(string path, bool followLinks);
+    (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks);
 
     /// <summary>Opens a file for reading.</summary>
     IScrubFile Open(string path, bool followLinks);
@@ -29,8 +29,8 @@ internal interface IScrubReader
 internal interface IScrubFile : IDisposable
 {
     /// <summary>
-    /// Reads up to <paramref name="max"/> bytes (at most <see cref="DiskReader.BlockBytes"/>) from an offset aligned to
-    /// a Merkle tree leaf; fewer only at the end of the file. The result is valid until the next read.
+    /// Reads up to <paramref name="max"/> bytes (at most <see cref="UncachedDiskReader.BlockBytes"/>) from an offset
+    /// aligned to a Merkle tree leaf; fewer only at the end of the file. The result is valid until the next read.
     /// </summary>
     ReadOnlySpan<byte> Read(long offset, int max);
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -16,21 +14,21 @@ internal delegate Task<Timings?> ScrubTimingsProvider(CancellationToken cancella
 /// at idle I/O priority, and volumes take turns.
 /// </summary>
 internal sealed partial class ScrubLoop(
-    IHeldModels held, Func<IScrubReader> readers, ILoadGauge load, ScrubProgress progress, ReadSpeed speed,
-    ScrubStore store, DonationLedger ledger, ScrubTimingsProvider getTimings, Clock clock, HostFailure failure,
-    ILogger<ScrubLoop> log)
+    IHeldModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
+    DiskReadSpeedTracker speed,
+    ScrubStateStore store, DonationLedger ledger, ScrubTimingsProvider getTimings, Clock clock,
+    BackgroundFailureHandler failure, ILogger<ScrubLoop> log)
     : BackgroundLoop(failure)
 {
     private const long PauseMs = 5_000;
 
     private readonly IScrubReader _reader = readers();
-    private readonly Dictionary<string, ScrubLane> _lanes = [];
+    private readonly Dictionary<string, VolumeScrubState> _lanes = [];
     private long? _surveyedMs;
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        using var thread = new ReadingThread("scrub", idle: true);
+        using var thread = new DiskReaderThread("scrub", idle: true);
         try
         {
             while (true)
@@ -50,7 +48,7 @@ internal sealed partial class ScrubLoop(
     private Task WaitAsync(long ms, CancellationToken stopping) =>
         Task.Delay(TimeSpan.FromMilliseconds(ms), clock.Time, stopping);
 
-    private async Task RunIterationAsync(ReadingThread thread, Timings timings, CancellationToken stopping)
+    private async Task RunIterationAsync(DiskReaderThread thread, Timings timings, CancellationToken stopping)
     {
         var now = clock.Now.MonotonicMs;
         if (_surveyedMs is not { } surveyed || now - surveyed >= timings.PlanMs)
@@ -68,7 +66,7 @@ internal sealed partial class ScrubLoop(
     /// Refreshes the list of slices to scrub. Missing and truncated files are reported immediately, since that needs no
     /// reads.
     /// </summary>
-    private async Task SurveyAsync(ReadingThread thread, Timings timings)
+    private async Task SurveyAsync(DiskReaderThread thread, Timings timings)
     {
         var models = await thread.RunAsync(ListAvailableModels);
         var absent = await thread.RunAsync(
@@ -106,7 +104,7 @@ internal sealed partial class ScrubLoop(
             .Select(fault => fault.Folder).ToHashSet(StringComparer.Ordinal);
         foreach (var (model, folder, volume) in models)
         {
-            if (!_lanes.TryGetValue(volume, out var lane)) _lanes[volume] = lane = new ScrubLane();
+            if (!_lanes.TryGetValue(volume, out var lane)) _lanes[volume] = lane = new VolumeScrubState();
             lane.IsSuspect |= suspect.Contains(folder);
             foreach (var slice in model.Held.Slices.Concat(model.Suspect.Slices))
                 lane.Add(model, slice, reads.GetValueOrDefault((model.Key, slice)));
@@ -120,7 +118,7 @@ internal sealed partial class ScrubLoop(
     /// Starts reading the volume's next due slice if no read is in progress. Returns whether there is something to
     /// read.
     /// </summary>
-    private bool TryStartReading(ScrubLane lane, Timings timings)
+    private bool TryStartReading(VolumeScrubState lane, Timings timings)
     {
         if (lane.Reading is not null) return true;
         var now = clock.Now.UnixMs;
@@ -133,7 +131,7 @@ internal sealed partial class ScrubLoop(
         return true;
     }
 
-    private async Task ReadNextPieceAsync(ReadingThread thread, ScrubLane lane, Timings timings)
+    private async Task ReadNextPieceAsync(DiskReaderThread thread, VolumeScrubState lane, Timings timings)
     {
         var isLate = ScrubSchedule.IsLate(lane.DueMs, timings.ScrubMs, clock.Now.UnixMs);
         var isUrgent = lane.DueMs == 0;
@@ -165,7 +163,7 @@ internal sealed partial class ScrubLoop(
         if (isFirstBadPiece) await held.ReportFindingAsync(reading.Finding);
     }
 
-    private async Task FinishSliceAsync(ScrubLane lane, SliceVerifier reading)
+    private async Task FinishSliceAsync(VolumeScrubState lane, SliceVerifier reading)
     {
         lane.Reading = null;
         var finding = reading.Finding;

@@ -21,8 +21,9 @@ internal static class ScrubSyscalls
     /// </summary>
     public static SafeFileHandle? Open(string path, bool followLinks, bool bypassCache, out int error)
     {
-        var flags = OpenFlags.CloseOnExec | OpenFlags.NonBlocking | (bypassCache ? OpenFlags.Current.Direct : 0)
-            | (followLinks ? 0 : OpenFlags.Current.NoFollow);
+        var flags = LinuxOpenFlags.CloseOnExec | LinuxOpenFlags.NonBlocking | (bypassCache
+            ? LinuxOpenFlags.Current.Direct : 0)
+            | (followLinks ? 0 : LinuxOpenFlags.Current.NoFollow);
         var descriptor = Libc.Open(path, flags, 0);
         error = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
         return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);

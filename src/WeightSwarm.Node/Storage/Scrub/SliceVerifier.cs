@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
@@ -47,7 +46,7 @@ internal sealed class SliceVerifier
     public long StartedMs { get; }
     public bool IsDone => Piece == _end;
     /// <summary>The result of verifying the slice so far.</summary>
-    public SliceFinding Finding => new(_model.Key, Slice, [.. _bad], IsDone)
+    public SliceVerificationResult Finding => new(_model.Key, Slice, [.. _bad], IsDone)
     {
         Repairs = _model.Repairs,
         PiecesPerSlice = _model.Content.Entry.PiecesPerSlice,
@@ -83,8 +82,8 @@ internal sealed class SliceVerifier
         try
         {
             var (content, bytes) = _reader.Stat(GetPath(piece), _model.InPlace);
-            if (content == PathContent.Nothing) return CreateBadPiece(piece, PieceFault.Missing, "is missing");
-            if (content == PathContent.Other)
+            if (content == PathEntryKind.Nothing) return CreateBadPiece(piece, PieceFault.Missing, "is missing");
+            if (content == PathEntryKind.Other)
                 return CreateBadPiece(piece, PieceFault.NotAFile, "is not a regular file");
             var needed = GetOffset(piece) + Metainfo.GetPieceBytes(piece);
             return bytes < needed ? CreateBadPiece(piece, PieceFault.Truncated, $"ends after {bytes} bytes") : null;
@@ -101,19 +100,20 @@ internal sealed class SliceVerifier
         var (offset, left, leafBytes, zeros) = (GetOffset(piece), Metainfo.GetPieceBytes(piece), 0, true);
         while (left > 0)
         {
-            var block = file.Read(offset, (int)Math.Min(left, DiskReader.BlockBytes));
+            var block = file.Read(offset, (int)Math.Min(left, UncachedDiskReader.BlockBytes));
             if (block.IsEmpty) return CreateBadPiece(piece, PieceFault.Truncated, $"ends after {offset} bytes");
             zeros &= !block.ContainsAnyExcept((byte)0);
             (offset, left) = (offset + block.Length, left - block.Length);
             leafBytes += MerkleTree.HashLeaves(block, _leaves.AsSpan(leafBytes));
         }
-        if (PieceCheck.ComputeRoot(Metainfo, piece, _leaves.AsSpan(0, leafBytes)) == Metainfo.GetPieceHashV2(piece))
+        if (PieceHashCheck.ComputeRoot(Metainfo, piece, _leaves.AsSpan(0, leafBytes)) == Metainfo.GetPieceHashV2(piece))
             return null;
         return zeros ? CreateBadPiece(piece, PieceFault.Hole, "has a hole")
             : CreateBadPiece(piece, PieceFault.HashMismatch, "does not match its hash");
     }
 
-    private BadPiece CreateReadFailure(int piece, Exception e) => e is IOException io && DiskFaults.IsDiskError(io)
+    private BadPiece CreateReadFailure(int piece, Exception e) =>
+        e is IOException io && DiskErrorClassifier.IsDiskError(io)
         ? CreateBadPiece(piece, PieceFault.Unreadable, $"cannot be read: {e.Message}")
         : CreateBadPiece(piece, PieceFault.AccessDenied, $"cannot be read: {e.Message}");
 

@@ -22,7 +22,7 @@ internal static class Curator
         using var key = NodeKey.Load(Directory.EnumerateFiles(founder.State, "founder-*.key").Single());
         // The current time is higher than any sequence number the founder's node has used.
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
-        var record = EnvelopeCodec.Write(
+        var record = RecordEnvelopeCodec.Write(
             key, network, RecordKind.Entry, entry.ModelId.ToArray(),
             RecordBodies.MapEntry(entry with { Active = active }), (ulong)nowMs, nowMs, EntryTtlMs);
         await inbox.PublishAsync(record, CancellationToken.None);

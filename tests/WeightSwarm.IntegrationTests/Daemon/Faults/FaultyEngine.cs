@@ -9,10 +9,10 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
 /// <summary>Creates engines with injected disk faults.</summary>
-internal sealed class FaultyEngineFactory(Faults faults) : IEngineFactory
+internal sealed class FaultyEngineFactory(Faults faults) : ITorrentEngineFactory
 {
     public ITorrentEngine Create(TorrentEngineOptions options) =>
-        new FaultyEngine(new LibtorrentFactory().Create(options), faults);
+        new FaultyEngine(new LibtorrentEngineFactory().Create(options), faults);
 }
 
 /// <summary>

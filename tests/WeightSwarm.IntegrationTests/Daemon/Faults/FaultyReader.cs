@@ -7,9 +7,9 @@ internal sealed class FaultyReader(Faults faults) : IScrubReader
 {
     private const int InputOutput = 5; // EIO
 
-    private readonly DiskReader _disk = new();
+    private readonly UncachedDiskReader _disk = new();
 
-    public (PathContent Content, long Bytes) Stat(string path, bool followLinks) => _disk.Stat(path, followLinks);
+    public (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks) => _disk.Stat(path, followLinks);
 
     public IScrubFile Open(string path, bool followLinks) =>
         new FaultyFile(_disk.Open(path, followLinks), path, faults);

@@ -39,7 +39,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
                 GossipPort = 0,
                 TorrentPort = 0,
                 HttpPort = 0,
-            }, NodeSettings.Read(SettingInput.Empty), ReplaceServices, _stop.Token));
+            }, NodeSettings.Read(DaemonSettingInputs.Empty), ReplaceServices, _stop.Token));
     }
 
     /// <summary>The state folder.</summary>
@@ -96,7 +96,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
             _inbox.TrySetResult(s.GetRequiredService<SwarmInbox>());
             return new NoSignals();
         });
-        services.AddSingleton<IEngineFactory>(new FaultyEngineFactory(Faults));
+        services.AddSingleton<ITorrentEngineFactory>(new FaultyEngineFactory(Faults));
         services.AddSingleton<Func<IScrubReader>>(() => new FaultyReader(Faults));
     }
 

@@ -33,7 +33,8 @@ internal static class CommandLineUnderTest
         using var timeout = new CancellationTokenSource(_deadline);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, interrupt);
         var code = await Task.Run(
-            () => new CommandLine(terminal, Machine.Current, DaemonHost.RunAsync).RunAsync(arguments, linked.Token));
+            () => new CommandLine(terminal, HostMachine.Current, DaemonHost.RunAsync)
+                .RunAsync(arguments, linked.Token));
         var result = new RunResult(
             $"weightswarm {string.Join(' ', arguments)}", code, output.ToString(), error.ToString());
         Assert.False(

@@ -13,13 +13,14 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] _slowClasses =
     [
-        typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(Origins.OriginFaultTests),
+        typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(Origins.OriginRequestFaultTests),
         typeof(TrackerlessDownloadTests), typeof(Years.ThirtyYearsTests), typeof(Years.WrongClockTests),
-        typeof(Faults.FaultyDiskTests), typeof(Donations.IdenticalFilesTests), typeof(Hubs.HubMisbehaviourTests),
+        typeof(Faults.FaultyDiskTests), typeof(Donations.IdenticalFileFinderTests), typeof(Hubs.HubMisbehaviourTests),
         typeof(DoctorTests), typeof(Notices.NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
         typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthLimiterTests), typeof(Web.PagesTests),
-        typeof(OriginTests), typeof(CurationTests), typeof(UnavailableVolumeTests), typeof(CrashTests),
-        typeof(BadLinkTests), typeof(FullVolumeTests), typeof(Hubs.OriginMonitorTests), typeof(InPlaceChangeTests),
+        typeof(OriginTests), typeof(CuratorBudgetLedgerTests), typeof(UnavailableVolumeTests), typeof(CrashTests),
+        typeof(BadLinkTests), typeof(FullVolumeTests), typeof(Hubs.DownloadOriginMonitorTests),
+        typeof(InPlaceChangeTests),
         typeof(AddExistingModelTests), typeof(CloneTests), typeof(Hubs.AddFromHubTests), typeof(SliceTests),
     ];
 

@@ -41,7 +41,8 @@ internal sealed class NodeOnDisk
             Suspect = CollectSlices(locals, local => store.Scrubs.ListSuspect(local.Key)),
         };
 
-        SortedSet<SliceName> CollectSlices(IEnumerable<LocalModel> all, Func<LocalModel, IEnumerable<int>> slices) =>
+        SortedSet<SliceName> CollectSlices(
+            IEnumerable<LocalModelFolder> all, Func<LocalModelFolder, IEnumerable<int>> slices) =>
             all
             .SelectMany(local => slices(local).Select(slice => new SliceName(names[local.Key.Model], slice)))
             .ToSortedSet();

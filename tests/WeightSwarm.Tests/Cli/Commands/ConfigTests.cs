@@ -100,5 +100,5 @@ public sealed class ConfigTests : IDisposable
     }
 
     private NodeSettings Read(string text) =>
-        NodeSettings.Read(SettingInput.Empty with { File = Write(text), IsExplicit = true });
+        NodeSettings.Read(DaemonSettingInputs.Empty with { File = Write(text), IsExplicit = true });
 }

@@ -106,11 +106,11 @@ public sealed class DoctorTests
     {
         using var machine = new FakeMachine();
         Directory.CreateDirectory(machine.Root + "/etc/systemd/system");
-        File.WriteAllText(machine.Root + ServiceUnit.Path, "");
-        machine.Results["systemctl is-active"] = new ProgramResult(3, active);
-        machine.Results["systemctl is-enabled"] = new ProgramResult(1, "disabled");
-        machine.Results["journalctl"] = new ProgramResult(0, "weightswarm: port 6890 is taken");
-        var check = new ServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
+        File.WriteAllText(machine.Root + SystemdServiceUnit.Path, "");
+        machine.Results["systemctl is-active"] = new ExternalProgramResult(3, active);
+        machine.Results["systemctl is-enabled"] = new ExternalProgramResult(1, "disabled");
+        machine.Results["journalctl"] = new ExternalProgramResult(0, "weightswarm: port 6890 is taken");
+        var check = new SystemdServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
         var diagnostic =
             await check.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, "daemon-unreachable", ""));
         Assert.StartsWith(text, diagnostic.Text);

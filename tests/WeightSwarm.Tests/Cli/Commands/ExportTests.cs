@@ -221,8 +221,8 @@ public sealed class ExportTests : IDisposable
     private Task<CliResult> ExportAsync(string to, params string[] more) =>
         FakeDaemon.Run(_model, ["export", Name, "--to", to, _folder.Path(Store), .. more]);
 
-    private ImmutableArray<FoundModel> FindModels(string tool) =>
-        MachineSearch.Run([new ModelStore(tool, _folder.Path(Store))]).Models;
+    private ImmutableArray<DiscoveredModel> FindModels(string tool) =>
+        LocalModelSearch.Run([new ToolModelFolder(tool, _folder.Path(Store))]).Models;
 
     private string[] ListEntries() =>
         [.. Directory.EnumerateFileSystemEntries(_folder.Path(Store), "*", SearchOption.AllDirectories).Order()];

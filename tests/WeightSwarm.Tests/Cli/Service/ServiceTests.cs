@@ -9,7 +9,7 @@ public class ServiceTests
     [Fact]
     public async Task Install_OnAFreshMachine_CopiesTheProgramAndStartsTheUnit()
     {
-        using var machine = new FakeMachine { Results = { ["getent"] = new ProgramResult(2, "") } };
+        using var machine = new FakeMachine { Results = { ["getent"] = new ExternalProgramResult(2, "") } };
         var result = await Run(machine, "install", "--folder", "/mnt/disk one");
         Assert.True(result.Code == 0, result.Error);
         Assert.Equal(
@@ -33,7 +33,8 @@ public class ServiceTests
         Assert.Contains(
             "ExecStart=/usr/local/bin/weightswarm --state /var/lib/weightswarm daemon $WEIGHTSWARM_OPTIONS", unit);
         Assert.Contains("ExecReload=/usr/local/bin/weightswarm --state /var/lib/weightswarm config reload", unit);
-        Assert.Contains("ReadWritePaths=\"-/mnt/disk one\"", File.ReadAllLines(machine.Root + FolderGrants.Path));
+        Assert.Contains(
+            "ReadWritePaths=\"-/mnt/disk one\"", File.ReadAllLines(machine.Root + ServiceFolderGrants.Path));
     }
 
     [Fact]
@@ -97,12 +98,12 @@ public class ServiceTests
     public async Task Install_PackagedUnit_RemovesTheOverridingUnit()
     {
         using var machine = new FakeMachine(programFolder: "/usr/lib/weightswarm");
-        PublicFiles.Write(machine.Root + ServiceUnit.PackagedPath, "the package's");
-        PublicFiles.Write(machine.Root + UnitPath, "ReadWritePaths=/mnt/disk2\n");
+        WorldReadableFiles.Write(machine.Root + SystemdServiceUnit.PackagedPath, "the package's");
+        WorldReadableFiles.Write(machine.Root + UnitPath, "ReadWritePaths=/mnt/disk2\n");
         var result = await Run(machine, "install");
         Assert.True(result.Code == 0, result.Error);
         Assert.False(File.Exists(machine.Root + UnitPath));
-        Assert.Contains("ReadWritePaths=-/mnt/disk2", File.ReadAllLines(machine.Root + FolderGrants.Path));
+        Assert.Contains("ReadWritePaths=-/mnt/disk2", File.ReadAllLines(machine.Root + ServiceFolderGrants.Path));
         Assert.Contains("/usr/lib/systemd/system/weightswarm.service", result.Out, StringComparison.Ordinal);
     }
 
@@ -111,7 +112,7 @@ public class ServiceTests
     {
         using var machine = new FakeMachine();
         Assert.Equal(0, (await Run(machine, "install")).Code);
-        PublicFiles.Write(machine.Root + ServiceUnit.PackagedPath, "the package's");
+        WorldReadableFiles.Write(machine.Root + SystemdServiceUnit.PackagedPath, "the package's");
         machine.Runs.Clear();
         var run = new CliRun { Machine = machine.Machine with { ProgramFolder = "/usr/lib/weightswarm" } };
         Assert.Equal(0, (await run.RunAsync(["service", "install", "--no-start"])).Code);
@@ -125,8 +126,9 @@ public class ServiceTests
     [Fact]
     public async Task Install_SelfContainedProgram_CopiesNoRuntime()
     {
-        Assert.Null(Machine.FindDotnet("/opt/weightswarm/", "/opt/weightswarm"));
-        Assert.Equal("/opt/dotnet", Machine.FindDotnet("/opt/dotnet/shared/Microsoft.NETCore.App/10.0.1/", "/opt/w/"));
+        Assert.Null(HostMachine.FindDotnet("/opt/weightswarm/", "/opt/weightswarm"));
+        Assert.Equal(
+            "/opt/dotnet", HostMachine.FindDotnet("/opt/dotnet/shared/Microsoft.NETCore.App/10.0.1/", "/opt/w/"));
         using var machine = new FakeMachine();
         var run = new CliRun { Machine = machine.Machine with { DotnetFolder = null } };
         Assert.Equal(0, (await run.RunAsync(["service", "install"])).Code);
@@ -139,9 +141,9 @@ public class ServiceTests
     public async Task Install_WithDotnetInAHomeFolder_CopiesTheRuntime()
     {
         using var machine = new FakeMachine();
-        PublicFiles.Write(machine.Root + "/home/ann/.dotnet/host/fxr/10/libhostfxr.so", "host");
-        PublicFiles.Write(machine.Root + "/home/ann/.dotnet/shared/App/10/App.dll", "shared");
-        PublicFiles.Write(machine.Root + "/home/ann/.dotnet/sdk/10/big.dll", "not needed to run it");
+        WorldReadableFiles.Write(machine.Root + "/home/ann/.dotnet/host/fxr/10/libhostfxr.so", "host");
+        WorldReadableFiles.Write(machine.Root + "/home/ann/.dotnet/shared/App/10/App.dll", "shared");
+        WorldReadableFiles.Write(machine.Root + "/home/ann/.dotnet/sdk/10/big.dll", "not needed to run it");
         var run = new CliRun { Machine = machine.Machine with { DotnetFolder = machine.Root + "/home/ann/.dotnet" } };
         var result = await run.RunAsync(["service", "install"]);
         Assert.True(result.Code == 0, result.Error);

@@ -132,7 +132,7 @@ public sealed class BroadcastTests
         _bench.Wait(Timings.Drill.ClockSkewMs);
         var (source, other) = OpenReconciledLinks();
         _bench.Frame(source, Push(record));
-        var open = new Reconciler(new RecordIndex()).Start(7, FingerprintKey.DeriveSalt(new byte[32], 1));
+        var open = new RecordSetReconciler(new RecordIndex()).Start(7, RangeFingerprintKey.DeriveSalt(new byte[32], 1));
         var declined = GetFramesTo(_bench.Frame(other, new V1.Frame { Reconcile = open }), other).Single().Reconcile;
         Assert.True(declined is { Answer: true, Session: 7, Ranges.Count: 0 });
         Assert.Contains(GetFramesTo(_bench.Frame(source, new V1.Frame { Reconcile = open }), source),
@@ -270,7 +270,7 @@ public sealed class BroadcastTests
         var session = _bench.OpenLink(2);
         var ahead = TestRecords.NodeRecord(
             TestRecords.Alice, (ulong)_bench.Now.UnixMs + 4_000, _bench.Now.UnixMs, 30_000, free: 77);
-        _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription([], "", "", false, "test", 0)));
+        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "test", 0)));
         _bench.Frame(session, Push(ahead));
         _bench.Ticks(300);
         var own = _bench.Core.Records.Single(r => r.Author == TestRecords.Alice.Id);

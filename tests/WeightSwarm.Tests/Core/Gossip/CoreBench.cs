@@ -15,16 +15,18 @@ internal sealed class CoreBench
 {
     private long _lastSession;
 
-    public CoreBench(bool drill = true, BucketRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0)
+    public CoreBench(
+        bool drill = true, CatalogueShardingRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0)
     {
         Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffsetMs };
         Core = new SwarmCore(new CoreDependencies(
             TestRecords.Network, TestRecords.Alice, TestRecords.Alice, disk ?? new SimDisk(1L << 40), 1,
             new byte[32])
         {
-            Buckets = buckets ?? BucketRules.Default,
+            Buckets = buckets ?? CatalogueShardingRules.Default,
         }, Now);
-        if (drill) Publish(Policy.Default with { Timings = Timings.Drill, Domains = DomainRule.Node, Copies = 2 });
+        if (drill)
+            Publish(Policy.Default with { Timings = Timings.Drill, Domains = FailureDomainRule.Node, Copies = 2 });
     }
 
     public SwarmCore Core { get; }
@@ -115,7 +117,7 @@ internal sealed class CoreBench
                 Ip = ByteString.CopyFrom(address.Address.GetAddressBytes()),
                 GossipPort = (uint)address.Port,
             });
-        return EnvelopeCodec.Write(
+        return RecordEnvelopeCodec.Write(
             new SimKey(7, key), TestRecords.Network, RecordKind.Node, [], body, seq, Now.UnixMs, 30_000);
     }
 }

@@ -50,7 +50,7 @@ public sealed class IPv6AddressTests
                 },
             },
         };
-        var record = EnvelopeCodec.Write(
+        var record = RecordEnvelopeCodec.Write(
             new WeightSwarm.Simulation.World.SimKey(7, 3), TestRecords.Network, RecordKind.Node, [], body, 1,
             _bench.Now.UnixMs, 30_000);
         _bench.Frame(_bench.OpenEstablished(2), CoreBench.Push(record));
@@ -61,7 +61,7 @@ public sealed class IPv6AddressTests
     }
 
     private void Describe(params (IPAddress, int, int)[] endpoints) =>
-        _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription([.. endpoints], "", "", false, "1", 1)));
+        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([.. endpoints], "", "", false, "1", 1)));
 
     private List<(string, uint, uint)> GetEndpoints() => [.. _bench.Core.Nodes[_bench.Core.Self].Endpoints
         .Select(e => (new IPAddress(e.Ip.Span).ToString(), e.GossipPort, e.Ipv6GossipPort))];

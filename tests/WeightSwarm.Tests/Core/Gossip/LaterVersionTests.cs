@@ -105,7 +105,7 @@ public sealed class LaterVersionTests
         _bench.Handle(new CoreInput.Publish(record));
         Assert.Equal("later", _bench.Core.Charter!.Name);
         var policy = _bench.Core.Charter.Policy;
-        Assert.Equal((Timings.Real, DomainRule.Subnet), (policy.Timings, policy.Domains));
+        Assert.Equal((Timings.Real, FailureDomainRule.Subnet), (policy.Timings, policy.Domains));
     }
 
     [Fact]

@@ -173,7 +173,7 @@ public sealed class MutationTests
     {
         var entry = TestRecords.Entry(TestRecords.Founder, "a/b");
         var node = bench.NodeRecord(9, 1, CoreBench.GetPeerAddress(9));
-        var reconciler = new WeightSwarm.Core.Protocol.Reconciliation.Reconciler(new());
+        var reconciler = new WeightSwarm.Core.Protocol.Reconciliation.RecordSetReconciler(new());
         V1.Frame[] frames =
         [
             CoreBench.Hello(), CoreBench.Push(node, entry), CoreBench.IHave(node),
@@ -206,7 +206,7 @@ public sealed class MutationTests
             (RecordKind.ReleaseIntent, slice, new V1.ReleaseIntent { TicketMs = 1, Reason = "r" }.ToByteArray()),
             (RecordKind.Observation, bob, new V1.Observation { Down = true, SinceMs = 1 }.ToByteArray()),
             (RecordKind.AuditReport, bob, [1, 2, 3]),
-            (RecordKind.Renewal, [], Renewals.Write([1, 1UL << 63]).ToByteArray()),
+            (RecordKind.Renewal, [], LeaseRenewalCodec.Write([1, 1UL << 63]).ToByteArray()),
         ];
     }
 }

@@ -28,7 +28,7 @@ public sealed class RenewalPushTests
         _holding = CreateRecord(RecordKind.Holding, Hash256.Compute("a"u8).ToArray(), new V1.Holding(), old);
         _fresh = CreateRecord(RecordKind.Holding, Hash256.Compute("b"u8).ToArray(), new V1.Holding(), now);
         _renewal = CreateRecord(
-            RecordKind.Renewal, [], Renewals.Write([_node.Id.Prefix, _holding.Id.Prefix]), now - 6_000);
+            RecordKind.Renewal, [], LeaseRenewalCodec.Write([_node.Id.Prefix, _holding.Id.Prefix]), now - 6_000);
     }
 
     private static Record CreateRecord(RecordKind kind, byte[] subject, IMessage body, long issuedMs) =>
@@ -49,7 +49,7 @@ public sealed class RenewalPushTests
     private static IEnumerable<Hash256> GetPushedIds(IEnumerable<CoreOutput> outputs, SessionId to) =>
         GetFramesTo(outputs, to)
         .Where(f => f.Push is not null).SelectMany(f => f.Push.Envelopes)
-        .Select(e => EnvelopeCodec.Read(e.Memory, TestRecords.Network)!.Id);
+        .Select(e => RecordEnvelopeCodec.Read(e.Memory, TestRecords.Network)!.Id);
 
     [Fact]
     public void Push_RenewedRecord_IsAcceptedOnlyAfterItsRenewal()
@@ -121,7 +121,7 @@ public sealed class RenewalPushTests
         ReceiveAllRecords();
         _bench.Ticks(2_000);
         var to = _bench.OpenEstablished(3);
-        var open = new Reconciler(new RecordIndex()).Start(7, FingerprintKey.DeriveSalt(new byte[32], 1));
+        var open = new RecordSetReconciler(new RecordIndex()).Start(7, RangeFingerprintKey.DeriveSalt(new byte[32], 1));
         var pushed = GetPushedIds(_bench.Frame(to, new V1.Frame { Reconcile = open }), to).ToList();
         Assert.Equal(pushed.Distinct().Count(), pushed.Count);
         Assert.All(new[] { _node, _holding }, r =>
@@ -149,7 +149,7 @@ public sealed class RenewalPushTests
             _bench.Ticks(20_000);
             var now = _bench.Now.UnixMs;
             _bench.Frame(_bench.OpenEstablished(40 + round), Push(
-                CreateRecord(RecordKind.Renewal, [], Renewals.Write([node.Id.Prefix]), now)));
+                CreateRecord(RecordKind.Renewal, [], LeaseRenewalCodec.Write([node.Id.Prefix]), now)));
             Assert.True(_bench.Core.Nodes.ContainsKey(_author.Id), $"after renewal {round}");
         }
         _bench.Ticks(36_000);

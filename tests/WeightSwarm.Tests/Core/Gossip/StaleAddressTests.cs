@@ -14,7 +14,7 @@ public sealed class StaleAddressTests
     public void NewInvite_AmongDeadPeersOfEarlierRuns_IsDialledPromptly()
     {
         var dead = Enumerable.Range(0, 256)
-            .Select(i => new Anchor(NodeId.FromPublicKey([(byte)i]), CoreBench.GetPeerAddress(i)));
+            .Select(i => new RememberedPeer(NodeId.FromPublicKey([(byte)i]), CoreBench.GetPeerAddress(i)));
         _bench.Handle(new CoreInput.PeersRestored(new SavedPeerState { Reached = [.. dead] }));
         TimeOutDials(rounds: 6);
         var invite = IPEndPoint.Parse("10.1.0.1:7000");

@@ -13,9 +13,9 @@ public sealed class FetchRequestTests
     public void ReaderRequest_StartsAFetch_UnlessTheModelIsDeclined(string model, bool starts)
     {
         var bench = new CoreBench();
-        bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription([], "", "", false, "1", 1)
+        bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)
         {
-            Declines = [new DeclineRule { Name = "org/declined" }],
+            Declines = [new ModelDeclineRule { Name = "org/declined" }],
         }));
         var entry = NamedEntry.Create(model, "main", 1);
 

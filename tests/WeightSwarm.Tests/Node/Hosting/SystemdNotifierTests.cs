@@ -22,22 +22,22 @@ public sealed class SystemdNotifierTests : IDisposable
         manager.ReceiveTimeout = 10_000;
         var notifier = new SystemdNotifier(isAbstract ? "@" + name : name, null);
 
-        Assert.Equal(NotifyOutcome.Sent, notifier.NotifyReady("seeding 3 models\nREADY=0"));
+        Assert.Equal(SystemdNotifyResult.Sent, notifier.NotifyReady("seeding 3 models\nREADY=0"));
         Assert.Equal("READY=1\nSTATUS=seeding 3 models READY=0", Receive(manager));
-        Assert.Equal(NotifyOutcome.Sent, notifier.NotifyStatus("größer"));
+        Assert.Equal(SystemdNotifyResult.Sent, notifier.NotifyStatus("größer"));
         Assert.Equal("STATUS=größer", Receive(manager));
-        Assert.Equal(NotifyOutcome.Sent, notifier.PingWatchdog());
+        Assert.Equal(SystemdNotifyResult.Sent, notifier.PingWatchdog());
         Assert.Equal("WATCHDOG=1", Receive(manager));
-        Assert.Equal(NotifyOutcome.Sent, notifier.NotifyStopping());
+        Assert.Equal(SystemdNotifyResult.Sent, notifier.NotifyStopping());
         Assert.Equal("STOPPING=1", Receive(manager));
     }
 
     [Fact]
     public void Messages_WithoutListener_ReturnDisabledOrFailed()
     {
-        Assert.Equal(NotifyOutcome.Disabled, new SystemdNotifier("", null).NotifyReady("x"));
-        Assert.Equal(NotifyOutcome.Failed, new SystemdNotifier(_folder.At("gone"), null).NotifyReady("x"));
-        Assert.Equal(NotifyOutcome.Failed, new SystemdNotifier(new string('x', 500), null).NotifyReady("x"));
+        Assert.Equal(SystemdNotifyResult.Disabled, new SystemdNotifier("", null).NotifyReady("x"));
+        Assert.Equal(SystemdNotifyResult.Failed, new SystemdNotifier(_folder.At("gone"), null).NotifyReady("x"));
+        Assert.Equal(SystemdNotifyResult.Failed, new SystemdNotifier(new string('x', 500), null).NotifyReady("x"));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class SystemdNotifierTests : IDisposable
         var notifier = SystemdNotifier.FromEnvironment(
             name => name switch { "WATCHDOG_USEC" => microseconds, "WATCHDOG_PID" => pid, _ => null }, processId: 7);
         Assert.Equal(seconds, notifier.WatchdogTimeout?.TotalSeconds);
-        Assert.Equal(NotifyOutcome.Disabled, notifier.PingWatchdog());
+        Assert.Equal(SystemdNotifyResult.Disabled, notifier.PingWatchdog());
     }
 
     private static string Receive(Socket socket)

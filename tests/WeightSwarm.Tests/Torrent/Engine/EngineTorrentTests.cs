@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Torrent.Engine;
 public sealed class EngineTorrentTests
 {
     private readonly EngineTorrent _torrent =
-        new(new NativeTorrent(new SessionHandle(0), tag: 1), "key", pieces: 4,
+        new(new NativeTorrent(new LibtorrentSessionHandle(0), tag: 1), "key", pieces: 4,
             new TorrentSpec { Metainfo = default, SaveFolder = "/unused" });
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -53,7 +52,7 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     /// <summary>Builds the report by counting the replicas of every slice, without formatting explanations.</summary>
     public static HealthReport FromView(SwarmView view, Instant now)
     {
-        var counter = new SliceCounter(view, now);
+        var counter = new SliceReplicaCounter(view, now);
         return new HealthReport([.. view.Watched.Select(model => ComputeModelHealth(counter, model, view.Policy))]);
     }
 
@@ -68,7 +67,7 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
         : 2 * copies <= target ? Risk.Endangered
         : Risk.Thin;
 
-    private static ModelHealth ComputeModelHealth(SliceCounter counter, ModelView model, Policy policy)
+    private static ModelHealth ComputeModelHealth(SliceReplicaCounter counter, ModelView model, Policy policy)
     {
         int counted = int.MaxValue, fetching = int.MaxValue, online = int.MaxValue, worst = 0, below = 0;
         var target = model.GetTarget(policy);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -21,12 +20,12 @@ public sealed record NextCopyEstimate(long Bytes, long BytesDone, long StartsInM
 
 /// <summary>
 /// Estimates when models get their next replica, from the rate of a running fetch if there is one, otherwise from the
-/// planner's delays. <see cref="Selection.UnplaceableSlices"/> determines whether any node can store it. An instance is
-/// valid for one view at one time, and is not thread-safe.
+/// planner's delays. <see cref="Selection.UnplaceableSliceFinder"/> determines whether any node can store it. An
+/// instance is valid for one view at one time, and is not thread-safe.
 /// </summary>
 public sealed class NextCopyEstimator(SwarmView view, Instant now)
 {
-    private readonly SliceCounter _counter = new(view, now);
+    private readonly SliceReplicaCounter _counter = new(view, now);
 
     /// <summary>
     /// Estimates a model's next replica. Returns null if the model has enough replicas or none to copy from.
@@ -45,7 +44,7 @@ public sealed class NextCopyEstimator(SwarmView view, Instant now)
             : EstimateStart(model, counts[worst[0]], bytes);
     }
 
-    private NextCopyEstimate EstimateFromProgress(Entry entry, List<SliceClaim> claims, long bytes)
+    private NextCopyEstimate EstimateFromProgress(Entry entry, List<SliceFetchClaim> claims, long bytes)
     {
         var done = claims.Sum(claim => entry.GetSliceBytes(claim.Slice) * claim.ProgressPercent / 100);
         var tookMs = now.MonotonicMs - claims.Min(claim => claim.StartedMs);
@@ -57,7 +56,7 @@ public sealed class NextCopyEstimator(SwarmView view, Instant now)
     /// Estimates when a fetch will start, from the delays that nodes observe after startup and before they act on a
     /// missing replica.
     /// </summary>
-    private NextCopyEstimate EstimateStart(ModelView model, SliceCount count, long bytes)
+    private NextCopyEstimate EstimateStart(ModelView model, SliceReplicaCount count, long bytes)
     {
         var timings = view.Policy.Timings;
         var waits = timings.GetAcquireDelays(count.Urgency);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -26,15 +25,15 @@ public sealed record ModelForecast(
 /// </summary>
 internal sealed class RepairForecast
 {
-    private readonly NodeIndex _nodes;
+    private readonly PlannerNodeTable _nodes;
     private readonly SwarmView _view;
-    private readonly Placement _placement;
+    private readonly ReplicaPlacementPredictor _placement;
 
     private RepairForecast(SwarmView view, Instant now)
     {
         _view = view;
-        _nodes = new NodeIndex(view, now);
-        _placement = new Placement(_nodes);
+        _nodes = new PlannerNodeTable(view, now);
+        _placement = new ReplicaPlacementPredictor(_nodes);
     }
 
     /// <summary>Returns the predicted state of every model after repair, in the order of the view's models.</summary>
@@ -43,9 +42,9 @@ internal sealed class RepairForecast
         new RepairForecast(view with { Self = default }, now).Run();
 
     /// <summary>A slice that needs more replicas.</summary>
-    private sealed class SliceNeed(ModelTally tally, int slice, SliceTally count, bool isAddition)
+    private sealed class SliceNeed(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
     {
-        public ModelTally Tally => tally;
+        public ModelReplicaCounter Tally => tally;
         public int Slice => slice;
         public bool IsAddition => isAddition;
         public Urgency Urgency => count.Urgency;
@@ -84,7 +83,7 @@ internal sealed class RepairForecast
 
     private ModelTotals CollectNeeds(ModelView model, List<(SliceNeed, ModelTotals)> needs)
     {
-        var tally = new ModelTally(_nodes, model);
+        var tally = new ModelReplicaCounter(_nodes, model);
         var totals = new ModelTotals(model, model.Entry.Slices);
         var isAddition = _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.CuratorSettleMs;
         for (var slice = 0; slice < model.Entry.Slices; slice++)
@@ -133,7 +132,7 @@ internal sealed class RepairForecast
     }
 
     /// <summary>
-    /// Orders slices by repair priority like <see cref="Deficit.Compare"/>, but without the criteria that differ
+    /// Orders slices by repair priority like <see cref="ReplicaDeficit.Compare"/>, but without the criteria that differ
     /// between nodes.
     /// </summary>
     private static int Compare(SliceNeed a, SliceNeed b)

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
@@ -10,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// <param name="Now">Current number of durable replicas of its worst slice.</param>
 /// <param name="Median">The median forecast over all trials.</param>
 /// <param name="Worst">The worst forecast over all trials.</param>
-public sealed record ModelWhatIf(int Now, ModelForecast Median, ModelForecast Worst);
+public sealed record ModelWhatIfResult(int Now, ModelForecast Median, ModelForecast Worst);
 
 /// <summary>Totals over all models for one trial of a what-if scenario. Risk levels are those before repair.</summary>
 /// <param name="Thin">Number of thin models.</param>
@@ -19,28 +18,30 @@ public sealed record ModelWhatIf(int Now, ModelForecast Median, ModelForecast Wo
 /// <param name="Lost">Number of lost models.</param>
 /// <param name="BytesToCopy">Bytes that will be copied.</param>
 /// <param name="BytesUnplaced">Bytes of needed replicas that no node can take.</param>
-public sealed record WhatIfTotal(
-    int Thin, int Endangered, int Critical, int Lost, long BytesToCopy, long BytesUnplaced) : IComparable<WhatIfTotal>
+public sealed record WhatIfTrialTotals(
+    int Thin, int Endangered, int Critical, int Lost, long BytesToCopy, long BytesUnplaced)
+    : IComparable<WhatIfTrialTotals>
 {
     /// <summary>Orders worse trials last: by lost models, then by the lower risk levels, then by bytes.</summary>
-    public int CompareTo(WhatIfTotal? other) => other is null ? 1
+    public int CompareTo(WhatIfTrialTotals? other) => other is null ? 1
         : (Lost, Critical, Endangered, Thin, BytesUnplaced, BytesToCopy).CompareTo(
             (other.Lost, other.Critical, other.Endangered, other.Thin, other.BytesUnplaced, other.BytesToCopy));
 
-    internal static WhatIfTotal FromForecasts(ImmutableArray<ModelForecast> models) => new(
+    internal static WhatIfTrialTotals FromForecasts(ImmutableArray<ModelForecast> models) => new(
         models.Count(m => m.Risk == Risk.Thin), models.Count(m => m.Risk == Risk.Endangered),
         models.Count(m => m.Risk == Risk.Critical), models.Count(m => m.Risk == Risk.Lost),
         models.Sum(m => m.BytesToCopy), models.Sum(m => m.BytesUnplaced));
 }
 
-/// <summary>The result of evaluating a <see cref="WhatIf"/>.</summary>
+/// <summary>The result of evaluating a <see cref="WhatIfScenario"/>.</summary>
 /// <param name="Models">The models, in view order.</param>
 /// <param name="Draws">Number of trials; 1 if the scenario involves no randomness.</param>
 /// <param name="NodesGone">Number of nodes removed in each trial.</param>
 /// <param name="Median">The median trial.</param>
 /// <param name="Worst">The worst trial.</param>
 public sealed record WhatIfReport(
-    ImmutableArray<ModelWhatIf> Models, int Draws, int NodesGone, WhatIfTotal Median, WhatIfTotal Worst)
+    ImmutableArray<ModelWhatIfResult> Models, int Draws, int NodesGone, WhatIfTrialTotals Median,
+    WhatIfTrialTotals Worst)
 {
     /// <summary>Maximum number of random trials of a what-if scenario. Large networks get fewer.</summary>
     public const int MaxDraws = 100;
@@ -57,17 +58,18 @@ public sealed record WhatIfReport(
     {
         var evaluations = Math.Max(1, view.Models.Sum(m => (long)m.Entry.Slices) * Math.Max(1, view.Nodes.Count));
         var draws = (int)Math.Clamp(MaxEvaluations / evaluations, MinDraws, MaxDraws);
-        var gone = Enumerable.Range(0, draws).Select(n => WhatIf.DrawLostNodes(view, percent, seed, n, now)).ToList();
-        return Evaluate(view, [.. gone.Select(g => WhatIf.WithoutNodes(view, g, now))], gone[0].Length, now);
+        var gone = Enumerable.Range(0, draws).Select(n => WhatIfScenario.DrawLostNodes(view, percent, seed, n, now))
+            .ToList();
+        return Evaluate(view, [.. gone.Select(g => WhatIfScenario.WithoutNodes(view, g, now))], gone[0].Length, now);
     }
 
     /// <summary>Simulates one node leaving the network permanently.</summary>
     public static WhatIfReport ForLeaving(SwarmView view, NodeId node, Instant now) =>
-        Evaluate(view, [WhatIf.WithoutNodes(view, [node], now)], 1, now);
+        Evaluate(view, [WhatIfScenario.WithoutNodes(view, [node], now)], 1, now);
 
     /// <summary>Simulates a change to the network's default number of replicas.</summary>
     public static WhatIfReport ForCopies(SwarmView view, int copies, Instant now) =>
-        Evaluate(view, [WhatIf.WithCopies(view, copies)], 0, now);
+        Evaluate(view, [WhatIfScenario.WithCopies(view, copies)], 0, now);
 
     private static WhatIfReport Evaluate(SwarmView view, IReadOnlyList<SwarmView> views, int gone, Instant now)
     {
@@ -77,9 +79,9 @@ public sealed record WhatIfReport(
         {
             var draws = forecasts.Select(o => o[at]).OrderByDescending(o => o.Risk)
                 .ThenBy(o => o.Copies).ThenBy(o => o.Repaired).ThenByDescending(o => o.BytesToCopy).ToList();
-            return new ModelWhatIf(model.Counted, draws[draws.Count / 2], draws[0]);
+            return new ModelWhatIfResult(model.Counted, draws[draws.Count / 2], draws[0]);
         });
-        var totals = forecasts.Select(WhatIfTotal.FromForecasts).Order().ToList();
+        var totals = forecasts.Select(WhatIfTrialTotals.FromForecasts).Order().ToList();
         return new WhatIfReport([.. models], views.Count, gone, totals[(totals.Count - 1) / 2], totals[^1]);
     }
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 /// <param name="eligible">Whether each candidate is eligible.</param>
 /// <param name="self">This node's position in the node index, or -1.</param>
 internal sealed class LocationAwareRanking(
-    LocationCounts locations, int[] candidates, ulong[] scores, bool[] eligible, int self)
+    LocationReplicaCounts locations, int[] candidates, ulong[] scores, bool[] eligible, int self)
 {
     private readonly ulong[] _keys = new ulong[scores.Length + 1];
     // Candidate indexes ordered by score. The index after the last candidate denotes this node.
@@ -38,11 +38,11 @@ internal sealed class LocationAwareRanking(
     /// <summary>
     /// Returns the count with this node's rank filled in, and any per-location replica limit that lowers it.
     /// </summary>
-    public CandidateCount RankSelf(CandidateCount count)
+    public FetchCandidateRank RankSelf(FetchCandidateRank count)
     {
         var waiting = CollectEligible();
         int ahead = 0, lessCrowded = 0;
-        var crowding = Crowding.None;
+        var crowding = LocationCrowding.None;
         while (!RankUpTo(crowding, ref waiting, ref ahead))
         {
             crowding++;
@@ -53,7 +53,7 @@ internal sealed class LocationAwareRanking(
         {
             Rank = ahead,
             Share = locations.Explain(self, crowding),
-            PassesToYield = lessCrowded > 0 ? CandidateCount.PassesToBeSeen : 0,
+            PassesToYield = lessCrowded > 0 ? FetchCandidateRank.PassesToBeSeen : 0,
         };
     }
 
@@ -73,7 +73,7 @@ internal sealed class LocationAwareRanking(
     /// Ranks the remaining candidates whose location is no more crowded with replicas than the given level. Returns
     /// true on reaching this node.
     /// </summary>
-    private bool RankUpTo(Crowding maxCrowding, ref int waiting, ref int ahead)
+    private bool RankUpTo(LocationCrowding maxCrowding, ref int waiting, ref int ahead)
     {
         var left = 0;
         for (var i = 0; i < waiting; i++)

@@ -11,21 +11,21 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// about the same time, so each waits for its turn. The first ranks in rendezvous order act immediately, each later
 /// rank one step later, and a wait ends when enough claims are seen: </para> <code>due = firstSeen + confirm + max(0,
 /// rank - need + 1) * step + jitter</code> <para>The count restarts whenever this node's turn moves forward; see
-/// <see cref="FirstSeen"/>.</para> <para> In urgent classes a step is shorter than the interval between passes, so a
-/// higher-ranked node may not have planned yet. That is normally harmless, but a crowded node
-/// (<see cref="LocationCounts"/>) delays its turn by a few passes to let less crowded ones go first
-/// (<see cref="CandidateCount.PassesToYield"/>). </para> <para> Two more rules apply when space is scarce. First, a
+/// <see cref="DeficitWaitState"/>.</para> <para> In urgent classes a step is shorter than the interval between passes,
+/// so a higher-ranked node may not have planned yet. That is normally harmless, but a crowded node
+/// (<see cref="LocationReplicaCounts"/>) delays its turn by a few passes to let less crowded ones go first
+/// (<see cref="FetchCandidateRank.PassesToYield"/>). </para> <para> Two more rules apply when space is scarce. First, a
 /// node that ranks high for a slice with few replicas reserves space for it and takes other slices only with the
 /// remainder. Second, if the needed replicas would fill more than three quarters of the available space, they are
 /// placed one layer at a time, so that no slice gets its third replica while another waits for its second. The need is
-/// then treated as one, and <see cref="SpaceAllocation"/> decides who goes first. </para> <para> First-seen times are
-/// kept only for deficits that this node can act on. When a source returns or the circuit breaker closes, all nodes
+/// then treated as one, and <see cref="ScarceSpaceAllocator"/> decides who goes first. </para> <para> First-seen times
+/// are kept only for deficits that this node can act on. When a source returns or the circuit breaker closes, all nodes
 /// therefore restart from the confirmation time, staggered rather than all together. </para>
 /// </summary>
 internal sealed class FetchSelector(
-    NodeIndex nodes, LocalSituation own, ClaimBudget budget,
-    SortedDictionary<(Hash256 Model, int Slice), FirstSeen> memory, Int128 othersUsableBytes,
-    SpaceAllocation? allocation)
+    PlannerNodeTable nodes, LocalPlannerInput own, FetchClaimBudget budget,
+    SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState> memory, Int128 othersUsableBytes,
+    ScarceSpaceAllocator? allocation)
 {
     /// <summary>A node further back than this in the line to fetch a slice reserves no space for it.</summary>
     private const int LastReservingSlot = 16;
@@ -38,17 +38,17 @@ internal sealed class FetchSelector(
     /// <summary>
     /// The under-replicated slices that this node still waits to fetch, carried over to the next planner pass.
     /// </summary>
-    public SortedDictionary<(Hash256 Model, int Slice), FirstSeen> StillWaiting { get; } = [];
+    public SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState> StillWaiting { get; } = [];
 
     /// <summary>Returns one plan step per under-replicated slice, in order of repair priority.</summary>
-    public List<PlanStep> Decide(List<Deficit> deficits)
+    public List<PlanStep> Decide(List<ReplicaDeficit> deficits)
     {
         _spaceIsScarce = IsSpaceScarce(deficits);
         if (_spaceIsScarce && deficits.Exists(d => d.Obstacle is null && GetFreeBytes(d) >= d.Bytes))
             allocation?.Apply(deficits);
-        deficits.Sort(Deficit.Compare);
+        deficits.Sort(ReplicaDeficit.Compare);
         var steps = new List<PlanStep>(deficits.Count);
-        Deficit? previous = null;
+        ReplicaDeficit? previous = null;
         foreach (var deficit in deficits)
         {
             if (previous is not null && previous.IsBefore(deficit)) CloseLevel();
@@ -58,7 +58,7 @@ internal sealed class FetchSelector(
         return steps;
     }
 
-    private bool IsSpaceScarce(List<Deficit> deficits)
+    private bool IsSpaceScarce(List<ReplicaDeficit> deficits)
     {
         Int128 wanted = 0, asked = 0;
         foreach (var deficit in deficits)
@@ -68,7 +68,7 @@ internal sealed class FetchSelector(
             if (fits) asked += deficit.Bytes;
             wanted += (Int128)deficit.Bytes * Math.Min(deficit.Tally.Need, deficit.Candidates.Others + (fits ? 1 : 0));
         }
-        return wanted > othersUsableBytes + CandidateRanking.GetUsableBytes(Math.Max(0, own.FreeBytes), asked);
+        return wanted > othersUsableBytes + FetchCandidateRanker.GetUsableBytes(Math.Max(0, own.FreeBytes), asked);
     }
 
     private void CloseLevel()
@@ -77,7 +77,7 @@ internal sealed class FetchSelector(
         _reservedInLevel = 0;
     }
 
-    private PlanStep Decide(Deficit deficit)
+    private PlanStep Decide(ReplicaDeficit deficit)
     {
         if (deficit.Obstacle is not null) return CreateStep(PlanAction.Blocked, deficit, 0, deficit.Obstacle);
         if (Math.Min(_freeBytes, GetFreeBytes(deficit)) < deficit.Bytes)
@@ -90,10 +90,10 @@ internal sealed class FetchSelector(
     /// <summary>
     /// Returns the free space available for the slice. All slices of a model must be in the same donated folder.
     /// </summary>
-    private long GetFreeBytes(Deficit deficit) =>
+    private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
 
-    private string DescribeNoSpace(Deficit deficit)
+    private string DescribeNoSpace(ReplicaDeficit deficit)
     {
         if (GetFreeBytes(deficit) < Math.Min(_freeBytes, deficit.Bytes))
             return "no space in the donation that holds this model: the part needs " +
@@ -113,7 +113,7 @@ internal sealed class FetchSelector(
             ? "many nodes went offline together: only urgent copies are made" : null;
     }
 
-    private PlanStep WaitOrTake(Deficit deficit)
+    private PlanStep WaitOrTake(ReplicaDeficit deficit)
     {
         var key = (deficit.Model.ModelId, deficit.Slice);
         var now = nodes.Now.MonotonicMs;
@@ -121,7 +121,7 @@ internal sealed class FetchSelector(
         var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
         var slot = Math.Max(0, deficit.Candidates.Rank - turns + 1);
         var turn = slot + GetStepsToYield(deficit.Candidates, waits);
-        var seen = memory.GetValueOrDefault(key, FirstSeen.None)
+        var seen = memory.GetValueOrDefault(key, DeficitWaitState.None)
             .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now);
         StillWaiting[key] = seen;
         var confirmed = seen.GetSinceMs(deficit.Urgency) + waits.ConfirmMs;
@@ -138,10 +138,10 @@ internal sealed class FetchSelector(
     /// Returns how many turns this node lets better-placed nodes go first. Counting turns rather than time makes the
     /// wait restart once no such node is left.
     /// </summary>
-    private int GetStepsToYield(CandidateCount candidates, AcquireDelays waits) =>
+    private int GetStepsToYield(FetchCandidateRank candidates, ReplicaAcquireDelays waits) =>
         (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);
 
-    private static string DescribeTurn(CandidateCount candidates)
+    private static string DescribeTurn(FetchCandidateRank candidates)
     {
         if (candidates.Rank == 0)
             return candidates.PassesToYield == 0 ? "first in line, about to start"
@@ -150,7 +150,7 @@ internal sealed class FetchSelector(
         return $"number {candidates.Rank + 1} in line{share}: starts if the nodes ahead do not";
     }
 
-    private PlanStep TakeIfAllowed(Deficit deficit, int slot, (Hash256, int) key)
+    private PlanStep TakeIfAllowed(ReplicaDeficit deficit, int slot, (Hash256, int) key)
     {
         if (_freeBytes - _reserved < deficit.Bytes)
             return CreateStep(
@@ -164,7 +164,7 @@ internal sealed class FetchSelector(
         return CreateStep(PlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));
     }
 
-    private static string DescribeNeed(SliceTally tally)
+    private static string DescribeNeed(SliceReplicaTally tally)
     {
         var c = tally.Counts;
         var correlated = c.Correlated == 0 ? "" : $" ({c.Correlated} of them offline in a mass outage)";
@@ -172,6 +172,6 @@ internal sealed class FetchSelector(
             $"{c.Online} online, {c.Claims} in progress: {tally.Need} more needed";
     }
 
-    private static PlanStep CreateStep(PlanAction action, Deficit deficit, long dueInMs, string reason) => new(
+    private static PlanStep CreateStep(PlanAction action, ReplicaDeficit deficit, long dueInMs, string reason) => new(
         action, deficit.Model.ModelId, deficit.Slice, deficit.Urgency, deficit.Bytes, deficit.Score, dueInMs, reason);
 }

@@ -15,7 +15,7 @@ internal sealed class Html
 
     public bool IsEmpty => _markup.Length == 0;
 
-    public static Html Of(HtmlWriter writer) => new(writer.GetMarkup());
+    public static Html Of(HtmlInterpolationHandler writer) => new(writer.GetMarkup());
 
     /// <summary>Renders each item and concatenates the results.</summary>
     public static Html Each<T>(IEnumerable<T> items, Func<T, Html> part) =>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// Checks in the background that a model's files match its Git commit, and caches the result for an hour, because the
 /// check reads files and an open page polls every few seconds.
 /// </summary>
-internal sealed class CommitProofCache(ModelHandler models, Clock clock)
+internal sealed class CommitProofCache(ModelCommandHandler models, Clock clock)
 {
     private const int MaxEntries = 100;
     private static readonly TimeSpan _lifetime = TimeSpan.FromHours(1);

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Dashboard.Sections;
 using WeightSwarm.V1;
@@ -19,7 +18,7 @@ internal static class ModelHeadline
             <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
             {(health is null ? Html.Of($"<p class=\"lead\">Other nodes track this model's copies.</p>") : Html.Of($"""
                 <p class="lead">{DescribeHealth(health)}</p>
-                {CopyDrawing.Render(CopyCount.FromHealth(health, show.Read))}
+                {CopyCountDiagram.Render(ModelCopyCounts.FromHealth(health, show.Read))}
                 """))}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}.</p>
             </section>

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Builder;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Http;
@@ -12,8 +11,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
-    ModelHandler models, PlanHandler planning, HealthReader health, CommitProofCache proofs, NodeStore store,
-    SwarmInbox inbox, OwnerAuthenticator pass, Clock clock) : IWebPart
+    ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, CommitProofCache proofs,
+    NodeStore store, SwarmInbox inbox, DashboardAuthenticator pass, Clock clock) : IHttpRouteProvider
 {
     /// <summary>The data for a model's page that must be read on the swarm event loop's thread.</summary>
     /// <param name="Id">Info-hash.</param>
@@ -21,26 +20,25 @@ internal sealed class ModelPage(
     /// <param name="Handle">How commands refer to the model: its name if unique, otherwise an id prefix.</param>
     /// <param name="Self">This node's id.</param>
     /// <param name="Places">All nodes that hold or are fetching the model.</param>
-    private sealed record CoreSnapshot(
-        Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<NodeLocation> Places);
+    private sealed record ModelPageSnapshot(
+        Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<NodeLocationGroup> Places);
 
-    /// <inheritdoc/>
-    public void Map(WebApplication app) => app.MapGet("/models/{model}", context => PageResponse.SendAsync(
+    public void Map(WebApplication app) => app.MapGet("/models/{model}", context => DashboardPageSender.SendAsync(
         context, async cancellation => await ReadAsync($"{context.Request.RouteValues["model"]}", cancellation) with
         {
             IsOwner = pass.IsOwner(context.Request),
         }));
 
-    private async Task<Page> ReadAsync(string model, CancellationToken cancellation)
+    private async Task<DashboardPage> ReadAsync(string model, CancellationToken cancellation)
     {
         var found = await inbox.QueryNetworkAsync(core =>
         {
             var view = ModelLookup.Find(core, model);
             var (id, name) = (view.Entry.ModelId, view.Entry.Model);
             var isUnique = ModelLookup.GetModels(core).Count(other => other.Entry.Model == name) == 1;
-            return new CoreSnapshot(
+            return new ModelPageSnapshot(
                 id, name, isUnique ? name : id.ToString()[..12], core.Self.ToString(),
-                NodeLocation.GroupNodes(
+                NodeLocationGroup.GroupNodes(
                     core.View!, view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node))));
         }, cancellation);
         var id = found.Id.ToString();
@@ -48,18 +46,18 @@ internal sealed class ModelPage(
         var why = await planning.WhyAsync(new WhyRequest { Model = id }, cancellation);
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
-        return new Page(found.Name, Html.Of($"""
+        return new DashboardPage(found.Name, Html.Of($"""
             <link rel="stylesheet" href="{PageAssets.GetUrl("model.css")}">
             {ModelHeadline.Render(show, copies)}
-            {HoldersSection.Render(why, show, found.Places, found.Self)}
+            {ModelHoldersSection.Render(why, show, found.Places, found.Self)}
             <div class="cards">
-            {RestoreSection.Render(show, found.Handle)}
-            {(copies is null ? Html.None : HistorySection.Render(
+            {RestoreInstructionsSection.Render(show, found.Handle)}
+            {(copies is null ? Html.None : CopyHistorySection.Render(
                 [.. store.CopyHistory.GetHistory(found.Id).Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
-            {OriginSection.Render(show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
-            {NeedsSection.Render(show)}
-            {FilesSection.Render(show)}
+            {ModelOriginSection.Render(show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
+            {ModelRequirementsSection.Render(show)}
+            {ModelFilesSection.Render(show)}
             </div>
             """));
     }

@@ -1,5 +1,3 @@
-using System.Globalization;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;

@@ -1,6 +1,3 @@
-using System.Globalization;
-using WeightSwarm.Core.Common.Values;
-
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
 /// <summary>Formats times for display.</summary>

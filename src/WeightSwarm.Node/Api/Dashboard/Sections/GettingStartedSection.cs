@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.V1;
 
@@ -9,28 +8,31 @@ internal static class GettingStartedSection
 {
     /// <param name="donations">The folders that are already donated.</param>
     /// <param name="change">The controls available to the user.</param>
-    public static Html Render(IReadOnlyCollection<DonationInfo> donations, ActionControls change) => Html.Of($"""
+    public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls change) =>
+        Html.Of($"""
         <section class="begin" aria-label="Getting started">
         <ol class="cards">
         <li class="card"><h2>1. Join a network</h2>
         <p>Ask a member of the network for an invite.</p>
-        {change.Form("join", "Join", "weightswarm network join INVITE", ActionControls.Field("invite", "Invite"))}
+        {change.Form(
+            "join", "Join", "weightswarm network join INVITE", DashboardActionControls.Field("invite", "Invite"))}
         <details id="create"><summary>Or create your own</summary>
         {change.Form("create", "Create a network", "weightswarm network create NAME",
-        ActionControls.Field("name", "Network name"))}
+        DashboardActionControls.Field("name", "Network name"))}
         </details></li>
         <li class="card"><h2>2. Donate disk space</h2>
         <p>The network stores copies in it. You can take it back at any time.</p>
         {(donations.Count == 0
             ? change.Form(
-                "donate", "Donate", "weightswarm donate 500GB", ActionControls.Field("size", "Size", "", "500 GB"))
+                "donate", "Donate", "weightswarm donate 500GB",
+                DashboardActionControls.Field("size", "Size", "", "500 GB"))
             : Html.Of($"""
                 <p class="done">You are donating {ByteSize.Format((ulong)donations.Sum(d => (long)d.QuotaBytes))}.</p>
                 """))}
         </li>
         <li class="card"><h2>3. Add a model</h2>
         <p>Any openly released model, from Hugging Face or from a local folder.</p>
-        {CommandMarkup.Line("weightswarm add ORG/MODEL")}
+        {ShellCommandMarkup.Line("weightswarm add ORG/MODEL")}
         </li>
         </ol>
         </section>

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 /// Inspects a compressed file, such as joblib's. Decompresses up to a limit if .NET supports the format, and otherwise
 /// reports the content as unknown.
 /// </summary>
-internal sealed class CompressedFileInspector(string path, FileBytes bytes, CancellationToken cancellation)
+internal sealed class CompressedFileInspector(string path, FileRangeReader bytes, CancellationToken cancellation)
 {
     private const long MaxInflated = 256 << 20;
 
@@ -16,34 +16,34 @@ internal sealed class CompressedFileInspector(string path, FileBytes bytes, Canc
     /// <param name="head">The file's first bytes.</param>
     /// <param name="isPickled">Whether the file name indicates a pickle.</param>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public FileFinding Inspect(ReadOnlySpan<byte> head, bool isPickled)
+    public FileInspectionResult Inspect(ReadOnlySpan<byte> head, bool isPickled)
     {
-        var compression = FileSignature.DetectCompression(head);
-        var inner = new HeadParser(path);
+        var compression = FileTypeSniffer.DetectCompression(head);
+        var inner = new LeadingBytesParser(path);
         if (compression == CompressionFormat.Other || !Run(compression, inner))
-            return CreateFinding(isPickled, [UnknownHazard.Create(path, "is compressed and was not inspected")]);
-        if (FileSignature.IsPickle(inner.Bytes) || isPickled)
+            return CreateFinding(isPickled, [UnknownContentHazard.Create(path, "is compressed and was not inspected")]);
+        if (FileTypeSniffer.IsPickle(inner.Bytes) || isPickled)
         {
             var pickle = new PickleParser(path);
             var isComplete = Run(compression, pickle);
             if (pickle.IsLikelyPickle && isComplete) return CreateFinding(false, PickleHazards.List(path, pickle));
             return CreateFinding(
-                true, [UnknownHazard.Create(path, "is a compressed pickle that could not be read in full")]);
+                true, [UnknownContentHazard.Create(path, "is a compressed pickle that could not be read in full")]);
         }
         return ModelFileClassifier.Classify("", inner.Bytes) == ModelFileKind.Other
             ? CreateFinding(isPickled, [])
             : CreateFinding(
-                isPickled, [UnknownHazard.Create(path, "is compressed, and its content was not inspected")]);
+                isPickled, [UnknownContentHazard.Create(path, "is compressed, and its content was not inspected")]);
     }
 
-    private bool Run(CompressionFormat compression, ChunkParser parser)
+    private bool Run(CompressionFormat compression, StreamingFileParser parser)
     {
-        using var packed = new MemberStream(bytes);
+        using var packed = new FileRangeStream(bytes);
         using Stream stream = compression == CompressionFormat.Gzip
             ? new GZipStream(packed, CompressionMode.Decompress) : new ZLibStream(packed, CompressionMode.Decompress);
         try
         {
-            return HeaderReader.Run(stream, parser, MaxInflated, cancellation);
+            return ChunkParserRunner.Run(stream, parser, MaxInflated, cancellation);
         }
         catch (InvalidDataException)
         {
@@ -51,11 +51,11 @@ internal sealed class CompressedFileInspector(string path, FileBytes bytes, Canc
         }
     }
 
-    private FileFinding CreateFinding(bool isPickled, IEnumerable<Hazard> hazards) => new()
+    private FileInspectionResult CreateFinding(bool isPickled, IEnumerable<FileSafetyWarning> hazards) => new()
     {
         Path = path,
         Hazards = isPickled
-            ? [new Hazard(HazardLabels.ContainsPickle, path, "is a compressed pickle"), .. hazards]
+            ? [new FileSafetyWarning(ModelSafetyLabels.ContainsPickle, path, "is a compressed pickle"), .. hazards]
             : [.. hazards],
     };
 }

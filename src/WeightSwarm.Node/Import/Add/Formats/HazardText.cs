@@ -6,14 +6,14 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 internal static class PickleHazards
 {
     /// <summary>Lists the security risks found in a parsed Python pickle.</summary>
-    public static IEnumerable<Hazard> List(string path, PickleParser parser)
+    public static IEnumerable<FileSafetyWarning> List(string path, PickleParser parser)
     {
-        yield return new Hazard(HazardLabels.ContainsPickle, path, "is a pickle");
+        yield return new FileSafetyWarning(ModelSafetyLabels.ContainsPickle, path, "is a pickle");
         var danger = parser.Danger ?? (parser.Error is { } fault ? fault.Message : null);
         if (danger is not null)
-            yield return new Hazard(HazardLabels.DangerousPickle, path, $"is a pickle, and {danger}");
+            yield return new FileSafetyWarning(ModelSafetyLabels.DangerousPickle, path, $"is a pickle, and {danger}");
         else if (parser.EndsAtArray)
-            yield return UnknownHazard.Create(
+            yield return UnknownContentHazard.Create(
                 path, "is a pickle with embedded arrays; the data after them was not inspected");
     }
 }
@@ -22,20 +22,22 @@ internal static class PickleHazards
 internal static class KerasHazards
 {
     /// <summary>Lists the layers that run code when loaded.</summary>
-    public static IEnumerable<Hazard> List(string path, KerasSettingsParser parser)
+    public static IEnumerable<FileSafetyWarning> List(string path, KerasUnsafeLayerScanner parser)
     {
         if (parser.HasLambda)
-            yield return new Hazard(
-                HazardLabels.ContainsCode, path, "has a Lambda layer, whose bytecode Keras runs");
+            yield return new FileSafetyWarning(
+                ModelSafetyLabels.ContainsCode, path, "has a Lambda layer, whose bytecode Keras runs");
         if (!parser.HasTorchModule) yield break;
-        yield return new Hazard(HazardLabels.ContainsPickle, path, "has a pickled torch module in its configuration");
-        yield return new Hazard(
-            HazardLabels.DangerousPickle, path, "has a pickled torch module in its configuration, which Keras loads");
+        yield return new FileSafetyWarning(
+            ModelSafetyLabels.ContainsPickle, path, "has a pickled torch module in its configuration");
+        yield return new FileSafetyWarning(
+            ModelSafetyLabels.DangerousPickle, path,
+            "has a pickled torch module in its configuration, which Keras loads");
     }
 }
 
 /// <summary>Creates the security warning for a file whose content could not be identified.</summary>
-internal static class UnknownHazard
+internal static class UnknownContentHazard
 {
-    public static Hazard Create(string path, string reason) => new(HazardLabels.Unknown, path, reason);
+    public static FileSafetyWarning Create(string path, string reason) => new(ModelSafetyLabels.Unknown, path, reason);
 }

@@ -11,21 +11,21 @@ internal static class ModelInspector
     /// that follows reports it.
     /// </summary>
     /// <exception cref="OperationCanceledException">The inspection was cancelled.</exception>
-    public static ModelInspection Inspect(FolderScanResult scan, CancellationToken cancellation = default)
+    public static ModelInspectionResult Inspect(FolderScanResult scan, CancellationToken cancellation = default)
     {
-        var findings = new SortedDictionary<string, FileFinding>(StringComparer.Ordinal);
+        var findings = new SortedDictionary<string, FileInspectionResult>(StringComparer.Ordinal);
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         // Configuration files first: they specify how the weights beside them are packed.
         foreach (var file in scan.Files.Where(
             file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.Config))
-            findings[file.Path] = Inspect(file.Path, [file], new Quantisation(), cancellation);
-        foreach (var split in SplitFile.FromParts(files.Keys))
+            findings[file.Path] = Inspect(file.Path, [file], new QuantisationConfig(), cancellation);
+        foreach (var split in SplitFileParts.FromParts(files.Keys))
             foreach (var finding in InspectSplitFile(split, files, cancellation))
                 findings[finding.Path] = finding;
         foreach (var file in scan.Files)
             if (!findings.ContainsKey(file.Path))
                 findings[file.Path] = Inspect(file.Path, [file], GetQuantisation(file.Path, findings), cancellation);
-        return ModelInspection.FromFindings(
+        return ModelInspectionResult.FromFindings(
             [.. scan.Files.Select(file => findings[file.Path])], ListSiblingNames(scan));
     }
 
@@ -35,7 +35,7 @@ internal static class ModelInspector
     /// </summary>
     private static IEnumerable<string> ListSiblingNames(FolderScanResult scan)
     {
-        foreach (var item in scan.LeftOut) yield return item.Path;
+        foreach (var item in scan.SkippedPaths) yield return item.Path;
         foreach (var file in scan.Spare) yield return file.Path;
         if (File.Exists(scan.Root + ".aria2")) yield return Path.GetFileName(scan.Root) + ".aria2";
         if (scan.Files is not [var only]) yield break;
@@ -45,24 +45,25 @@ internal static class ModelInspector
                 yield return Path.GetRelativePath(scan.Root, path);
     }
 
-    private static Quantisation GetQuantisation(string path, SortedDictionary<string, FileFinding> findings)
+    private static QuantisationConfig GetQuantisation(
+        string path, SortedDictionary<string, FileInspectionResult> findings)
     {
         var folder = path[..(path.LastIndexOf('/') + 1)];
         return findings.GetValueOrDefault(folder + "config.json")?.Quantisation
-            ?? findings.GetValueOrDefault("config.json")?.Quantisation ?? new Quantisation();
+            ?? findings.GetValueOrDefault("config.json")?.Quantisation ?? new QuantisationConfig();
     }
 
     /// <summary>
     /// Inspects the parts of a split file as one file, and attaches the results to the first part. If a part is
     /// missing, the content is not inspected.
     /// </summary>
-    private static IEnumerable<FileFinding> InspectSplitFile(
-        SplitFile split, Dictionary<string, ScannedFile> files, CancellationToken cancellation)
+    private static IEnumerable<FileInspectionResult> InspectSplitFile(
+        SplitFileParts split, Dictionary<string, ScannedFile> files, CancellationToken cancellation)
     {
         var parts = split.Parts.Select(path => files[path]).ToList();
         var combined = split.Missing.IsEmpty
-            ? Inspect(split.OriginalPath, parts, new Quantisation(), cancellation)
-            : new FileFinding { Path = split.OriginalPath,
+            ? Inspect(split.OriginalPath, parts, new QuantisationConfig(), cancellation)
+            : new FileInspectionResult { Path = split.OriginalPath,
                 Kind = ModelFileClassifier.Classify(split.OriginalPath, []) };
         var (needed, fault) = (combined.RequiredFiles, combined.Error);
         // All parts but the last have the same size. If the last has that size too, a further part is missing.
@@ -83,17 +84,17 @@ internal static class ModelInspector
             };
     }
 
-    private static FileFinding Inspect(
-        string path, IEnumerable<ScannedFile> files, Quantisation packing, CancellationToken cancellation)
+    private static FileInspectionResult Inspect(
+        string path, IEnumerable<ScannedFile> files, QuantisationConfig packing, CancellationToken cancellation)
     {
         try
         {
-            using var bytes = FileBytes.Open(files.Select(file => (file.FullPath, file.Bytes)));
-            return new FileInspector(path, bytes, packing, 0, cancellation).Inspect();
+            using var bytes = FileRangeReader.Open(files.Select(file => (file.FullPath, file.Bytes)));
+            return new ModelFileInspector(path, bytes, packing, 0, cancellation).Inspect();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new FileFinding { Path = path, Note = $"cannot be read: {e.Message}" };
+            return new FileInspectionResult { Path = path, Note = $"cannot be read: {e.Message}" };
         }
     }
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
 
@@ -9,19 +7,19 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 /// Inspects each member of a tar archive (POSIX.1-2017, pax or GNU) as a file. NeMo and early versions of torch store
 /// pickles in tar archives.
 /// </summary>
-internal sealed class TarInspector(string path, FileBytes bytes, int depth, CancellationToken cancellation)
+internal sealed class TarInspector(string path, FileRangeReader bytes, int depth, CancellationToken cancellation)
 {
     private const int Block = 512;
     private const int MaxMembers = 10_000;
     private const int MaxPaxBytes = 64 << 10;
 
-    private readonly List<Hazard> _hazards = [];
+    private readonly List<FileSafetyWarning> _hazards = [];
     // The next member's size from a pax header, used when it does not fit in the member's own header.
     private long? _size;
 
     /// <summary>Inspects the archive.</summary>
     /// <exception cref="IOException">The archive cannot be read.</exception>
-    public FileFinding Inspect()
+    public FileInspectionResult Inspect()
     {
         FormatError? fault = null;
         long at = 0;
@@ -33,7 +31,8 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
             if (members == MaxMembers)
             {
                 _hazards.Add(
-                    UnknownHazard.Create(path, $"has more than {MaxMembers} members, and not all were inspected"));
+                    UnknownContentHazard.Create(
+                        path, $"has more than {MaxMembers} members, and not all were inspected"));
                 break;
             }
             var size = _size ?? ParseSize(header.AsSpan(124, 12));
@@ -43,22 +42,23 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
             at += Block + (size + Block - 1) / Block * Block;
             if (at > bytes.Length) fault ??= CreateTruncatedFault();
         }
-        return new FileFinding { Path = path, Error = fault, Hazards = [.. _hazards] };
+        return new FileInspectionResult { Path = path, Error = fault, Hazards = [.. _hazards] };
     }
 
     private FormatError CreateTruncatedFault() =>
         new(path, bytes.Length, "the file is truncated: it ends within a member of the archive");
 
-    private void InspectMember(byte[] header, FileBytes content, ref FormatError? fault)
+    private void InspectMember(byte[] header, FileRangeReader content, ref FormatError? fault)
     {
         _size = header[156] == (byte)'x' ? ParsePaxSize(content) : null;
         if (header[156] is not (0 or (byte)'0' or (byte)'7') || content.Length == 0) return;
         var name = Encoding.UTF8.GetString(header.AsSpan(0, 100)).TrimEnd('\0');
         name = string.Concat(name.Select(c => char.IsControl(c) ? '?' : c));
-        var finding = new FileInspector(name, content, new Quantisation(), depth + 1, cancellation).Inspect();
+        var finding = new ModelFileInspector(name, content, new QuantisationConfig(), depth + 1, cancellation)
+            .Inspect();
         foreach (var hazard in finding.Hazards)
-            if (_hazards.Count < FileFinding.MaxHazards)
-                _hazards.Add(new Hazard(hazard.Label, path, $"contains '{name}', which {hazard.Reason}"));
+            if (_hazards.Count < FileInspectionResult.MaxHazards)
+                _hazards.Add(new FileSafetyWarning(hazard.Label, path, $"contains '{name}', which {hazard.Reason}"));
         // In torch's first format raw numbers follow the pickles, so only formats with a directory or header can fail.
         if (finding is { Error: { } inner, Kind: not (ModelFileKind.Pickle or ModelFileKind.PossiblePickle) })
             fault = FormatError.ForFile(path, $"its member {inner}");
@@ -84,7 +84,7 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
         return size;
     }
 
-    private static long? ParsePaxSize(FileBytes content)
+    private static long? ParsePaxSize(FileRangeReader content)
     {
         var text = Encoding.UTF8.GetString(content.Read(0, (int)Math.Min(content.Length, MaxPaxBytes)));
         var at = text.IndexOf(" size=", StringComparison.Ordinal);

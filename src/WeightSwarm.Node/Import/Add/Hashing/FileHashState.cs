@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.State.Store;
@@ -69,14 +68,14 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
     /// <summary>
     /// Creates the journal entry that lets a later run reuse this file's hashes. Requires all hashes to be known.
     /// </summary>
-    public IngestedFile ToJournalEntry() => new(
+    public CachedFileHashes ToJournalEntry() => new(
         file.FullPath, file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode, Sha256, _root,
         v1.ToArray(), _layer);
 
     /// <summary>
     /// Restores the hashes from an earlier run instead of reading; false if their sizes do not match.
     /// </summary>
-    public bool TryRestore(IngestedFile saved)
+    public bool TryRestore(CachedFileHashes saved)
     {
         var layer = _pieces > 1 ? _pieces * Hash256.Size : 0;
         if (saved.PiecesV1.Length != v1.Length || saved.Layer.Length != layer) return false;

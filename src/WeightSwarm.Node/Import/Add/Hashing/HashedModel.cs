@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
@@ -37,7 +36,7 @@ internal sealed record HashedModel(
     }
 }
 
-internal enum HashOutcome
+internal enum ModelHashStatus
 {
     Complete,
     /// <summary>A file changed since the scan or while it was being read.</summary>
@@ -52,10 +51,10 @@ internal enum HashOutcome
 /// <param name="Outcome">Success or the kind of failure.</param>
 /// <param name="Reason">Names the file, the failure and the remedy; empty on success.</param>
 /// <param name="Model">The hashes; null on failure.</param>
-internal sealed record HashResult(HashOutcome Outcome, string Reason, HashedModel? Model);
+internal sealed record ModelHashResult(ModelHashStatus Outcome, string Reason, HashedModel? Model);
 
 /// <summary>Progress of hashing or verification.</summary>
 /// <param name="Bytes">Bytes processed.</param>
 /// <param name="TotalBytes">Total bytes to process.</param>
 /// <param name="File">Relative path of the most recently processed file.</param>
-internal sealed record WeightProgress(long Bytes, long TotalBytes, string File);
+internal sealed record FileHashProgress(long Bytes, long TotalBytes, string File);

@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Names;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
@@ -10,8 +7,8 @@ namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
 /// Computes a model's BitTorrent v1 piece hashes (SHA-1), v2 Merkle trees (BEP 52) and per-file SHA-256, reading every
-/// file once. See <see cref="HashPipeline"/> for the threading. With a journal, an interrupted run resumes after the
-/// finished files; a partly read file is read again, because .NET cannot save the state of a SHA-256.
+/// file once. See <see cref="ModelHashPipeline"/> for the threading. With a journal, an interrupted run resumes after
+/// the finished files; a partly read file is read again, because .NET cannot save the state of a SHA-256.
 /// </summary>
 internal sealed class ModelHasher
 {
@@ -33,11 +30,11 @@ internal sealed class ModelHasher
     /// <param name="cancellation">Checked after each piece.</param>
     /// <exception cref="OperationCanceledException">Hashing was cancelled; the hashes of finished files are
     /// saved.</exception>
-    public async Task<HashResult> HashAsync(
-        FolderScanResult scan, string torrentName, IProgress<WeightProgress>? progress = null,
-        long? pieceLength = null, IngestStore? ingest = null, CancellationToken cancellation = default)
+    public async Task<ModelHashResult> HashAsync(
+        FolderScanResult scan, string torrentName, IProgress<FileHashProgress>? progress = null,
+        long? pieceLength = null, ImportHashCache? ingest = null, CancellationToken cancellation = default)
     {
-        if (scan.Outcome != ScanOutcome.Complete) throw new ArgumentException(scan.Reason, nameof(scan));
+        if (scan.Outcome != FolderScanOutcome.Complete) throw new ArgumentException(scan.Reason, nameof(scan));
         var length = pieceLength ?? PieceLength.Choose(scan.Bytes);
         var pieces = scan.Files.Sum(file => PieceLength.CountPieces(file.Bytes, length));
         if (pieces > Metainfo.MaxPieces) return CreateTooManyPiecesResult(scan, pieces, length);
@@ -45,8 +42,8 @@ internal sealed class ModelHasher
             return CreateTooLargeResult(scan, bytes);
         var journal = ingest is null
             ? null
-            : new IngestJournal(ingest, new IngestKey(torrentName, length, scan.Files.Length > 1));
-        var pipeline = new HashPipeline(
+            : new FileHashJournal(ingest, new ImportHashCacheKey(torrentName, length, scan.Files.Length > 1));
+        var pipeline = new ModelHashPipeline(
             scan.Files, length, scan.Files.Length > 1, _workers, journal, progress, cancellation);
         if (await pipeline.RunAsync().ConfigureAwait(false) is { } fault) return fault;
         return Assemble(scan.Files, torrentName, length, pipeline);
@@ -63,10 +60,10 @@ internal sealed class ModelHasher
     /// <returns>SHA-256 of the file.</returns>
     /// <exception cref="IOException">The file cannot be read or has changed.</exception>
     internal async Task<Hash256> HashFileAsync(
-        ScannedFile file, IngestKey key, IngestJournal journal, CancellationToken cancellation)
+        ScannedFile file, ImportHashCacheKey key, FileHashJournal journal, CancellationToken cancellation)
     {
         if (journal.Find(file) is { } known) return known.Sha256;
-        var pipeline = new HashPipeline(
+        var pipeline = new ModelHashPipeline(
             [file], key.PieceLength, key.Padded, _workers, journal: null, progress: null, cancellation);
         if (await pipeline.RunAsync().ConfigureAwait(false) is { } fault) throw new IOException(fault.Reason);
         var entry = pipeline.GetJournalEntries().Single();
@@ -74,14 +71,14 @@ internal sealed class ModelHasher
         return entry.Sha256;
     }
 
-    private static HashResult Assemble(
-        ImmutableArray<ScannedFile> files, string torrentName, long pieceLength, HashPipeline pipeline)
+    private static ModelHashResult Assemble(
+        ImmutableArray<ScannedFile> files, string torrentName, long pieceLength, ModelHashPipeline pipeline)
     {
         var hashed = pipeline.GetHashedFiles();
         var built = MetainfoBuilder.Build(torrentName, pieceLength, hashed, pipeline.PiecesV1.Span, out var bytes);
-        if (built.Metainfo is null) return new HashResult(HashOutcome.Unsuitable, built.Reason, null);
+        if (built.Metainfo is null) return new ModelHashResult(ModelHashStatus.Unsuitable, built.Reason, null);
         var manifest = Manifest.Create(built.Metainfo, pipeline.GetSha256Hashes());
-        return new HashResult(HashOutcome.Complete, "", new HashedModel(bytes, built.Metainfo, manifest, files)
+        return new ModelHashResult(ModelHashStatus.Complete, "", new HashedModel(bytes, built.Metainfo, manifest, files)
         {
             ReusedBytes = pipeline.ReusedBytes,
             HashedFiles = hashed,
@@ -100,14 +97,14 @@ internal sealed class ModelHasher
             + (pieces > 1 ? 45 + pieces * Hash256.Size : 0);
     });
 
-    private static HashResult CreateTooLargeResult(FolderScanResult scan, long bytes) => new(
-        HashOutcome.Unsuitable,
+    private static ModelHashResult CreateTooLargeResult(FolderScanResult scan, long bytes) => new(
+        ModelHashStatus.Unsuitable,
         $"'{scan.Root}' has {scan.Files.Length} files, so its .torrent would be about {bytes} bytes; the limit is " +
         $"{Metainfo.MaxBytes}; pack some of the files into an archive",
         null);
 
-    private static HashResult CreateTooManyPiecesResult(FolderScanResult scan, long pieces, long length) => new(
-        HashOutcome.Unsuitable,
+    private static ModelHashResult CreateTooManyPiecesResult(FolderScanResult scan, long pieces, long length) => new(
+        ModelHashStatus.Unsuitable,
         $"'{scan.Root}' has {pieces} pieces of {length} bytes; the limit is {Metainfo.MaxPieces}; split the model",
         null);
 }

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Node.Import.Add.Hashing;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
@@ -11,7 +9,7 @@ namespace WeightSwarm.Node.Import.Add.Scanning;
 /// <see cref="ModelPath"/>.</param>
 /// <param name="FullPath">Absolute path.</param>
 /// <param name="Stamp">The file's stamp at scan time, with symbolic links followed.</param>
-internal sealed record ScannedFile(string Path, string FullPath, FileStamp Stamp)
+internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp Stamp)
 {
     /// <summary>Whether the file is in the model only because the owner included it explicitly.</summary>
     public bool IsIncluded { get; init; }
@@ -19,7 +17,7 @@ internal sealed record ScannedFile(string Path, string FullPath, FileStamp Stamp
     public long Bytes => Stamp.Bytes;
 
     /// <summary>The database record for this file when it is seeded from its original location.</summary>
-    internal FileInPlace InPlace => FileInPlace.FromStamp(Path, Stamp);
+    internal InPlaceFileStamp InPlace => InPlaceFileStamp.FromStamp(Path, Stamp);
 }
 
 /// <summary>A file or folder tree that is not part of the model.</summary>
@@ -27,9 +25,9 @@ internal sealed record ScannedFile(string Path, string FullPath, FileStamp Stamp
 /// <param name="Kind">Why it was left out.</param>
 /// <param name="Content">Description of its content, shown after its name; empty if the name alone was the
 /// reason.</param>
-internal sealed record LeftOut(string Path, FileSkipReason Kind, string Content = "");
+internal sealed record SkippedPath(string Path, FileSkipReason Kind, string Content = "");
 
-internal enum ScanOutcome
+internal enum FolderScanOutcome
 {
     /// <summary>The scan succeeded and listed every file.</summary>
     Complete,
@@ -48,9 +46,10 @@ internal enum ScanOutcome
 /// <param name="Reason">Names the path, the problem and the remedy; empty for a complete scan.</param>
 /// <param name="Root">Absolute base folder of the relative paths.</param>
 /// <param name="Files">The model's files in torrent order; empty unless complete.</param>
-/// <param name="LeftOut">Entries that are not part of the model, in torrent order.</param>
+/// <param name="SkippedPaths">Entries that are not part of the model, in torrent order.</param>
 internal sealed record FolderScanResult(
-    ScanOutcome Outcome, string Reason, string Root, ImmutableArray<ScannedFile> Files, ImmutableArray<LeftOut> LeftOut)
+    FolderScanOutcome Outcome, string Reason, string Root, ImmutableArray<ScannedFile> Files,
+    ImmutableArray<SkippedPath> SkippedPaths)
 {
     /// <summary>Total size of all files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
@@ -67,7 +66,8 @@ internal sealed record FolderScanResult(
     internal bool HasAll(IEnumerable<string> paths)
     {
         var present = Files.Select(file => file.Path)
-            .Concat(LeftOut.Where(item => item.Kind == FileSkipReason.Secret).Select(item => item.Path)).ToHashSet();
+            .Concat(SkippedPaths.Where(item => item.Kind == FileSkipReason.Secret).Select(item => item.Path))
+            .ToHashSet();
         return paths.All(path => present.Contains(path) || ModelFileFilter.IsSkippedByDefault(path));
     }
 
@@ -89,7 +89,7 @@ internal sealed record FolderScanResult(
         {
             Files = [.. all[true]],
             Spare = [.. all[false]],
-            LeftOut = [.. LeftOut.Where(item => !taken.Contains(item.Path))],
+            SkippedPaths = [.. SkippedPaths.Where(item => !taken.Contains(item.Path))],
         };
     }
 }

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
@@ -14,8 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// single rename, so a crash never leaves a model without the file.
 /// </summary>
 internal sealed partial class FileDeduplicator(
-    ReplicaTable table, IdenticalFiles identical, ModelTorrents torrents, DonationLedger ledger, FetchQueue queue,
-    WorkGate gate, Func<IScrubReader> readers, ILogger<FileDeduplicator> log)
+    ReplicaTable table, IdenticalFileFinder identical, ModelTorrentManager torrents, DonationLedger ledger,
+    FetchQueue queue, WorkPauseGate gate, Func<IScrubReader> readers, ILogger<FileDeduplicator> log)
 {
     private bool _isComparing;
 
@@ -36,9 +35,10 @@ internal sealed partial class FileDeduplicator(
         queue.RunInBackground(async () =>
         {
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping, gate.PauseToken);
-            using var thread = new ReadingThread("merge", idle: true);
+            using var thread = new DiskReaderThread("merge", idle: true);
             var found = await thread.RunAsync(
-                () => files.Select(file => Compare(file.File, file.Alike, cancellation.Token)).OfType<Duplicate>()
+                () => files.Select(file => Compare(file.File, file.Alike, cancellation.Token))
+                    .OfType<DuplicateFilePair>()
                     .ToList());
             return new FetchQueue.FilesCompared(replica, found, IsComplete: !cancellation.IsCancellationRequested);
         });
@@ -59,7 +59,7 @@ internal sealed partial class FileDeduplicator(
         if (freed > 0) LogMerged(replica.Entry.Model, freed);
     }
 
-    private Duplicate? Compare(
+    private DuplicateFilePair? Compare(
         DonatedFile file, IReadOnlyList<DonatedFile> identicalFiles, CancellationToken cancellation)
     {
         // Keep the file with the most links, which would not be freed anyway.
@@ -70,7 +70,7 @@ internal sealed partial class FileDeduplicator(
         if (keptBefore is null || file.Stat() is not { } own || own.Inode == keptBefore.Inode) return null;
         try
         {
-            if (HaveSameBytes(file, kept, cancellation)) return new Duplicate(file, kept, keptBefore);
+            if (HaveSameBytes(file, kept, cancellation)) return new DuplicateFilePair(file, kept, keptBefore);
             LogNotMerged(file.Path, kept.Path, "they differ, so one is damaged: run `weightswarm verify` to repair it");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -88,23 +88,23 @@ internal sealed partial class FileDeduplicator(
     {
         using var left = readers().Open(one.Path, followLinks: false);
         using var right = readers().Open(other.Path, followLinks: false);
-        for (long offset = 0; offset < one.Layout.Bytes; offset += DiskReader.BlockBytes)
+        for (long offset = 0; offset < one.Layout.Bytes; offset += UncachedDiskReader.BlockBytes)
         {
             cancellation.ThrowIfCancellationRequested();
-            var bytes = (int)Math.Min(DiskReader.BlockBytes, one.Layout.Bytes - offset);
+            var bytes = (int)Math.Min(UncachedDiskReader.BlockBytes, one.Layout.Bytes - offset);
             var block = left.Read(offset, bytes);
             if (block.Length < bytes || !block.SequenceEqual(right.Read(offset, bytes))) return false;
         }
         return true;
     }
 
-    private bool IsUnchanged(Duplicate pair) =>
+    private bool IsUnchanged(DuplicateFilePair pair) =>
         table.IsCurrent(pair.Kept.Replica) && pair.Redundant.IsHeld && pair.Kept.IsHeld
         && pair.Kept.Stat() is { } now
         && (now.Inode, now.ModifiedNs) == (pair.KeptBefore.Inode, pair.KeptBefore.ModifiedNs);
 
     /// <summary>Replaces a duplicate with a hard link, and returns the bytes saved.</summary>
-    private long Merge(Duplicate pair)
+    private long Merge(DuplicateFilePair pair)
     {
         var (spare, link) = (pair.Redundant.Path, SliceEraser.GetScratchPath(pair.Redundant.Replica.SaveFolder));
         try
@@ -113,7 +113,7 @@ internal sealed partial class FileDeduplicator(
             if (!HardLink.TryCreate(pair.Kept.Path, link, pair.Kept.Layout.Bytes))
                 throw new IOException("their volume does not support hard links");
             File.Move(link, spare, overwrite: true);
-            Durable.FlushFolder(Path.GetDirectoryName(spare)!);
+            FileFlusher.FlushFolder(Path.GetDirectoryName(spare)!);
             return pair.Redundant.Layout.Bytes;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

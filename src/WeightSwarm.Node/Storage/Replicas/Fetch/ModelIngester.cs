@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// replica, and deleted when peers have enough copies.
 /// </summary>
 internal sealed class ModelIngester(
-    NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrents torrents,
-    LocalModels locals, HoldingTracker holdings)
+    NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
+    LocalModelServer locals, HoldingTracker holdings)
 {
     /// <summary>Ingests a model whose every byte is on disk and has been hashed.</summary>
     /// <exception cref="IOException">The donation is gone, or a disk operation failed.</exception>
@@ -41,14 +41,15 @@ internal sealed class ModelIngester(
         foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
         store.Models.Remove(key);
         locals.SaveEntry(entry);
-        var layout = DiskFiles.Create(content, ledger.UsesSliceFiles(request.Donation));
-        await Task.Run(() => ArrivedFiles.Place(request.Folder, folder, content.Metainfo, layout), stopping);
+        var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(request.Donation));
+        await Task.Run(() => DownloadedFileMover.Place(request.Folder, folder, content.Metainfo, layout), stopping);
         await locals.OnCreatedAsync(content, request.Donation, folder, stopping);
         store.Models.Add(key, request.Donation, []);
         store.Unshared.Remove(entry.ModelId);
         var all = SliceSet.All(entry.Slices);
         foreach (var slice in all.Slices) store.Models.MarkSliceVerified(key, slice);
-        await locals.ServeAsync(content, new LocalModel(key, request.Donation, all, []), isComplete: true, stopping);
+        await locals.ServeAsync(
+            content, new LocalModelFolder(key, request.Donation, all, []), isComplete: true, stopping);
         holdings.PublishCapacity();
     }
 }

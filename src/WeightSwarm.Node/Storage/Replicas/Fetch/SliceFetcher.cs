@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -8,9 +7,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>Starts and cancels slice fetches for the planner.</summary>
 internal sealed class SliceFetcher(
-    FetchQueue queue, DonationLedger ledger, ReplicaTable table, HoldingTracker holdings, ModelTorrents torrents,
-    TrashBin trash, ModelOpener opener, LeftoverScanner leftovers, SliceFlusher flusher, IdenticalFiles identical,
-    SharedDamage shared)
+    FetchQueue queue, DonationLedger ledger, ReplicaTable table, HoldingTracker holdings, ModelTorrentManager torrents,
+    SliceTrashBin trash, NewReplicaPreparer opener, LeftoverPieceScanner leftovers, SliceFlusher flusher,
+    IdenticalFileFinder identical, SharedFileDamagePropagator shared)
 {
     /// <summary>Starts fetching a slice.</summary>
     public Task StartFetchAsync(Hash256 model, int slice, CancellationToken stopping)
@@ -110,7 +109,7 @@ internal sealed class SliceFetcher(
             replica.Unscanned = replica.Unscanned.With(slice);
             replica.PartlyCounted.Add(slice);
         }
-        ExportedFiles.Unprotect(replica, slice);
+        ExportedFileProtector.Unprotect(replica, slice);
         replica.SetState(slice, replica.Unscanned.Contains(slice) ? SliceState.Scanning : SliceState.Fetching);
         holdings.PublishCapacity();
         if (replica.Stopped) await torrents.RestartAsync(replica, stopping);

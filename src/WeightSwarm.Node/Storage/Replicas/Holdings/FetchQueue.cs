@@ -1,7 +1,4 @@
-using System.Collections.Immutable;
-using System.Net;
 using System.Threading.Channels;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
@@ -45,7 +42,7 @@ internal sealed class FetchQueue
     internal sealed record SliceFlushed(LocalReplica Replica, int Slice, Exception? Problem) : Work;
 
     internal sealed record Adopt(
-        ModelContent Content, string SourceFolder, ImmutableArray<FileInPlace> Files, SliceSet Slices,
+        ModelContent Content, string SourceFolder, ImmutableArray<InPlaceFileStamp> Files, SliceSet Slices,
         TaskCompletionSource Done) : Work;
 
     internal sealed record Ingest(ModelContent Content, Guid Donation, string Folder, TaskCompletionSource Done) : Work;
@@ -54,7 +51,7 @@ internal sealed class FetchQueue
 
     internal sealed record ReplaceNetwork(Func<Task> ReplaceCore, TaskCompletionSource Done) : Work;
 
-    internal sealed record Rebuild(LocalModel Local, Entry Entry) : Work;
+    internal sealed record Rebuild(LocalModelFolder Local, Entry Entry) : Work;
 
     internal sealed record Unshare(Hash256 Model, bool DeleteFiles, TaskCompletionSource Done) : Work;
 
@@ -62,15 +59,16 @@ internal sealed class FetchQueue
 
     internal sealed record CheckInPlace(LocalModelKey Key) : Work;
 
-    internal sealed record SliceChecked(SliceFinding Finding, TaskCompletionSource Done) : Work;
+    internal sealed record SliceChecked(SliceVerificationResult Finding, TaskCompletionSource Done) : Work;
 
-    internal sealed record PiecesScanned(LocalReplica Replica, ImmutableArray<SliceFinding> Findings) : Work;
+    internal sealed record PiecesScanned(LocalReplica Replica, ImmutableArray<SliceVerificationResult> Findings) : Work;
 
-    internal sealed record Imported(LocalReplica Replica, ImportSource Source, long NeededBytes) : Work;
+    internal sealed record Imported(LocalReplica Replica, SecondaryModelFolder Source, long NeededBytes) : Work;
 
     internal sealed record StrayPiecesScanned(LocalReplica Replica, ImmutableArray<int> Slices) : Work;
 
-    internal sealed record FilesCompared(LocalReplica Replica, IReadOnlyList<Duplicate> Duplicates, bool IsComplete)
+    internal sealed record FilesCompared(
+        LocalReplica Replica, IReadOnlyList<DuplicateFilePair> Duplicates, bool IsComplete)
         : Work;
 
     internal sealed record TrashSlices(CoreOutput.MoveToTrash Release, long Sequence) : Work;
@@ -99,7 +97,7 @@ internal sealed class FetchQueue
     /// <param name="files">The files as they were when they were hashed.</param>
     /// <param name="slices">The slices that these files cover completely; null for all.</param>
     public Task AdoptAsync(
-        ModelContent content, string folder, ImmutableArray<FileInPlace> files, SliceSet? slices = null)
+        ModelContent content, string folder, ImmutableArray<InPlaceFileStamp> files, SliceSet? slices = null)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(new Adopt(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices), done));
@@ -153,7 +151,8 @@ internal sealed class FetchQueue
     /// served by the BitTorrent engine.
     /// </summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
-    public Task ReportFindingAsync(SliceFinding finding) => RunAsync(done => new SliceChecked(finding, done));
+    public Task ReportFindingAsync(SliceVerificationResult finding) =>
+        RunAsync(done => new SliceChecked(finding, done));
 
     /// <summary>Marks the queued fetches and releases of a model (null: all models) as stale.</summary>
     internal void DiscardQueued(Hash256? model) => _staleBefore[model ?? default] = NextSequence();

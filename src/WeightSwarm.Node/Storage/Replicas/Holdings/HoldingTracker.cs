@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Pausing;
@@ -16,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// </summary>
 internal sealed partial class HoldingTracker(
     SwarmInbox inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
-    WorkGate gate, ILogger<HoldingTracker> log)
+    WorkPauseGate gate, ILogger<HoldingTracker> log)
 {
     // Reservations of stopped fetches whose data on disk has not been counted yet.
     private readonly List<SpaceReservation> _endedReservations = [];
@@ -33,11 +30,11 @@ internal sealed partial class HoldingTracker(
             store.Models.Marks.SetPartial(replica.LocalKey, replica.Partial = replica.Partial.Without(slice));
         if (replica.Mending.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
-        warnings.Clear(new ReplicaWarnings.Files(replica.SaveFolder));
+        warnings.Clear(new ReplicaWarnings.ModelFilesSubject(replica.SaveFolder));
         if (replica.Donation is { } donation)
         {
             ledger.OnWriteSucceeded(donation);
-            warnings.Clear(new ReplicaWarnings.Space(donation));
+            warnings.Clear(new ReplicaWarnings.FullVolumeSubject(donation));
         }
         if (replica.Reserved.Remove(slice, out var reservation))
         {
@@ -68,7 +65,7 @@ internal sealed partial class HoldingTracker(
     public void ClearSuspect(LocalModelKey key, int slice)
     {
         store.Scrubs.ClearSuspect(key, slice);
-        warnings.Clear(new ReplicaWarnings.Damage(key.Folder, slice));
+        warnings.Clear(new ReplicaWarnings.CorruptSliceSubject(key.Folder, slice));
     }
 
     /// <summary>Handles a failed fetch: frees its reserved disk space and lets the planner try again.</summary>
@@ -151,7 +148,7 @@ internal sealed partial class HoldingTracker(
     /// <summary>
     /// Tells the swarm core which slices the database lists on a volume that is currently unavailable.
     /// </summary>
-    public void PublishAway(LocalModel local)
+    public void PublishAway(LocalModelFolder local)
     {
         if (table.Models.ContainsKey(local.Key.Model)) return;
         if (!local.Verified.IsEmpty) _awayDonations[local.Key.Model] = local.Donation!.Value;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
@@ -32,12 +31,12 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public required string SaveFolder { get; init; }
 
     /// <summary>The on-disk files that hold the model's pieces.</summary>
-    public required DiskFiles DiskFiles { get; init; }
+    public required ModelDiskLayout DiskFiles { get; init; }
 
     /// <summary>
     /// The state of the owner's own files when they were hashed; empty if the model is stored in a donation.
     /// </summary>
-    public ImmutableArray<FileInPlace> Files { get; set; } = [];
+    public ImmutableArray<InPlaceFileStamp> Files { get; set; } = [];
 
     /// <summary>
     /// Whether the folder is verified in full when the model is loaded: the BitTorrent engine hashes it, and the
@@ -49,7 +48,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public bool Stopped { get; set; }
 
     /// <summary>The model's status in the current network.</summary>
-    public ListingState Listing { get; set; }
+    public ModelListingState Listing { get; set; }
 
     /// <summary>
     /// Whether the model is loaded in the BitTorrent engine and reported to the swarm core. Set once, on loading: a
@@ -61,7 +60,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// Slices whose space the owner wants back, but that no node will copy because the model is not listed in the
     /// catalogue.
     /// </summary>
-    public BlockedRelease? BlockedRelease { get; set; }
+    public BlockedSliceRelease? BlockedRelease { get; set; }
 
     /// <summary>
     /// Incomplete slices whose pieces used to belong to a held slice, for example before the slice size changed. They
@@ -70,11 +69,11 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public SliceSet Partial { get; set; } = SliceSet.Empty;
 
     /// <summary>Other folders with data of this model, each with the free bytes needed to import that data.</summary>
-    public Dictionary<ImportSource, long> Imports { get; } = [];
+    public Dictionary<SecondaryModelFolder, long> Imports { get; } = [];
 
     /// <summary>
     /// Whether the folder is marked to be scanned for slices that the database does not list
-    /// (<see cref="FolderMark.Scan"/>).
+    /// (<see cref="ModelFolderMark.Scan"/>).
     /// </summary>
     public bool NeedsScan { get; set; }
 
@@ -102,15 +101,15 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// The state of the model's download origin (the URL that it came from) as a source in the BitTorrent engine; null
     /// until first checked.
     /// </summary>
-    public OriginLink? Origin { get; set; }
+    public OriginWebSeedAttachment? Origin { get; set; }
 
     /// <summary>The earliest time to retry after a failed deletion, in monotonic milliseconds.</summary>
     public long EraseNotBeforeMs { get; set; } = long.MinValue;
 
-    public LocalPieces Pieces { get; } = new(content.Entry, slices.GetSlices(SliceState.Held));
+    public LocalPieceTracker Pieces { get; } = new(content.Entry, slices.GetSlices(SliceState.Held));
 
     /// <summary>Tracks when to retry peers that sent a corrupt piece.</summary>
-    public BanMonitor Bans { get; } = new();
+    public PeerBanLiftMonitor Bans { get; } = new();
 
     /// <summary>Space reserved for slices that are being scanned, fetched or flushed.</summary>
     public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
@@ -225,7 +224,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// <summary>
     /// Whether the slice was repaired after the given verification started, which makes its result stale.
     /// </summary>
-    public bool WasRepairedSince(SliceFinding finding) =>
+    public bool WasRepairedSince(SliceVerificationResult finding) =>
         _lastRepair.GetValueOrDefault(finding.Slice) > finding.Repairs;
 
     /// <summary>
@@ -234,14 +233,14 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// </summary>
     public byte[] GetPriorities() =>
     [
-        .. LocalPieces.CreateMask(
+        .. LocalPieceTracker.CreateMask(
             Entry, Held.Slices.Concat(Fetching.Slices.Where(ShouldRequest)).Concat(Flushing.Slices))
             .Select(wanted => wanted ? (byte)1 : (byte)0),
     ];
 
     /// <summary>Returns the pieces that this node trusts: those of held and trashed slices.</summary>
     public bool[] GetVerifiedPieces() =>
-        VerifiesOnLoad ? [] : LocalPieces.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
+        VerifiesOnLoad ? [] : LocalPieceTracker.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
 
     /// <summary>Returns every verified piece on disk, including those of incomplete slices.</summary>
     public bool[] GetPresentPieces() => Pieces.CreateMaskWith(Trash);

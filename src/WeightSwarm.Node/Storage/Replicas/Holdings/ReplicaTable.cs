@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using Microsoft.Win32.SafeHandles;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
@@ -28,7 +26,7 @@ internal sealed class ReplicaTable
     /// </summary>
     internal LocalReplica? FindShared(Entry entry) =>
         Models.GetValueOrDefault(entry.ModelId) is { IsShared: true } replica
-        && LocalEntryStore.HaveSameSlices(replica.Entry, entry) ? replica : null;
+        && LocalCatalogueEntryStore.HaveSameSlices(replica.Entry, entry) ? replica : null;
 
     /// <summary>Bytes read for proofs of possession since startup, in complete pieces.</summary>
     public long BytesProved => Interlocked.Read(ref _bytesProved);

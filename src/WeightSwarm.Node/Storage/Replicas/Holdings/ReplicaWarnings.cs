@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -9,17 +8,17 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// <param name="Remedy">The fix, in the same form, with commands in backticks.</param>
 /// <param name="Model">The affected model; null if the warning is not about one model.</param>
 internal sealed record ReplicaWarning(
-    ReplicaWarnings.WarningSubject Subject, string Text, string Remedy, Hash256? Model);
+    ReplicaWarnings.ReplicaWarningSubject Subject, string Text, string Remedy, Hash256? Model);
 
 /// <summary>Active warnings about this machine's replicas, at most one per subject. Thread-safe.</summary>
 internal sealed class ReplicaWarnings
 {
-    private readonly ConcurrentDictionary<WarningSubject, ReplicaWarning> _warnings = new();
+    private readonly ConcurrentDictionary<ReplicaWarningSubject, ReplicaWarning> _warnings = new();
 
     internal IReadOnlyCollection<ReplicaWarning> All => [.. _warnings.Values];
 
     /// <summary>Sets or replaces the warning for a subject. Returns false if its text is unchanged.</summary>
-    internal bool Set(WarningSubject subject, string text, string remedy, Hash256? model = null)
+    internal bool Set(ReplicaWarningSubject subject, string text, string remedy, Hash256? model = null)
     {
         var isNew = !_warnings.TryGetValue(subject, out var old) || old.Text != text;
         _warnings[subject] = new ReplicaWarning(subject, text, remedy, model);
@@ -27,7 +26,7 @@ internal sealed class ReplicaWarnings
     }
 
     /// <summary>Clears the warning for a subject, and returns whether there was one.</summary>
-    internal bool Clear(WarningSubject subject) => _warnings.TryRemove(subject, out _);
+    internal bool Clear(ReplicaWarningSubject subject) => _warnings.TryRemove(subject, out _);
 
     /// <summary>Clears all warnings about a model.</summary>
     internal void ClearModel(Hash256 model)
@@ -38,17 +37,17 @@ internal sealed class ReplicaWarnings
     }
 
     /// <summary>The subject of a warning.</summary>
-    internal abstract record WarningSubject;
+    internal abstract record ReplicaWarningSubject;
 
     /// <summary>The files of a model in a folder.</summary>
-    internal sealed record Files(string Folder) : WarningSubject;
+    internal sealed record ModelFilesSubject(string Folder) : ReplicaWarningSubject;
 
     /// <summary>A corrupt slice in a folder.</summary>
-    internal sealed record Damage(string Folder, int Slice) : WarningSubject;
+    internal sealed record CorruptSliceSubject(string Folder, int Slice) : ReplicaWarningSubject;
 
     /// <summary>A donation whose volume is full.</summary>
-    internal sealed record Space(Guid Donation) : WarningSubject;
+    internal sealed record FullVolumeSubject(Guid Donation) : ReplicaWarningSubject;
 
     /// <summary>Files left in a folder after the donation was given back to its owner.</summary>
-    internal sealed record LeftBehind(string Folder) : WarningSubject;
+    internal sealed record LeftoverFilesSubject(string Folder) : ReplicaWarningSubject;
 }

@@ -30,7 +30,7 @@ internal static class SliceEraser
     /// <returns>Bytes left on disk because the volume cannot punch holes or the file has other hard links.</returns>
     /// <exception cref="IOException">The deletion failed.</exception>
     public static long Erase(
-        ModelContent content, DiskFiles files, string saveFolder, SliceSet slices, SliceSet kept)
+        ModelContent content, ModelDiskLayout files, string saveFolder, SliceSet slices, SliceSet kept)
     {
         var (metainfo, entry) = (content.Metainfo, content.Entry);
         var root = Path.Combine(saveFolder, metainfo.Name);
@@ -52,7 +52,7 @@ internal static class SliceEraser
 
     /// <summary>Deletes all of a model's files and any folders left empty. Other files are kept.</summary>
     /// <returns>Whether the save folder was removed.</returns>
-    public static bool EraseAll(ModelContent content, DiskFiles files, string saveFolder)
+    public static bool EraseAll(ModelContent content, ModelDiskLayout files, string saveFolder)
     {
         var root = Path.Combine(saveFolder, content.Metainfo.Name);
         if (!Directory.Exists(saveFolder)) return true;
@@ -60,7 +60,7 @@ internal static class SliceEraser
         foreach (var path in files.All.Select(file => Path.Combine(root, file.Path)))
             if (Directory.Exists(Path.GetDirectoryName(path)))
                 File.Delete(path);
-        File.Delete(Path.Combine(saveFolder, DiskFiles.CutFileName));
+        File.Delete(Path.Combine(saveFolder, ModelDiskLayout.CutFileName));
         var recovery = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         if (Directory.Exists(recovery)) Directory.Delete(recovery, recursive: true);
         File.Delete(GetScratchPath(saveFolder));
@@ -75,14 +75,14 @@ internal static class SliceEraser
         return !Directory.Exists(saveFolder);
     }
 
-    private static long PunchSlice(Metainfo metainfo, Entry entry, DiskFile file, int slice, string path)
+    private static long PunchSlice(Metainfo metainfo, Entry entry, ModelDiskFile file, int slice, string path)
     {
         var (first, count) = entry.GetPieceRange(slice);
         var from = Math.Max(0, first - file.FirstPiece) * metainfo.PieceLength;
         var to = Math.Min(file.Pieces, first + count - file.FirstPiece) * metainfo.PieceLength;
         if (to <= from) return 0;
         var isShared = FileMetadata.Read(path) is { Links: > 1 };
-        if (!isShared) WriteProtection.TryClear(path);
+        if (!isShared) FileWriteProtection.TryClear(path);
         return !isShared && Posix.PunchHole(path, from, to - from) ? 0 : Math.Min(to, file.Bytes) - from;
     }
 

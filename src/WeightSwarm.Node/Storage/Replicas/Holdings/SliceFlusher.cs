@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// Makes complete slices durable: the engine writes out its buffers, then the files and their parent folders are
 /// fsynced. Only then may a slice be recorded and advertised.
 /// </summary>
-internal sealed class SliceFlusher(EngineHost host, FetchQueue queue)
+internal sealed class SliceFlusher(TorrentEngineHost host, FetchQueue queue)
 {
     /// <summary>Starts flushing a slice that is being fetched, if all of its pieces are present.</summary>
     public void FlushIfComplete(LocalReplica replica, int slice, CancellationToken stopping)
@@ -30,7 +30,7 @@ internal sealed class SliceFlusher(EngineHost host, FetchQueue queue)
             if (replica.IsShared) await host.Engine.FlushAsync(replica.Key, stopping);
             // The owner's files are never written to, so they need no fsync.
             if (replica.ToHeldModel() is { InPlace: false } model)
-                await Task.Run(() => SliceFiles.Sync(model, slice), stopping);
+                await Task.Run(() => SliceFileMapper.Sync(model, slice), stopping);
             return new FetchQueue.SliceFlushed(replica, slice, Problem: null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)

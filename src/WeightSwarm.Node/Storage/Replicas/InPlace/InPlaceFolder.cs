@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
@@ -63,11 +61,11 @@ internal static class InPlaceFolder
     /// <summary>
     /// Returns the current size, timestamp and inode number of each of the model's files that exists.
     /// </summary>
-    public static ImmutableArray<FileInPlace> ReadStamps(Manifest manifest, string folder) =>
+    public static ImmutableArray<InPlaceFileStamp> ReadStamps(Manifest manifest, string folder) =>
     [
-        .. manifest.Files.Select(f => (f.Path, Stamp: FileStamp.Read(Path.Combine(folder, f.Path))))
+        .. manifest.Files.Select(f => (f.Path, Stamp: FileChangeStamp.Read(Path.Combine(folder, f.Path))))
             .Where(f => f.Stamp is { Kind: FileKind.File })
-            .Select(f => FileInPlace.FromStamp(f.Path, f.Stamp!.Value)),
+            .Select(f => InPlaceFileStamp.FromStamp(f.Path, f.Stamp!.Value)),
     ];
 
     /// <summary>Returns the owner's folder that a model's symbolic link points to; null if there is no link.</summary>
@@ -76,7 +74,7 @@ internal static class InPlaceFolder
             .FirstOrDefault(target => target is not null);
 
     /// <summary>Returns the files whose size, timestamp or inode number differs from the recorded one.</summary>
-    public static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<FileInPlace> files) =>
+    public static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<InPlaceFileStamp> files) =>
         [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()];
 
     /// <summary>
@@ -84,11 +82,11 @@ internal static class InPlaceFolder
     /// or the file is a hash-named blob, which programs touch or download again but never modify. Otherwise returns
     /// null.
     /// </summary>
-    public static FileInPlace? FindRenewedStamp(string folder, FileInPlace file)
+    public static InPlaceFileStamp? FindRenewedStamp(string folder, InPlaceFileStamp file)
     {
         var path = Path.Combine(folder, file.Path);
-        if (FileStamp.Read(path) is not { Kind: FileKind.File } now) return null;
-        var stamp = FileInPlace.FromStamp(file.Path, now);
+        if (FileChangeStamp.Read(path) is not { Kind: FileKind.File } now) return null;
+        var stamp = InPlaceFileStamp.FromStamp(file.Path, now);
         if (stamp == file) return null;
         var isSame = stamp == file with { Inode = stamp.Inode } || stamp.Bytes == file.Bytes && IsNamedByHash(path);
         return isSame ? stamp : null;
@@ -98,10 +96,10 @@ internal static class InPlaceFolder
         File.ResolveLinkTarget(path, returnFinalTarget: true)?.Name is { } name
             && Hash256.TryParseHex(name[(name.LastIndexOfAny(['-', ':']) + 1)..], out _);
 
-    private static FileChange? DetectChange(string folder, FileInPlace file)
+    private static FileChange? DetectChange(string folder, InPlaceFileStamp file)
     {
         var path = Path.Combine(folder, file.Path);
-        if (FileStamp.Read(path) is not { } now)
+        if (FileChangeStamp.Read(path) is not { } now)
             return new FileChange(
                 file.Path, $"{(new FileInfo(path).LinkTarget is ['/', ..] target ? target : path)} is gone");
         if (now.Bytes != file.Bytes)

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -15,8 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// others.
 /// </summary>
 internal sealed partial class StraySliceScanner(
-    Func<IScrubReader> readers, FetchQueue queue, ReplicaTable table, ModelTorrents torrents, SliceFlusher flusher,
-    NodeStore store, Clock clock, ILogger<StraySliceScanner> log)
+    Func<IScrubReader> readers, FetchQueue queue, ReplicaTable table, ModelTorrentManager torrents,
+    SliceFlusher flusher, NodeStore store, Clock clock, ILogger<StraySliceScanner> log)
 {
     // The last scan queued for each donation, so that each disk scans one model at a time.
     private readonly Dictionary<Guid, Task> _lastScans = [];
@@ -36,13 +34,13 @@ internal sealed partial class StraySliceScanner(
     }
 
     /// <summary>
-    /// Clears the folder's needs-scan mark (<see cref="FolderMark.Scan"/>) once the results of the scan are in the
+    /// Clears the folder's needs-scan mark (<see cref="ModelFolderMark.Scan"/>) once the results of the scan are in the
     /// database.
     /// </summary>
     public void Update(LocalReplica replica)
     {
         if (!replica.NeedsScan || replica.IsScanningForStrays || replica.IsBusy) return;
-        store.Models.Marks.Clear(replica.LocalKey, FolderMark.Scan);
+        store.Models.Marks.Clear(replica.LocalKey, ModelFolderMark.Scan);
         replica.NeedsScan = false;
     }
 
@@ -68,7 +66,7 @@ internal sealed partial class StraySliceScanner(
     {
         await previous;
         var model = replica.ToHeldModel();
-        using var thread = new ReadingThread("strays", idle: false);
+        using var thread = new DiskReaderThread("strays", idle: false);
         try
         {
             var reader = readers();

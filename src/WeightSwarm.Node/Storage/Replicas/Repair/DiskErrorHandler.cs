@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Swarm;
@@ -18,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class DiskErrorHandler(
     SwarmInbox inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings, HoldingTracker holdings,
-    ModelTorrents torrents, SliceFetcher fetcher, FilesInPlace inPlace, DonationVolumeMonitor volumes,
+    ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceFileServer inPlace, DonationVolumeMonitor volumes,
     ILogger<DiskErrorHandler> log)
 {
     // Initial and maximum backoff after a failed write, in planning intervals.
@@ -38,10 +37,11 @@ internal sealed partial class DiskErrorHandler(
         // A full volume loses no held slices, and they are still served.
         if (!error.NoSpace) WithdrawFile(replica, error);
         if (error.NoSpace && replica.Donation is { } full)
-            warnings.Set(new ReplicaWarnings.Space(full),
+            warnings.Set(new ReplicaWarnings.FullVolumeSubject(full),
                 $"{model}: no space left for {error.File}; downloads are paused until space is freed",
                 "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`");
-        else warnings.Set(new ReplicaWarnings.Files(replica.SaveFolder), $"{model}: {problem}", CheckDiskHint);
+        else warnings.Set(
+            new ReplicaWarnings.ModelFilesSubject(replica.SaveFolder), $"{model}: {problem}", CheckDiskHint);
         await BackOffAsync(replica, error.IsDiskError, problem, stopping);
         replica.StopRepairs();
         await fetcher.CancelAllAsync(replica, stopping);
@@ -62,9 +62,9 @@ internal sealed partial class DiskErrorHandler(
         holdings.EndReservation(replica, slice);
         if (!await volumes.IsAwayAsync(replica, stopping))
         {
-            warnings.Set(new ReplicaWarnings.Files(replica.SaveFolder),
+            warnings.Set(new ReplicaWarnings.ModelFilesSubject(replica.SaveFolder),
                 $"{replica.Entry.Model}: part {slice} cannot be written to disk: {problem.Message}", CheckDiskHint);
-            var isDiskError = problem is IOException io && DiskFaults.IsDiskError(io);
+            var isDiskError = problem is IOException io && DiskErrorClassifier.IsDiskError(io);
             await BackOffAsync(replica, isDiskError, problem.Message, stopping);
         }
         holdings.PublishFailed(replica.Entry.ModelId, slice);
@@ -75,7 +75,7 @@ internal sealed partial class DiskErrorHandler(
     /// </summary>
     private void WithdrawFile(LocalReplica replica, TorrentFileError error)
     {
-        foreach (var slice in SliceFiles
+        foreach (var slice in SliceFileMapper
             .GetSlices(replica.Content.Metainfo, replica.Entry, error.File, replica.SaveFolder))
             if (replica[slice] == SliceState.Held && !replica.InPlace)
                 holdings.MarkSuspect(replica, slice, error.Message);

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
@@ -19,12 +18,12 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// that the data is lost.
 /// </summary>
 internal sealed partial class DonationVolumeMonitor(
-    NodeStore store, DonationLedger ledger, SwarmInbox inbox, Listings listings, ReplicaTable table,
-    HoldingTracker holdings, ModelTorrents torrents, LocalModels locals, SliceFetcher fetcher, StraySliceScanner strays,
-    ILogger<DonationVolumeMonitor> log)
+    NodeStore store, DonationLedger ledger, SwarmInbox inbox, ModelListingLookup listings, ReplicaTable table,
+    HoldingTracker holdings, ModelTorrentManager torrents, LocalModelServer locals, SliceFetcher fetcher,
+    StraySliceScanner strays, ILogger<DonationVolumeMonitor> log)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
-    private static readonly DonationFault _remountedFault = new(DonationCause.Away, "it was remounted", "");
+    private static readonly DonationFault _remountedFault = new(DonationFaultCause.Away, "it was remounted", "");
 
     private readonly HashSet<Guid> _away = [];
 
@@ -71,9 +70,10 @@ internal sealed partial class DonationVolumeMonitor(
     /// Resumes serving a model that an earlier run stored in a donation, now or when its volume returns.
     /// </summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
-    public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
+    public async Task ResumeAsync(ModelContent content, LocalModelFolder local, CancellationToken stopping)
     {
-        if (table.Models.ContainsKey(local.Key.Model) || store.Models.Marks.Has(local.Key, FolderMark.Delete)) return;
+        if (table.Models.ContainsKey(local.Key.Model) || store.Models.Marks.Has(local.Key, ModelFolderMark.Delete))
+            return;
         var donation = local.Donation!.Value;
         if (ledger.GetStatus(donation) is not { State: not DonationState.Away })
         {
@@ -110,7 +110,7 @@ internal sealed partial class DonationVolumeMonitor(
         foreach (var local in locals.ListInDonation(donation.Id)) await PublishAwayAsync(local, stopping);
     }
 
-    private async Task PublishAwayAsync(LocalModel local, CancellationToken stopping)
+    private async Task PublishAwayAsync(LocalModelFolder local, CancellationToken stopping)
     {
         if (store.Entries.Get(local.Key.Model) is { } entry
             && (await listings.FindAsync(local.Key.Model, stopping)).Shares(entry)) holdings.PublishAway(local);
@@ -122,7 +122,7 @@ internal sealed partial class DonationVolumeMonitor(
         foreach (var local in locals.ListInDonation(donation.Id))
         {
             if (store.Entries.Get(local.Key.Model) is not { } entry
-                || ModelContentProvider.Read(store.Content, entry).Content is not { } content) continue;
+                || ModelMetadataProvider.Read(store.Content, entry).Content is not { } content) continue;
             try
             {
                 await ResumeAsync(content, local, stopping);

@@ -1,7 +1,4 @@
-using System.Collections.Immutable;
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
@@ -19,8 +16,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// verification; everything else is left alone.
 /// </summary>
 internal sealed partial class ReplicaRebuilder(
-    NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelContentProvider contents,
-    FetchQueue queue, ReplicaTable table, Clock clock, HostFailure failure, ILogger<ReplicaRebuilder> log)
+    NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelMetadataProvider contents,
+    FetchQueue queue, ReplicaTable table, Clock clock, BackgroundFailureHandler failure, ILogger<ReplicaRebuilder> log)
     : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
@@ -29,9 +26,8 @@ internal sealed partial class ReplicaRebuilder(
     /// The state that is compared between passes: any change triggers a search for unrecorded models without waiting
     /// for the interval.
     /// </summary>
-    private sealed record Inputs(object Entries, int Donations, int Catalogued, Timings Timings);
+    private sealed record SearchTriggerState(object Entries, int Donations, int Catalogued, Timings Timings);
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         while (true)
@@ -41,7 +37,7 @@ internal sealed partial class ReplicaRebuilder(
             {
                 await RebuildAsync(stopping);
             }
-            catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
+            catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
             {
                 // A donation's volume can disappear at any time. It is searched again when it returns.
                 LogNotReadable(e.Message);
@@ -52,12 +48,12 @@ internal sealed partial class ReplicaRebuilder(
         }
     }
 
-    private Task<Inputs> ReadInputsAsync(CancellationToken cancellation)
+    private Task<SearchTriggerState> ReadInputsAsync(CancellationToken cancellation)
     {
         var (entries, donations) =
             (store.Entries.Snapshot, ledger.GetStatus().Count(d => d.State == DonationState.Present));
         return inbox.QueryAsync(
-            core => new Inputs(
+            core => new SearchTriggerState(
                 entries, donations, core?.View?.Models.Length ?? 0, core?.Charter?.Policy.Timings ?? Timings.Real),
             cancellation);
     }
@@ -80,22 +76,22 @@ internal sealed partial class ReplicaRebuilder(
     private async Task RebuildAsync(LocalModelKey key, Guid? donation, CancellationToken cancellation)
     {
         if ((table.GetContent(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
-        ImmutableArray<FileInPlace> files =
+        ImmutableArray<InPlaceFileStamp> files =
             donation is null ? InPlaceFolder.ReadStamps(content.Manifest, key.Folder) : [];
         // The owner's disk is unavailable; a later pass checks it again.
         if (donation is null && files.IsEmpty) return;
-        queue.Post(new FetchQueue.Rebuild(new LocalModel(key, donation, SliceSet.Empty, files), content.Entry));
+        queue.Post(new FetchQueue.Rebuild(new LocalModelFolder(key, donation, SliceSet.Empty, files), content.Entry));
     }
 
     private async Task<ModelContent?> FindContentAsync(Hash256 model, CancellationToken cancellation)
     {
         var stored = store.Entries.Get(model);
-        if (stored is not null && ModelContentProvider.Read(store.Content, stored).Content is { } content)
+        if (stored is not null && ModelMetadataProvider.Read(store.Content, stored).Content is { } content)
             return content;
         // A deleted model's folder remains if someone put other files in it.
         if (stored is null && store.Unshared.List().Contains(model)) return null;
         var (listing, holders) = await inbox.QueryAsync(
-            core => (Listing.Find(core, model), SourcePeers.GetHolders(core, model)), cancellation);
+            core => (ModelListing.Find(core, model), ModelSourcePeers.GetHolders(core, model)), cancellation);
         return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
     }
 

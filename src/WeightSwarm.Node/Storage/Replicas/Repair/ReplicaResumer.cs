@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -11,7 +10,6 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 internal sealed partial class ReplicaResumer(
     NodeStore store, SwarmInbox inbox, FetchQueue queue, ILogger<ReplicaResumer> log) : IHostedService
 {
-    /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         inbox.Post(new CoreInput.Tick());
@@ -20,7 +18,6 @@ internal sealed partial class ReplicaResumer(
         inbox.Post(new CoreInput.StartupLoadCompleted());
     }
 
-    /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     [LoggerMessage(2032, LogLevel.Warning,

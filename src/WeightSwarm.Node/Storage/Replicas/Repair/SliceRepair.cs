@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Swarm;
@@ -19,15 +17,16 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// fetched. The owner's own files stop being served but are never written to.
 /// </summary>
 internal sealed partial class SliceRepair(
-    SwarmInbox inbox, DonationLedger ledger, Quarantine quarantine, DiskHealthMonitor disks, ReplicaTable table,
-    ReplicaWarnings warnings, HoldingTracker holdings, ModelTorrents torrents, SliceFlusher flusher,
-    FilesInPlace inPlace, SharedDamage shared, ILogger<SliceRepair> log)
+    SwarmInbox inbox, DonationLedger ledger, CorruptPieceQuarantine quarantine, DiskHealthMonitor disks,
+    ReplicaTable table,
+    ReplicaWarnings warnings, HoldingTracker holdings, ModelTorrentManager torrents, SliceFlusher flusher,
+    InPlaceFileServer inPlace, SharedFileDamagePropagator shared, ILogger<SliceRepair> log)
 {
     /// <summary>
     /// Handles the result of verifying a slice. Completes once a corrupt slice is no longer advertised to peers or
     /// served by the BitTorrent engine.
     /// </summary>
-    public async Task OnFindingAsync(SliceFinding finding, CancellationToken stopping)
+    public async Task OnFindingAsync(SliceVerificationResult finding, CancellationToken stopping)
     {
         try
         {
@@ -46,7 +45,7 @@ internal sealed partial class SliceRepair(
         }
     }
 
-    private LocalReplica? FindReplica(SliceFinding finding) =>
+    private LocalReplica? FindReplica(SliceVerificationResult finding) =>
         table.Models.TryGetValue(finding.Key.Model, out var replica) && replica.LocalKey == finding.Key
             && (finding.PiecesPerSlice ?? replica.Entry.PiecesPerSlice) == replica.Entry.PiecesPerSlice
             && finding.Bad.All(bad => replica.Entry.GetSliceIndex(bad.Piece) == finding.Slice)
@@ -57,7 +56,7 @@ internal sealed partial class SliceRepair(
     /// by corruption.
     /// </summary>
     private async Task<bool> IsBenignAsync(
-        LocalReplica replica, SliceFinding finding, CancellationToken stopping)
+        LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
         if (replica.Donation is { } id) return ledger.GetStatus(id) is not { State: not DonationState.Away };
         var path = Path.Combine(replica.LocalKey.Folder, finding.Bad[0].Path);
@@ -66,14 +65,16 @@ internal sealed partial class SliceRepair(
         return true;
     }
 
-    private async Task QuarantineAsync(LocalReplica replica, SliceFinding finding, CancellationToken stopping)
+    private async Task QuarantineAsync(
+        LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
         var fresh = finding.Bad.Where(bad => !replica.Pieces.IsBad(bad.Piece)).ToImmutableArray();
         holdings.MarkSuspect(replica, finding.Slice, finding.Bad[0].Detail);
         shared.OnCorruptionFound(replica, finding);
         // Continue only once peers have been notified and the withdrawal would survive a crash.
         var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
-        if (!SharedDamage.IsKnown(replica, finding)) disks.RecordFinding(replica.ToHeldModel(), finding, timings);
+        if (!SharedFileDamagePropagator.IsKnown(replica, finding))
+            disks.RecordFinding(replica.ToHeldModel(), finding, timings);
         if (fresh.IsEmpty) return;
         foreach (var bad in fresh) replica.Pieces.MarkCorrupt(bad.Piece);
         await torrents.CloseAsync(replica, stopping);
@@ -82,7 +83,7 @@ internal sealed partial class SliceRepair(
     }
 
     /// <summary>After a slice has been read in full, serves its intact pieces and fetches the corrupt ones.</summary>
-    private async Task RepairAsync(LocalReplica replica, SliceFinding finding, CancellationToken stopping)
+    private async Task RepairAsync(LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
         var slice = finding.Slice;
         replica.Pieces.ApplySliceCheck(slice, finding.Bad.Select(bad => bad.Piece));
@@ -90,7 +91,7 @@ internal sealed partial class SliceRepair(
         var willFetch = !replica.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
             && (replica.IsShared || finding.Bad.IsEmpty);
         if (!willFetch && !replica.IsShared) replica.Partial = replica.Partial.With(slice);
-        if (willFetch) ExportedFiles.Unprotect(replica, slice);
+        if (willFetch) ExportedFileProtector.Unprotect(replica, slice);
         if (willFetch) replica.StartRepair(slice);
         else holdings.PublishFailed(replica.Entry.ModelId, slice);
         if (!finding.Bad.IsEmpty) ReportDamage(replica, finding, willFetch);
@@ -107,14 +108,14 @@ internal sealed partial class SliceRepair(
         else replica.SetState(slice, SliceState.Missing);
     }
 
-    private void ReportDamage(LocalReplica replica, SliceFinding finding, bool willFetch)
+    private void ReportDamage(LocalReplica replica, SliceVerificationResult finding, bool willFetch)
     {
         var (slice, folder) = (finding.Slice, replica.LocalKey.Folder);
         var bytes = finding.Bad.Sum(bad => replica.Content.Metainfo.GetPieceBytes(bad.Piece));
         LogMending(replica.Entry.Model, slice, finding.Bad.Length, bytes, willFetch ? "fetched again" : "lost");
         if (willFetch) return;
         warnings.Set(
-            new ReplicaWarnings.Damage(folder, slice),
+            new ReplicaWarnings.CorruptSliceSubject(folder, slice),
             $"{replica.Entry.Model}: part {slice} is no longer shared from {folder}: {finding.Bad[0].Detail}",
             replica.InPlace
                 ? "Your files are never modified: restore the original data, for example with `weightswarm restore " +

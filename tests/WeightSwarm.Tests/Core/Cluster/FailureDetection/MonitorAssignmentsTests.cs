@@ -33,18 +33,19 @@ public sealed class MonitorAssignmentsTests
             }
             else
             {
-                var arrival = new Arrival(node, known.Add(node), hasAddress && reachable.Add(node));
+                var arrival = new MemberArrival(node, known.Add(node), hasAddress && reachable.Add(node));
                 if (!arrival.IsNew && !arrival.GainedAddress) continue;
                 if (!assignments.TryApply(arrival)) assignments.Rebuild(known, reachable);
             }
             Assert.Equal(
-                known.Where(s => s != self && Monitors.Select(s, reachable).Contains(self)), assignments.Subjects);
-            Assert.Equal(Monitors.Select(self, reachable), assignments.GetMonitors(self));
+                known.Where(s => s != self && MonitorSelector.Select(s, reachable).Contains(self)),
+                assignments.Subjects);
+            Assert.Equal(MonitorSelector.Select(self, reachable), assignments.GetMonitors(self));
             maxSubjects = Math.Max(maxSubjects, assignments.Subjects.Count);
         }
         // On average, a node monitors as many nodes as monitor it.
         Assert.True(
-            maxSubjects >= Monitors.PerNode / 2,
+            maxSubjects >= MonitorSelector.PerNode / 2,
             $"at most {maxSubjects} concurrent assignments: too few for a meaningful test");
     }
 }

@@ -91,7 +91,7 @@ public sealed class LocalHealthTests
     private static (CoreBench Bench, SessionId Heard) CreateMonitor()
     {
         var bench = new CoreBench();
-        bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription(
+        bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
             [(IPAddress.Parse("10.9.9.9"), 7000, 7001)], "", "", false, "test", 0)));
         var heard = bench.OpenLink(2);
         bench.OpenLink(3);

@@ -10,7 +10,7 @@ public sealed class MemberAdmissionTests
 {
     private const long Day = 86_400_000;
     private static readonly Policy _open = Policy.Default;
-    private static readonly Policy _private = Policy.Default with { Domains = DomainRule.Node };
+    private static readonly Policy _private = Policy.Default with { Domains = FailureDomainRule.Node };
 
     private readonly MemberAdmission _admission = new(SwarmFixture.Id(0));
 

@@ -43,7 +43,8 @@ public sealed class MutationTests(ITestOutputHelper output)
             """{"architectures":["LlamaForCausalLM"],"model_type":"llama","auto_map":{"A":"x.Y"},"n":[1,{"a":2}]}"""u8
                 .ToArray(),
             """{"_class_name":"StableDiffusionPipeline","unet":["diffusers","UNet2D"],"\u0061":null}"""u8.ToArray(),
-        ], _ => new ConfigParser("f"), parser => Assert.InRange(((ConfigParser)parser).Architecture.Length, 0, 64));
+        ], _ => new ModelConfigParser("f"),
+        parser => Assert.InRange(((ModelConfigParser)parser).Architecture.Length, 0, 64));
 
     [Fact]
     public void Pickles_Mutated_NeverThrow() => Check(
@@ -72,18 +73,19 @@ public sealed class MutationTests(ITestOutputHelper output)
         _ => new NullParser(), file =>
         {
             var path = Encoding.UTF8.GetString(file);
-            var sets = ShardSets.FromPaths([path]);
-            Assert.InRange(sets.Missing.Length, 0, ShardSets.MaxNamed);
-            if (ShardName.Parse(path) is { } name) Assert.Equal(path, name.GetSiblingPath(name.Number));
+            var sets = ShardInventory.FromPaths([path]);
+            Assert.InRange(sets.Missing.Length, 0, ShardInventory.MaxNamed);
+            if (ShardFileName.Parse(path) is { } name) Assert.Equal(path, name.GetSiblingPath(name.Number));
             Assert.True(Enum.IsDefined(ModelFileClassifier.Classify(path, file)));
         });
 
-    private void Check(byte[][] samples, Func<long, ChunkParser> create, Action<ChunkParser> onAccepted) =>
+    private void Check(
+        byte[][] samples, Func<long, StreamingFileParser> create, Action<StreamingFileParser> onAccepted) =>
         Check(samples, create, _ => { }, onAccepted);
 
     private void Check(
-        byte[][] samples, Func<long, ChunkParser> create, Action<byte[]> checkBytes,
-        Action<ChunkParser>? onAccepted = null)
+        byte[][] samples, Func<long, StreamingFileParser> create, Action<byte[]> checkBytes,
+        Action<StreamingFileParser>? onAccepted = null)
     {
         var seed = Environment.GetEnvironmentVariable("WEIGHTSWARM_SEED") is { } text ? int.Parse(text) : 20_250_102;
         output.WriteLine($"seed {seed} (set WEIGHTSWARM_SEED to replay another), {_rounds} rounds");
@@ -115,7 +117,7 @@ public sealed class MutationTests(ITestOutputHelper output)
     }
 
     /// <summary>Feeds the file to a new parser, which must finish within one step per byte.</summary>
-    private static ChunkParser Feed(Func<long, ChunkParser> create, byte[] file, Random random)
+    private static StreamingFileParser Feed(Func<long, StreamingFileParser> create, byte[] file, Random random)
     {
         // A wrong size simulates a file that changes while it is being read.
         var parser = create(random.Next(8) == 0 ? random.NextInt64() : file.Length);
@@ -141,7 +143,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         Assert.All(totals.Dtypes, d => Assert.InRange(d.Dtype.Length, 1, 16));
     }
 
-    private sealed class NullParser() : ChunkParser("f", 1)
+    private sealed class NullParser() : StreamingFileParser("f", 1)
     {
         protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
         {

@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 internal static class ParserFeeder
 {
     /// <summary>Feeds the parser everything it asks for, in chunks of at most <paramref name="chunk"/> bytes.</summary>
-    public static T Run<T>(T parser, ReadOnlySpan<byte> file, int chunk = int.MaxValue) where T : ChunkParser
+    public static T Run<T>(T parser, ReadOnlySpan<byte> file, int chunk = int.MaxValue) where T : StreamingFileParser
     {
         while (!parser.IsDone)
         {
@@ -22,7 +22,7 @@ internal static class ParserFeeder
     }
 
     /// <summary>Returns the parse error, and asserts that it does not depend on the chunk size.</summary>
-    public static FormatError? GetError(Func<ChunkParser> create, byte[] file)
+    public static FormatError? GetError(Func<StreamingFileParser> create, byte[] file)
     {
         var expected = Run(create(), file).Error;
         foreach (var chunk in (int[])[1, 3, 7, 64])

@@ -14,7 +14,7 @@ public sealed class EntryFactsTests : IDisposable
 {
     private readonly NodeKey _key = NodeKey.Generate();
 
-    private static readonly WeightFacts _facts = new()
+    private static readonly ModelWeightMetadata _facts = new()
     {
         Parameters = 1L << 60,
         Dtypes = [new("BF16", 5, 10), new("other", 1, 0)],
@@ -22,7 +22,7 @@ public sealed class EntryFactsTests : IDisposable
         ShardsPresent = 2,
         ShardsExpected = 3,
         BrokenFiles = 1,
-        Hazards = [HazardLabels.ContainsPickle],
+        Hazards = [ModelSafetyLabels.ContainsPickle],
         Missing = ["d/model-00002-of-00003.safetensors"],
         Related = new([new("org/base", ["base-model", "tokenizer"])], ["org/older"]),
     };
@@ -108,14 +108,15 @@ public sealed class EntryFactsTests : IDisposable
         {
             Architecture = new string('x', 64),
             Dtypes =
-                [.. Enumerable.Repeat(new DtypeCount(new string('T', 16), 1L << 60, 1L << 60), WeightFacts.MaxDtypes)],
+                [.. Enumerable.Repeat(
+                    new TensorDtypeCount(new string('T', 16), 1L << 60, 1L << 60), ModelWeightMetadata.MaxDtypes)],
             Hazards = [.. Enumerable.Repeat(new string('h', 32), 8)],
             Missing = [.. Enumerable.Repeat(new string('m', 128), 8)],
         };
         var entry = CreateEntry(facts) with { SliceLeaves = [.. leaves], Pieces = 4096 * 64, Bytes = 4096L << 30 };
         var record = CreateRecord(RecordBodies.MapEntry(entry));
         Assert.True(RecordBodies.IsWellFormed(record));
-        Assert.InRange(record.Bytes.Length, 12_000, EnvelopeCodec.MaxBytes);
+        Assert.InRange(record.Bytes.Length, 12_000, RecordEnvelopeCodec.MaxBytes);
     }
 
     private bool IsWellFormedAfter(Action<V1.Facts> change)
@@ -125,10 +126,10 @@ public sealed class EntryFactsTests : IDisposable
         return RecordBodies.IsWellFormed(CreateRecord(body));
     }
 
-    private Record CreateRecord(IMessage body) => EnvelopeCodec.Write(
+    private Record CreateRecord(IMessage body) => RecordEnvelopeCodec.Write(
         _key, new NetworkId(Hash256.Compute([1])), RecordKind.Entry, Hash256.Compute([2]).ToArray(), body, 1, 1, 1000);
 
-    private static Entry CreateEntry(WeightFacts? facts) => new()
+    private static Entry CreateEntry(ModelWeightMetadata? facts) => new()
     {
         ModelId = Hash256.Compute([2]),
         Model = "org/model",

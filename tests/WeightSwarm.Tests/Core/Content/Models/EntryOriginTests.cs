@@ -33,7 +33,7 @@ public sealed class EntryOriginTests
     {
         using var key = NodeKey.Generate();
         var entry = TestRecords.EntryValue("org/model") with { Origin = origin };
-        return EnvelopeCodec.Write(
+        return RecordEnvelopeCodec.Write(
             key, new NetworkId(Hash256.Compute([1])), RecordKind.Entry, entry.ModelId.ToArray(),
             RecordBodies.MapEntry(entry), 1, 1, 1000);
     }

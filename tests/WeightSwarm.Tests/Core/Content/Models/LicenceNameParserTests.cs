@@ -26,7 +26,7 @@ public sealed class LicenceNameParserTests
         Assert.DoesNotContain(null, parsed.Values);
         // No two identifiers map to the same licence.
         Assert.Equal(parsed.Count, parsed.Values.Distinct(StringComparer.OrdinalIgnoreCase).Count());
-        Assert.All(parsed.Values, licence => Assert.Equal(licence, Licences.Check(licence!).Licence));
+        Assert.All(parsed.Values, licence => Assert.Equal(licence, SpdxLicenceValidator.Check(licence!).Licence));
     }
 
     [Theory]

@@ -13,7 +13,7 @@ internal static class NaiveTorrent
 {
     public const int Leaf = 16384;
 
-    public static (MetainfoResult Result, byte[] Bytes) Build(
+    public static (MetainfoParseResult Result, byte[] Bytes) Build(
         string name, int pieceLength, params (string Path, byte[] Content)[] files)
     {
         var sorted = files.OrderBy(f => f.Path, Comparer<string>.Create(ModelPath.Compare)).ToArray();

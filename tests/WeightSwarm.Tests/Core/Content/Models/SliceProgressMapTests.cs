@@ -78,11 +78,12 @@ public sealed class SliceProgressMapTests
                 var pieces = Enumerable.Range(0, count).Select(_ => random.NextBelow(2) == 0).ToArray();
                 var wanted = _model.GetLeaves(slice)
                     .Where(position => pieces[_model.ByManifest.GetPieceIndex(position) - first]).ToHashSet();
-                var drawn = Enumerable.Range(0, 40 * Math.Max(1, wanted.Count)).Select(_ => LeafDraw.SelectWithin(
+                var drawn = Enumerable.Range(0, 40 * Math.Max(1, wanted.Count))
+                    .Select(_ => ChallengeLeafSelector.SelectWithin(
                     _model.ByManifest, new Nonce(random.Next()), _model.Entry.ModelId, slice,
                     SliceProgressMap.FromPieces(pieces)));
                 Assert.Equal(wanted.Order(LeafPositionComparer.ByFile),
-                    drawn.OfType<LeafPosition>().Distinct().Order(LeafPositionComparer.ByFile));
+                    drawn.OfType<MerkleLeafPosition>().Distinct().Order(LeafPositionComparer.ByFile));
             }
         }
     }
@@ -91,10 +92,10 @@ public sealed class SliceProgressMapTests
         [.. Enumerable.Range(0, (int)random.NextBelow(60))
             .Select(_ => (int)random.NextBelow(SliceProgressMap.MaxParts))];
 
-    private sealed class LeafPositionComparer : IComparer<LeafPosition>
+    private sealed class LeafPositionComparer : IComparer<MerkleLeafPosition>
     {
         public static LeafPositionComparer ByFile { get; } = new();
 
-        public int Compare(LeafPosition x, LeafPosition y) => (x.File, x.Leaf).CompareTo((y.File, y.Leaf));
+        public int Compare(MerkleLeafPosition x, MerkleLeafPosition y) => (x.File, x.Leaf).CompareTo((y.File, y.Leaf));
     }
 }

@@ -12,19 +12,21 @@ public sealed class EntryProofTests
     public void ProofHash_RoundTrips_AndWrongLengthIsIgnored()
     {
         var proof = Hash256.Compute("proof"u8);
-        var body = EntryBodies.Map(CreateEntry(proof));
+        var body = CatalogueEntryCodec.Map(CreateEntry(proof));
         Assert.Equal(proof, RoundTrip(body).ProofHash);
 
-        Assert.Empty(EntryBodies.Map(CreateEntry(null)).ProofHash);
-        Assert.Null(RoundTrip(EntryBodies.Map(CreateEntry(null))).ProofHash);
+        Assert.Empty(CatalogueEntryCodec.Map(CreateEntry(null)).ProofHash);
+        Assert.Null(RoundTrip(CatalogueEntryCodec.Map(CreateEntry(null))).ProofHash);
 
         body.ProofHash = ByteString.CopyFrom(1, 2, 3);
         Assert.Null(RoundTrip(body).ProofHash);
         Assert.True(
-            EntryBodies.IsValid(body, body.InfoHashV2.Span), "the entry was rejected because of its proof hash");
+            CatalogueEntryCodec.IsValid(body, body.InfoHashV2.Span),
+            "the entry was rejected because of its proof hash");
     }
 
-    private static Entry RoundTrip(V1.Entry body) => EntryBodies.Map(V1.Entry.Parser.ParseFrom(body.ToByteArray()));
+    private static Entry RoundTrip(V1.Entry body) =>
+        CatalogueEntryCodec.Map(V1.Entry.Parser.ParseFrom(body.ToByteArray()));
 
     private static Entry CreateEntry(Hash256? proof) => new()
     {

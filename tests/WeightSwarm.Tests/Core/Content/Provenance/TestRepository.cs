@@ -70,10 +70,10 @@ internal sealed class TestRepository
         $"tree {BuildTree("")}\n{Parents}author Ann <ann@example.org> 1700000000 +0100\n"
             + $"committer Hub <hub@example.org> 1700000060 +0000\n{Signature}\nUpload the model\n\nIn words.\n");
 
-    public CommitProof BuildProof(bool followsLinks = false)
+    public GitCommitProof BuildProof(bool followsLinks = false)
     {
         var commit = BuildCommit();
-        return CommitProof.Gather(
+        return GitCommitProof.Gather(
             commit, BuildManifest().Files.Select(file => file.Path), id => FindObject(_trees, id),
             id => followsLinks ? FindObject(_blobs, id) : null);
     }

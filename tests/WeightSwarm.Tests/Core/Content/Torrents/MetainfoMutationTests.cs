@@ -37,7 +37,7 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
         Assert.InRange(rejected, 60_000, 120_000);
     }
 
-    private static MetainfoResult Read(byte[] bytes, int seed, int round)
+    private static MetainfoParseResult Read(byte[] bytes, int seed, int round)
     {
         try
         {

@@ -261,7 +261,7 @@ public sealed class MetainfoTests
 
     internal static byte[] Repeat(char value, int count) => [.. Enumerable.Repeat((byte)value, count)];
 
-    internal static Metainfo AssertValid((MetainfoResult Result, byte[] Bytes) built)
+    internal static Metainfo AssertValid((MetainfoParseResult Result, byte[] Bytes) built)
     {
         Assert.True(built.Result.Metainfo is not null, built.Result.Reason);
         return built.Result.Metainfo;

@@ -84,7 +84,7 @@ public sealed class AdmissionTests
         var session = _bench.OpenEstablished(2, outbound: true);
         for (var i = 0; i < 2; i++)
             _bench.Handle(new CoreInput.ViolationDetected(
-                session, Peer(2), GetPeerAddress(2).Address, Violation.Malformed, "bytes that are no frame"));
+                session, Peer(2), GetPeerAddress(2).Address, ProtocolViolation.Malformed, "bytes that are no frame"));
         Assert.Empty(_bench.Ticks(50_000).OfType<CoreOutput.Dial>());
         Assert.NotEmpty(_bench.Ticks(20_000).OfType<CoreOutput.Dial>());
     }
@@ -98,7 +98,7 @@ public sealed class AdmissionTests
         session = _bench.OpenLink(3);
         var wants = new V1.Frame { Want = new V1.Want { Ids = ByteString.CopyFrom(new byte[1025 * 32]) } };
         Assert.Contains("wanted ids", GetCloseReason(_bench.Frame(session, wants), session), StringComparison.Ordinal);
-        Assert.Equal(2, _bench.Core.Violations[Violation.Oversized]);
+        Assert.Equal(2, _bench.Core.Violations[ProtocolViolation.Oversized]);
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class AdmissionTests
         for (; FindBan(outputs, 2) is null && frames < 20_000; frames++)
             outputs = _bench.Frame(session, FloodFrames[kind]);
         Assert.NotNull(FindBan(outputs, 2));
-        Assert.Equal(40, _bench.Core.Violations[Violation.OverBudget]);
+        Assert.Equal(40, _bench.Core.Violations[ProtocolViolation.OverBudget]);
         Assert.Empty(_bench.Core.Peers);
     }
 
@@ -229,7 +229,7 @@ public sealed class AdmissionTests
     public void UnknownAuthors_AreChargedOnlyForAcceptedRecords()
     {
         var (budget, limits) =
-            (new AuthorBudget(), AdmissionLimits.Create(WeightSwarm.Core.Common.Policies.Timings.Real));
+            (new AuthorRateLimiter(), AdmissionLimits.Create(WeightSwarm.Core.Common.Policies.Timings.Real));
         var now = _bench.Now.MonotonicMs;
         var record = NodeRecord(1);
         for (var i = 0; i < 1 << 19; i++) Assert.True(budget.Allows(record, known: false, limits, now));

@@ -34,7 +34,7 @@ public sealed class HonestTrafficTests
         using var world = scenario.Build(1, scenario.DefaultNodes, null);
         scenario.Run(world, new SortedDictionary<string, long>(StringComparer.Ordinal));
         closes = [.. world.Metrics.Closes.Keys];
-        SortedDictionary<Violation, long> all = [];
+        SortedDictionary<ProtocolViolation, long> all = [];
         foreach (var (violation, count) in world.Nodes.Where(n => n.Up).SelectMany(n => n.Core.Violations))
             all[violation] = all.GetValueOrDefault(violation) + count;
         return string.Join(", ", all.Select(o => $"{o.Key} {o.Value}"));

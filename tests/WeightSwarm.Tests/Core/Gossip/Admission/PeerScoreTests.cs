@@ -13,12 +13,12 @@ public sealed class PeerScoreTests
     public void GetPoints_NewPeer_IsZero() => Assert.Equal(0, _score.GetPoints(Now));
 
     [Theory]
-    [InlineData(1, -10, PeerStatus.Unlinked)]
-    [InlineData(2, -40, PeerStatus.Banned)]
-    [InlineData(3, -90, PeerStatus.Banned)]
-    public void InvalidMessages_ArePenalisedQuadratically(int times, int points, PeerStatus status)
+    [InlineData(1, -10, PeerRestrictionLevel.Unlinked)]
+    [InlineData(2, -40, PeerRestrictionLevel.Banned)]
+    [InlineData(3, -90, PeerRestrictionLevel.Banned)]
+    public void InvalidMessages_ArePenalisedQuadratically(int times, int points, PeerRestrictionLevel status)
     {
-        for (var i = 0; i < times; i++) _score.RecordViolation(Violation.BadSignature, Now);
+        for (var i = 0; i < times; i++) _score.RecordViolation(ProtocolViolation.BadSignature, Now);
         Assert.Equal(points, _score.GetPoints(Now));
         Assert.Equal(status, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
@@ -26,17 +26,17 @@ public sealed class PeerScoreTests
     [Fact]
     public void MinorViolations_ArePenalisedLinearly()
     {
-        for (var i = 0; i < 39; i++) _score.RecordViolation(Violation.OverBudget, Now);
-        Assert.Equal(PeerStatus.Ignored, PeerScore.GetStatus(_score.GetPoints(Now)));
-        _score.RecordViolation(Violation.BrokenPromise, Now);
-        Assert.Equal(PeerStatus.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
+        for (var i = 0; i < 39; i++) _score.RecordViolation(ProtocolViolation.OverBudget, Now);
+        Assert.Equal(PeerRestrictionLevel.Ignored, PeerScore.GetStatus(_score.GetPoints(Now)));
+        _score.RecordViolation(ProtocolViolation.BrokenPromise, Now);
+        Assert.Equal(PeerRestrictionLevel.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 
     [Fact]
     public void FutureRecords_NeverCauseBan()
     {
-        for (var i = 0; i < 10_000; i++) _score.RecordViolation(Violation.Future, Now);
-        Assert.Equal(PeerStatus.Unlinked, PeerScore.GetStatus(_score.GetPoints(Now)));
+        for (var i = 0; i < 10_000; i++) _score.RecordViolation(ProtocolViolation.Future, Now);
+        Assert.Equal(PeerRestrictionLevel.Unlinked, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 
     [Fact]
@@ -44,16 +44,16 @@ public sealed class PeerScoreTests
     {
         for (var i = 0; i < 10_000; i++) _score.RecordDelivery(Now);
         Assert.Equal(20, _score.GetPoints(Now));
-        _score.RecordViolation(Violation.Malformed, Now);
-        _score.RecordViolation(Violation.Malformed, Now);
-        _score.RecordViolation(Violation.Malformed, Now);
-        Assert.Equal(PeerStatus.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
+        _score.RecordViolation(ProtocolViolation.Malformed, Now);
+        _score.RecordViolation(ProtocolViolation.Malformed, Now);
+        _score.RecordViolation(ProtocolViolation.Malformed, Now);
+        Assert.Equal(PeerRestrictionLevel.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 
     [Fact]
     public void GetPoints_HalvesInElevenMinutes()
     {
-        for (var i = 0; i < 30; i++) _score.RecordViolation(Violation.OverBudget, Now);
+        for (var i = 0; i < 30; i++) _score.RecordViolation(ProtocolViolation.OverBudget, Now);
         Assert.InRange(_score.GetPoints(Now + 11 * Minute), -16, -14);
         Assert.Equal(0, _score.GetPoints(Now + 24 * 60 * Minute));
     }
@@ -61,10 +61,10 @@ public sealed class PeerScoreTests
     [Fact]
     public void ResetAfterBan_KeepsPenaltyForOneInvalidMessage()
     {
-        for (var i = 0; i < 5; i++) _score.RecordViolation(Violation.Malformed, Now);
+        for (var i = 0; i < 5; i++) _score.RecordViolation(ProtocolViolation.Malformed, Now);
         _score.ResetAfterBan(Now);
         Assert.Equal(-10, _score.GetPoints(Now));
-        _score.RecordViolation(Violation.Malformed, Now);
-        Assert.Equal(PeerStatus.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
+        _score.RecordViolation(ProtocolViolation.Malformed, Now);
+        Assert.Equal(PeerRestrictionLevel.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 }

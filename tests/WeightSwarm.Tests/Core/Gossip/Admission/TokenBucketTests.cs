@@ -9,7 +9,7 @@ public sealed class TokenBucketTests
     public void TryTake_FullBucket_AllowsBurstThenRate()
     {
         var bucket = new TokenBucket();
-        var rate = new TokenRate(3, 500);
+        var rate = new TokenBucketRate(3, 500);
         Assert.Equal([true, true, true, false], Enumerable.Range(0, 4).Select(_ => bucket.TryTake(rate, 1, 10_000)));
         Assert.False(bucket.TryTake(rate, 1, 11_999));
         Assert.True(bucket.TryTake(rate, 1, 12_000));
@@ -22,8 +22,8 @@ public sealed class TokenBucketTests
     public void TryTake_MoreThanBurst_NeverSucceeds()
     {
         var bucket = new TokenBucket();
-        Assert.False(bucket.TryTake(new TokenRate(3, 1_000), 4, long.MaxValue / 2));
-        Assert.True(bucket.TryTake(new TokenRate(3, 1_000), 3, long.MaxValue / 2));
+        Assert.False(bucket.TryTake(new TokenBucketRate(3, 1_000), 4, long.MaxValue / 2));
+        Assert.True(bucket.TryTake(new TokenBucketRate(3, 1_000), 3, long.MaxValue / 2));
     }
 
     /// <summary>
@@ -35,7 +35,7 @@ public sealed class TokenBucketTests
         const ulong Seed = 71;
         var random = new SplitMix64(Seed);
         var bucket = new TokenBucket();
-        var rate = new TokenRate(50, 7_300);
+        var rate = new TokenBucketRate(50, 7_300);
         List<(long AtMs, long Sum)> passed = [(0, 0)];
         for (long now = 0, sum = 0; passed.Count < 2_000; now += (long)random.NextBelow(300))
         {

@@ -14,7 +14,7 @@ namespace WeightSwarm.Tests.Core.Gossip.Buckets;
 public sealed class ShardedCoreTests
 {
     private const int Bits = 3;
-    private readonly CoreBench _bench = new(buckets: new BucketRules(4, 3, Bits));
+    private readonly CoreBench _bench = new(buckets: new CatalogueShardingRules(4, 3, Bits));
 
     private static int AssignedBucket => Bucket.GetAssigned(TestRecords.Alice.Id, Bits);
 
@@ -32,7 +32,7 @@ public sealed class ShardedCoreTests
     {
         var body = new V1.Node { FreeBytes = seq };
         body.Buckets.AddRange(buckets);
-        return EnvelopeCodec.Write(
+        return RecordEnvelopeCodec.Write(
             new SimKey(7, key), TestRecords.Network, RecordKind.Node, [], body, seq, _bench.Now.UnixMs, 30_000);
     }
 
@@ -50,7 +50,7 @@ public sealed class ShardedCoreTests
 
     private static V1.Reconcile CreateOpening(uint scope, RecordIndex index)
     {
-        var opening = new Reconciler(index).Start(9, new byte[16]);
+        var opening = new RecordSetReconciler(index).Start(9, new byte[16]);
         opening.Scope = scope;
         return opening;
     }
@@ -66,7 +66,7 @@ public sealed class ShardedCoreTests
         Assert.Equal([AssignedBucket], _bench.Core.Buckets!);
         Assert.True(Has(kept) && !Has(dropped));
         Assert.Equal([dropped.Id], outputs.OfType<CoreOutput.Forget>().Select(f => f.Record.Id));
-        _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription([], "", "", false, "1", 0)));
+        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 0)));
         var own = _bench.Ticks(500).OfType<CoreOutput.Persist>().Select(p => p.Record)
             .Last(r => r.Kind == RecordKind.Node && r.Author == _bench.Core.Self);
         Assert.Equal([(uint)AssignedBucket], RecordBodies.ReadNode(own).Buckets);
@@ -215,7 +215,7 @@ public sealed class ShardedCoreTests
         var frames = GetFramesTo(
             _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(scope, new RecordIndex()) }), session);
         Assert.Equal(all.Select(r => r.Id).Order(), frames.SelectMany(f => f.Push?.Envelopes ?? [])
-            .Select(e => EnvelopeCodec.Read(e.Memory, TestRecords.Network)!.Id).Order());
+            .Select(e => RecordEnvelopeCodec.Read(e.Memory, TestRecords.Network)!.Id).Order());
         // A second reconciliation reflects the changes since the first.
         var later = CreateHolding(0, 10);
         _bench.Frame(session, Push(later));
@@ -230,7 +230,7 @@ public sealed class ShardedCoreTests
         var session = _bench.OpenLink(2);
         var outputs = _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(1026, new RecordIndex()) });
         Assert.NotNull(GetCloseReason(outputs, session));
-        Assert.Equal(1, _bench.Core.Violations[Violation.Malformed]);
+        Assert.Equal(1, _bench.Core.Violations[ProtocolViolation.Malformed]);
     }
 
     [Theory]

@@ -21,7 +21,7 @@ public sealed class PossessionProofTests
             {
                 var runs = layout.GetRuns(slice);
                 Assert.Equal(expected, runs.SelectMany(r => Enumerable.Range(0, (int)r.Leaves)
-                    .Select(i => new LeafPosition(r.File, r.FirstLeaf + i))));
+                    .Select(i => new MerkleLeafPosition(r.File, r.FirstLeaf + i))));
                 Assert.Equal(expected.Count, layout.CountLeaves(slice));
             }
         }
@@ -54,12 +54,12 @@ public sealed class PossessionProofTests
     public void Proof_InnerNodeAsLeaf_IsRejected()
     {
         // The two children of an inner node form a 64-byte block that hashes to the root with one uncle fewer.
-        var position = new LeafPosition(6, 0);
+        var position = new MerkleLeafPosition(6, 0);
         var honest = _model.Prove(position);
         var pair = new byte[2 * Hash256.Size];
         Hash256.Compute(honest.Block.Span).CopyTo(pair);
         honest.Uncles[0].CopyTo(pair.AsSpan(Hash256.Size));
-        var forged = new LeafProof(pair, honest.Uncles.RemoveAt(0));
+        var forged = new MerkleLeafProof(pair, honest.Uncles.RemoveAt(0));
         Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [position], [forged]));
     }
 
@@ -79,8 +79,9 @@ public sealed class PossessionProofTests
         var nonce = new Nonce(42);
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
         {
-            var drawn = LeafDraw.Select(_model.ByManifest, nonce, _model.Entry.ModelId, slice, 3);
-            Assert.Equal<LeafPosition>(drawn, LeafDraw.Select(_model.ByTorrent, nonce, _model.Entry.ModelId, slice, 3));
+            var drawn = ChallengeLeafSelector.Select(_model.ByManifest, nonce, _model.Entry.ModelId, slice, 3);
+            Assert.Equal<MerkleLeafPosition>(
+                drawn, ChallengeLeafSelector.Select(_model.ByTorrent, nonce, _model.Entry.ModelId, slice, 3));
             Assert.Equal(Math.Min(3, _model.GetLeaves(slice).Count), drawn.Distinct().Count());
             Assert.All(drawn, position => Assert.Contains(position, _model.GetLeaves(slice)));
         }
@@ -93,7 +94,7 @@ public sealed class PossessionProofTests
         var hits = leaves.ToDictionary(l => l, _ => 0);
         const int draws = 6_000;
         for (var i = 0; i < draws; i++)
-            foreach (var position in LeafDraw.Select(
+            foreach (var position in ChallengeLeafSelector.Select(
                 _model.ByManifest, new Nonce((UInt128)i), _model.Entry.ModelId, 2, 1))
                 hits[position]++;
         var expected = draws / leaves.Count;
@@ -104,10 +105,11 @@ public sealed class PossessionProofTests
     public void Draw_MoreLeavesThanExist_SelectsEachOnce()
     {
         var last = _model.Entry.Slices - 1;
-        var drawn = LeafDraw.Select(_model.ByManifest, new Nonce(1), _model.Entry.ModelId, last, LeafDraw.MaxLeaves);
-        Assert.Equal(_model.GetLeaves(last), drawn.Order(Comparer<LeafPosition>.Create(
+        var drawn = ChallengeLeafSelector.Select(
+            _model.ByManifest, new Nonce(1), _model.Entry.ModelId, last, ChallengeLeafSelector.MaxLeaves);
+        Assert.Equal(_model.GetLeaves(last), drawn.Order(Comparer<MerkleLeafPosition>.Create(
             (a, b) => (a.File, a.Leaf).CompareTo((b.File, b.Leaf)))));
-        Assert.True(drawn.Length <= LeafDraw.MaxLeaves);
+        Assert.True(drawn.Length <= ChallengeLeafSelector.MaxLeaves);
     }
 
     [Fact]
@@ -125,7 +127,7 @@ public sealed class PossessionProofTests
         }
     }
 
-    private static LeafProof Mutate(LeafProof proof, SplitMix64 random)
+    private static MerkleLeafProof Mutate(MerkleLeafProof proof, SplitMix64 random)
     {
         var block = proof.Block.ToArray();
         switch (random.NextBelow(proof.Uncles.IsEmpty ? 3 : 6))

@@ -10,14 +10,14 @@ internal static class Items
     public const uint Today = 20_700;
 
     /// <summary>Creates distinct items issued within the last <paramref name="days"/> days.</summary>
-    public static List<IndexItem> CreateMany(SplitMix64 random, int count, int days = 3)
+    public static List<RecordIndexItem> CreateMany(SplitMix64 random, int count, int days = 3)
     {
-        var items = new List<IndexItem>(count);
+        var items = new List<RecordIndexItem>(count);
         for (int i = 0; i < count; i++) items.Add(Create(random, Today - (uint)random.NextBelow(days)));
         return items;
     }
 
-    public static IndexItem Create(SplitMix64 random, uint day) => new(day, CreateId(random));
+    public static RecordIndexItem Create(SplitMix64 random, uint day) => new(day, CreateId(random));
 
     public static Hash256 CreateId(SplitMix64 random)
     {
@@ -26,10 +26,10 @@ internal static class Items
         return new Hash256(bytes);
     }
 
-    public static RecordIndex CreateIndex(IEnumerable<IndexItem> items)
+    public static RecordIndex CreateIndex(IEnumerable<RecordIndexItem> items)
     {
         var index = new RecordIndex();
-        foreach (IndexItem item in items) Assert.True(index.Add(item));
+        foreach (RecordIndexItem item in items) Assert.True(index.Add(item));
         return index;
     }
 }

@@ -7,15 +7,15 @@ namespace WeightSwarm.Tests.Core.Protocol.Reconciliation;
 /// <summary>Two nodes that reconcile in memory. Asserts the protocol limits on every message.</summary>
 internal sealed class ReconcilePair
 {
-    private readonly Dictionary<Hash256, IndexItem> _known = [];
+    private readonly Dictionary<Hash256, RecordIndexItem> _known = [];
     private readonly Side _initiator = new();
     private readonly Side _responder = new();
     private ulong _session;
 
-    public ReconcilePair(IEnumerable<IndexItem> first, IEnumerable<IndexItem> second)
+    public ReconcilePair(IEnumerable<RecordIndexItem> first, IEnumerable<RecordIndexItem> second)
     {
-        foreach (IndexItem item in first) AddItem(_initiator, item);
-        foreach (IndexItem item in second) AddItem(_responder, item);
+        foreach (RecordIndexItem item in first) AddItem(_initiator, item);
+        foreach (RecordIndexItem item in second) AddItem(_responder, item);
     }
 
     public int Messages { get; private set; }
@@ -61,9 +61,9 @@ internal sealed class ReconcilePair
             "done");
     }
 
-    public void AssertEqual(IEnumerable<IndexItem> expected)
+    public void AssertEqual(IEnumerable<RecordIndexItem> expected)
     {
-        List<IndexItem> sorted = [.. expected];
+        List<RecordIndexItem> sorted = [.. expected];
         sorted.Sort();
         Assert.Equal(sorted.Count, Initiator.Count);
         Assert.Equal(sorted.Count, Responder.Count);
@@ -71,11 +71,11 @@ internal sealed class ReconcilePair
         Assert.True(sorted.SequenceEqual(GetItems(Responder)), "the responder's items differ from the expected ones");
     }
 
-    public static byte[] DeriveSalt(ulong session) => FingerprintKey.DeriveSalt(new byte[32], session);
+    public static byte[] DeriveSalt(ulong session) => RangeFingerprintKey.DeriveSalt(new byte[32], session);
 
-    public static List<IndexItem> GetItems(RecordIndex index)
+    public static List<RecordIndexItem> GetItems(RecordIndex index)
     {
-        var items = new List<IndexItem>((int)index.Count);
+        var items = new List<RecordIndexItem>((int)index.Count);
         for (long i = 0; i < index.Count; i++) items.Add(index.GetAt(i));
         return items;
     }
@@ -102,7 +102,7 @@ internal sealed class ReconcilePair
         return step;
     }
 
-    private void AddItem(Side side, IndexItem item)
+    private void AddItem(Side side, RecordIndexItem item)
     {
         Assert.True(side.Index.Add(item), $"{item} was sent to a side that already had it");
         _known[item.Id] = item;
@@ -110,10 +110,10 @@ internal sealed class ReconcilePair
 
     private sealed class Side
     {
-        public Side() => Reconciler = new Reconciler(Index);
+        public Side() => Reconciler = new RecordSetReconciler(Index);
 
         public RecordIndex Index { get; } = new();
 
-        public Reconciler Reconciler { get; }
+        public RecordSetReconciler Reconciler { get; }
     }
 }

@@ -14,7 +14,7 @@ public sealed class ReconcilerCostTests(ITestOutputHelper output)
     [InlineData(1_000_000, 400, 369)]
     public void Reconcile_EqualSets_CostsAtMost400Bytes(int count, int days, int model)
     {
-        List<IndexItem> items = Items.CreateMany(new SplitMix64(31), count, days);
+        List<RecordIndexItem> items = Items.CreateMany(new SplitMix64(31), count, days);
         var pair = new ReconcilePair(items, items);
         Assert.Equal(ReconcileOutcome.Done, pair.Run());
         Print($"{count} items of {days} days, in sync", pair, model);
@@ -28,8 +28,8 @@ public sealed class ReconcilerCostTests(ITestOutputHelper output)
     public void Reconcile_100RecentDifferences_CostsAtMost3000BytesAnd40PerRecord(int count, int model)
     {
         var random = new SplitMix64(32);
-        List<IndexItem> items = Items.CreateMany(random, count);
-        List<IndexItem> left = [], right = [];
+        List<RecordIndexItem> items = Items.CreateMany(random, count);
+        List<RecordIndexItem> left = [], right = [];
         for (int i = 0; i < 50; i++)
         {
             left.Add(Items.Create(random, Items.Today + 1));
@@ -49,8 +49,8 @@ public sealed class ReconcilerCostTests(ITestOutputHelper output)
     public void Reconcile_100RandomDifferences_CostsAtMostAFifthMoreThanTheModel(int count, int model)
     {
         var random = new SplitMix64(33);
-        List<IndexItem> items = Items.CreateMany(random, count);
-        List<IndexItem> left = Items.CreateMany(random, 50), right = Items.CreateMany(random, 50);
+        List<RecordIndexItem> items = Items.CreateMany(random, count);
+        List<RecordIndexItem> left = Items.CreateMany(random, 50), right = Items.CreateMany(random, 50);
         var pair = new ReconcilePair([.. items, .. left], [.. items, .. right]);
         Assert.Equal(ReconcileOutcome.Done, pair.Run());
         Print($"{count} items, 100 random differences", pair, model);

@@ -15,10 +15,10 @@ public sealed class ReconcilerFuzzTests
     public void Handle_MutatedMessages_NeverThrowsAndNeverExceedsALimit()
     {
         var random = new SplitMix64(Seed);
-        List<IndexItem> common = Items.CreateMany(random, 150);
+        List<RecordIndexItem> common = Items.CreateMany(random, 150);
         RecordIndex ours = Items.CreateIndex([.. common, .. Items.CreateMany(random, 40)]);
         List<byte[]> seeds = CreateSeedMessages(Items.CreateIndex([.. common, .. Items.CreateMany(random, 40)]), ours);
-        var reconciler = new Reconciler(ours);
+        var reconciler = new RecordSetReconciler(ours);
         int parsed = 0, malformed = 0;
         for (int i = 0; i < Messages; i++)
         {
@@ -41,37 +41,38 @@ public sealed class ReconcilerFuzzTests
     {
         const ulong seed = 22;
         var random = new SplitMix64(seed);
-        List<IndexItem> items = Items.CreateMany(random, 20_000);
+        List<RecordIndexItem> items = Items.CreateMany(random, 20_000);
         RecordIndex index = Items.CreateIndex(items);
         items.Sort();
         for (int i = 0; i < 150; i++)
         {
             Reconcile message = CreateFullMessage(random, items);
-            Assert.True(HandleChecked(new Reconciler(index), message, index, $"seed {seed}, message {i}"), "rejected");
+            Assert.True(
+                HandleChecked(new RecordSetReconciler(index), message, index, $"seed {seed}, message {i}"), "rejected");
         }
     }
 
     /// <summary>Creates up to 1,000 ranges that end at random items, each with a random valid body.</summary>
-    private static Reconcile CreateFullMessage(SplitMix64 random, List<IndexItem> items)
+    private static Reconcile CreateFullMessage(SplitMix64 random, List<RecordIndexItem> items)
     {
         var message = new Reconcile { Salt = ByteString.CopyFrom(ReconcilePair.DeriveSalt(random.Next())) };
-        var ends = new SortedSet<IndexItem>();
+        var ends = new SortedSet<RecordIndexItem>();
         for (long i = 1 + random.NextBelow(1_000); i > 0; i--) ends.Add(items[(int)random.NextBelow(items.Count)]);
-        IndexItem at = default;
-        foreach (IndexItem end in ends)
+        RecordIndexItem at = default;
+        foreach (RecordIndexItem end in ends)
         {
             var range = new V1.Range { UntilDays = end.Day - at.Day, UntilId = ByteString.CopyFrom(end.Id.ToArray()) };
             if (random.NextBelow(3) == 0) range.Skip = true;
             else if (random.NextBelow(20) == 0)
                 range.Ids = CreateRandomBytes(random, 0, exactly: 32 * (int)random.NextBelow(2));
-            else range.Fingerprint = CreateRandomBytes(random, 0, exactly: Fingerprint.Size);
+            else range.Fingerprint = CreateRandomBytes(random, 0, exactly: RangeFingerprint.Size);
             message.Ranges.Add(range);
             at = end;
         }
         return message;
     }
 
-    private bool HandleChecked(Reconciler reconciler, Reconcile message, RecordIndex index, string context)
+    private bool HandleChecked(RecordSetReconciler reconciler, Reconcile message, RecordIndex index, string context)
     {
         ReconcileStep step;
         try
@@ -92,14 +93,14 @@ public sealed class ReconcilerFuzzTests
             Assert.True(size <= ReconcileLimits.MaxMessageBytes, $"{context}: {size} bytes");
             reply.Answer = false;
             reply.Salt = ByteString.CopyFrom(ReconcilePair.DeriveSalt(1));
-            ReconcileStep echoed = new Reconciler(_empty).Handle(reply);
+            ReconcileStep echoed = new RecordSetReconciler(_empty).Handle(reply);
             Assert.True(
                 echoed.Outcome != ReconcileOutcome.Malformed, $"{context}: own reply rejected: {echoed.Reason}");
         }
         return step.Outcome != ReconcileOutcome.Malformed;
     }
 
-    private static ulong Reopen(Reconciler reconciler)
+    private static ulong Reopen(RecordSetReconciler reconciler)
     {
         if (!reconciler.IsOpen) reconciler.Start(5, ReconcilePair.DeriveSalt(5));
         return 5;
@@ -110,8 +111,8 @@ public sealed class ReconcilerFuzzTests
     /// </summary>
     private static List<byte[]> CreateSeedMessages(RecordIndex theirs, RecordIndex ours)
     {
-        var initiator = new Reconciler(theirs);
-        var responder = new Reconciler(ours);
+        var initiator = new RecordSetReconciler(theirs);
+        var responder = new RecordSetReconciler(ours);
         var seeds = new List<byte[]>();
         Reconcile? message = initiator.Start(1, ReconcilePair.DeriveSalt(1));
         while (message is not null)

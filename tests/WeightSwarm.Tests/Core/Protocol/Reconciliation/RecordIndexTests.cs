@@ -18,7 +18,7 @@ public sealed class RecordIndexTests
     {
         var random = new SplitMix64(seed);
         var index = new RecordIndex();
-        var model = new SortedSet<IndexItem>();
+        var model = new SortedSet<RecordIndexItem>();
         foreach (int growth in new[] { 90, 10, 70, 2 })
         {
             for (int i = 0; i < 12_000; i++) AddOrRemove(random, index, model, growth);
@@ -29,12 +29,12 @@ public sealed class RecordIndexTests
     [Fact]
     public void RecordIndex_GrownAndEmptiedInOrder_EndsEmptyAndUsable()
     {
-        List<IndexItem> items = Items.CreateMany(new SplitMix64(4), 50_000);
+        List<RecordIndexItem> items = Items.CreateMany(new SplitMix64(4), 50_000);
         RecordIndex index = Items.CreateIndex(items);
         items.Sort();
-        foreach (IndexItem item in items) Assert.True(index.Remove(item));
+        foreach (RecordIndexItem item in items) Assert.True(index.Remove(item));
         Assert.Equal(0, index.Count);
-        Assert.Equal(0, index.Rank(RangeBound.End));
+        Assert.Equal(0, index.Rank(ReconcileRangeBound.End));
         Assert.True(index.Add(items[7]));
         Assert.Equal(items[7], index.GetAt(0));
     }
@@ -42,28 +42,28 @@ public sealed class RecordIndexTests
     [Fact]
     public void Rank_CountsTheItemsBeforeTheBound()
     {
-        List<IndexItem> items = Items.CreateMany(new SplitMix64(5), 5_000);
+        List<RecordIndexItem> items = Items.CreateMany(new SplitMix64(5), 5_000);
         RecordIndex index = Items.CreateIndex(items);
         items.Sort();
         for (int i = 0; i < items.Count; i++)
         {
-            Assert.Equal(i, index.Rank(RangeBound.Before(items[i])));
+            Assert.Equal(i, index.Rank(ReconcileRangeBound.Before(items[i])));
             Assert.True(index.Contains(items[i]));
-            if (i > 0) Assert.Equal(i, index.Rank(RangeBound.Between(items[i - 1], items[i])));
+            if (i > 0) Assert.Equal(i, index.Rank(ReconcileRangeBound.Between(items[i - 1], items[i])));
         }
-        Assert.Equal(0, index.Rank(RangeBound.Start));
-        Assert.Equal(5_000, index.Rank(RangeBound.End));
+        Assert.Equal(0, index.Rank(ReconcileRangeBound.Start));
+        Assert.Equal(5_000, index.Rank(ReconcileRangeBound.End));
     }
 
     [Fact]
     public void Fingerprint_AnyRange_IsTheDocumentedProduct()
     {
         var random = new SplitMix64(6);
-        List<IndexItem> items = Items.CreateMany(random, 700);
+        List<RecordIndexItem> items = Items.CreateMany(random, 700);
         RecordIndex index = Items.CreateIndex(items);
         items.Sort();
         byte[] salt = ReconcilePair.DeriveSalt(1);
-        FingerprintKey key = FingerprintKey.From(salt);
+        RangeFingerprintKey key = RangeFingerprintKey.From(salt);
         for (int i = 0; i < 50; i++)
         {
             int from = (int)random.NextBelow(701), to = from + (int)random.NextBelow(701 - from);
@@ -78,16 +78,16 @@ public sealed class RecordIndexTests
         byte[] zero = new byte[16], one = [.. new byte[15], 1], all = [.. Enumerable.Repeat((byte)255, 16)];
         byte[] prime = [127, .. all[1..]], below = [.. prime[..15], 254], top = [128, .. new byte[15]];
         byte[][] halves = [zero, one, all, prime, below, top];
-        var items = new SortedSet<IndexItem>();
+        var items = new SortedSet<RecordIndexItem>();
         foreach (byte[] high in halves)
         {
-            foreach (byte[] low in halves) items.Add(new IndexItem(1, new Hash256([.. high, .. low])));
+            foreach (byte[] low in halves) items.Add(new RecordIndexItem(1, new Hash256([.. high, .. low])));
         }
         for (ulong session = 0; session < 200; session++)
         {
             byte[] salt = ReconcilePair.DeriveSalt(session);
-            Fingerprint fingerprint = Items.CreateIndex(items)
-                .ComputeFingerprint(0, items.Count, FingerprintKey.From(salt));
+            RangeFingerprint fingerprint = Items.CreateIndex(items)
+                .ComputeFingerprint(0, items.Count, RangeFingerprintKey.From(salt));
             Assert.Equal(ComputeExpected([.. items], salt), fingerprint.ToArray());
         }
     }
@@ -95,16 +95,17 @@ public sealed class RecordIndexTests
     [Fact]
     public void Fingerprint_OneItemOrSaltChanged_Differs()
     {
-        List<IndexItem> items = Items.CreateMany(new SplitMix64(7), 300);
-        FingerprintKey key = FingerprintKey.From(ReconcilePair.DeriveSalt(1));
+        List<RecordIndexItem> items = Items.CreateMany(new SplitMix64(7), 300);
+        RangeFingerprintKey key = RangeFingerprintKey.From(ReconcilePair.DeriveSalt(1));
         RecordIndex index = Items.CreateIndex(items);
-        Fingerprint fingerprint = index.ComputeFingerprint(0, 300, key);
-        Fingerprint otherSalt = index.ComputeFingerprint(0, 300, FingerprintKey.From(ReconcilePair.DeriveSalt(2)));
+        RangeFingerprint fingerprint = index.ComputeFingerprint(0, 300, key);
+        RangeFingerprint otherSalt =
+            index.ComputeFingerprint(0, 300, RangeFingerprintKey.From(ReconcilePair.DeriveSalt(2)));
         index.Remove(items[10]);
-        Fingerprint without = index.ComputeFingerprint(0, 299, key);
+        RangeFingerprint without = index.ComputeFingerprint(0, 299, key);
         index.Add(items[10] with { Id = Hash256.Compute([1]) });
-        Fingerprint replaced = index.ComputeFingerprint(0, 300, key);
-        Assert.Equal(4, new HashSet<Fingerprint> { fingerprint, otherSalt, without, replaced }.Count);
+        RangeFingerprint replaced = index.ComputeFingerprint(0, 300, key);
+        Assert.Equal(4, new HashSet<RangeFingerprint> { fingerprint, otherSalt, without, replaced }.Count);
     }
 
     /// <summary>A tree's cached sums do not depend on its history of additions and removals.</summary>
@@ -112,17 +113,17 @@ public sealed class RecordIndexTests
     public void Fingerprint_WithTrustingKey_DependsOnlyOnItemsInRange()
     {
         var random = new SplitMix64(8);
-        FingerprintKey key = FingerprintKey.CreateTrusting(ReconcilePair.DeriveSalt(1));
-        List<IndexItem> removed = Items.CreateMany(random, 4_000), items = Items.CreateMany(random, 1_500);
+        RangeFingerprintKey key = RangeFingerprintKey.CreateTrusting(ReconcilePair.DeriveSalt(1));
+        List<RecordIndexItem> removed = Items.CreateMany(random, 4_000), items = Items.CreateMany(random, 1_500);
         RecordIndex index = Items.CreateIndex([.. removed[..2_000], .. items, .. removed[2_000..]]);
-        foreach (IndexItem item in removed) Assert.True(index.Remove(item));
+        foreach (RecordIndexItem item in removed) Assert.True(index.Remove(item));
         items.Sort();
         for (int i = 0; i < 200; i++)
         {
             int from = (int)random.NextBelow(items.Count), to = from + 1 + (int)random.NextBelow(items.Count - from);
             RecordIndex part = Items.CreateIndex(items[from..to]);
             Assert.Equal(part.ComputeFingerprint(0, to - from, key), index.ComputeFingerprint(from, to, key));
-            IndexItem last = items[to - 1];
+            RecordIndexItem last = items[to - 1];
             Assert.True(part.Remove(last) && part.Add(last with { Id = Hash256.Compute([1]) }));
             Assert.NotEqual(part.ComputeFingerprint(0, to - from, key), index.ComputeFingerprint(from, to, key));
         }
@@ -139,35 +140,35 @@ public sealed class RecordIndexTests
     [Fact]
     public void Between_TwoItems_IsTheShortestSeparatingPrefix()
     {
-        var left = new IndexItem(5, new Hash256([1, 2, 3, 4, .. new byte[28]]));
-        var right = new IndexItem(5, new Hash256([1, 2, 9, 8, .. new byte[28]]));
-        Assert.Equal(new Hash256([1, 2, 9, .. new byte[29]]), RangeBound.Between(left, right).Key.Id);
-        IndexItem tomorrow = left with { Day = 6 };
-        Assert.Equal(new IndexItem(6, default), RangeBound.Between(right, tomorrow).Key);
-        Assert.Throws<ArgumentException>(() => RangeBound.Between(right, left));
+        var left = new RecordIndexItem(5, new Hash256([1, 2, 3, 4, .. new byte[28]]));
+        var right = new RecordIndexItem(5, new Hash256([1, 2, 9, 8, .. new byte[28]]));
+        Assert.Equal(new Hash256([1, 2, 9, .. new byte[29]]), ReconcileRangeBound.Between(left, right).Key.Id);
+        RecordIndexItem tomorrow = left with { Day = 6 };
+        Assert.Equal(new RecordIndexItem(6, default), ReconcileRangeBound.Between(right, tomorrow).Key);
+        Assert.Throws<ArgumentException>(() => ReconcileRangeBound.Between(right, left));
     }
 
     [Fact]
     public void DeriveSalt_DifferentSessionOrSecret_Differs()
     {
         byte[] secret = new byte[32], other = [.. new byte[31], 1];
-        Assert.Equal(FingerprintKey.DeriveSalt(secret, 1), FingerprintKey.DeriveSalt(secret, 1));
-        Assert.NotEqual(FingerprintKey.DeriveSalt(secret, 1), FingerprintKey.DeriveSalt(secret, 2));
-        Assert.NotEqual(FingerprintKey.DeriveSalt(secret, 1), FingerprintKey.DeriveSalt(other, 1));
-        Assert.Throws<ArgumentException>(() => FingerprintKey.DeriveSalt(new byte[31], 1));
+        Assert.Equal(RangeFingerprintKey.DeriveSalt(secret, 1), RangeFingerprintKey.DeriveSalt(secret, 1));
+        Assert.NotEqual(RangeFingerprintKey.DeriveSalt(secret, 1), RangeFingerprintKey.DeriveSalt(secret, 2));
+        Assert.NotEqual(RangeFingerprintKey.DeriveSalt(secret, 1), RangeFingerprintKey.DeriveSalt(other, 1));
+        Assert.Throws<ArgumentException>(() => RangeFingerprintKey.DeriveSalt(new byte[31], 1));
     }
 
-    private static void AddOrRemove(SplitMix64 random, RecordIndex index, SortedSet<IndexItem> model, int growth)
+    private static void AddOrRemove(SplitMix64 random, RecordIndex index, SortedSet<RecordIndexItem> model, int growth)
     {
         if (random.NextBelow(100) < growth)
         {
-            IndexItem item = Items.Create(random, (uint)random.NextBelow(4));
+            RecordIndexItem item = Items.Create(random, (uint)random.NextBelow(4));
             Assert.Equal(model.Add(item), index.Add(item));
             Assert.False(index.Add(item));
         }
         else if (index.Count > 0)
         {
-            IndexItem item = index.GetAt(random.NextBelow(index.Count));
+            RecordIndexItem item = index.GetAt(random.NextBelow(index.Count));
             Assert.Equal(model.Remove(item), index.Remove(item));
             Assert.False(index.Remove(item));
         }
@@ -175,11 +176,11 @@ public sealed class RecordIndexTests
     }
 
     /// <summary>An independent implementation of the definition in gossip.proto.</summary>
-    private static byte[] ComputeExpected(List<IndexItem> items, byte[] salt)
+    private static byte[] ComputeExpected(List<RecordIndexItem> items, byte[] salt)
     {
         byte[] seed = SHA256.HashData([.. "weightswarm/reconcile/1\0"u8, .. salt]);
         BigInteger y = ToBigInteger(seed.AsSpan(0, 16)), z = ToBigInteger(seed.AsSpan(16)), product = BigInteger.One;
-        foreach (IndexItem item in items)
+        foreach (RecordIndexItem item in items)
         {
             byte[] id = item.Id.ToArray();
             product = product * (z + ToBigInteger(id.AsSpan(16)) + (y * ToBigInteger(id.AsSpan(0, 16)))) % _prime;

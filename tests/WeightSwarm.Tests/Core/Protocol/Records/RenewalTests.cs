@@ -22,10 +22,10 @@ public sealed class RenewalTests
     private static Record Renewal(SimKey key, Instant at, params Record[] listed) => Page(key, 0, at, listed);
 
     private static Record Page(SimKey key, int page, Instant at, params Record[] listed) => CreateSigned(
-        key, RecordKind.Renewal, Renewals.GetSubject(page).ToArray(), Renewals.Write(listed.Select(r => r.Id.Prefix)),
-        Lease, (ulong)at.UnixMs, at.UnixMs);
+        key, RecordKind.Renewal, LeaseRenewalCodec.GetSubject(page).ToArray(),
+        LeaseRenewalCodec.Write(listed.Select(r => r.Id.Prefix)), Lease, (ulong)at.UnixMs, at.UnixMs);
 
-    private void Accept(Record record, Instant at) => Assert.Equal(Acceptance.Accepted, _set.Offer(record, at));
+    private void Accept(Record record, Instant at) => Assert.Equal(RecordAcceptance.Accepted, _set.Offer(record, at));
 
     private IEnumerable<Hash256> Expire(Instant at) => _set.Expire(at).Select(r => r.Id).Order();
 
@@ -60,14 +60,14 @@ public sealed class RenewalTests
     public void Offer_AfterTheLease_NeedsARenewalThatListsTheRecord()
     {
         var late = Now.Plus(Lease + Skew);
-        Assert.Equal(Acceptance.Expired, _set.Offer(_node, late));
+        Assert.Equal(RecordAcceptance.Expired, _set.Offer(_node, late));
         Accept(Renewal(Alice, Now.Plus(Day), _node), late);
-        Assert.Equal(Acceptance.Accepted, _set.Offer(_node, late));
-        Assert.Equal(Acceptance.Duplicate, _set.Offer(_node, late));
+        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(_node, late));
+        Assert.Equal(RecordAcceptance.Duplicate, _set.Offer(_node, late));
         // The record still expires with the renewal's lease.
         Assert.Empty(Expire(Now.Plus(Day + Lease + Skew - 1)));
         Assert.Equal(2, Expire(Now.Plus(Day + Lease + Skew)).Count());
-        Assert.Equal(Acceptance.Expired, _set.Offer(_node, Now.Plus(Day + Lease + Skew)));
+        Assert.Equal(RecordAcceptance.Expired, _set.Offer(_node, Now.Plus(Day + Lease + Skew)));
     }
 
     public static TheoryData<string> IneffectiveRenewals => ["another author's", "another record", "over", "none"];
@@ -85,7 +85,7 @@ public sealed class RenewalTests
             Accept(Renewal(Alice, Now, _node), Now);
             late = Now.Plus(Lease + Skew);
         }
-        Assert.Equal(Acceptance.Expired, _set.Offer(_node, late));
+        Assert.Equal(RecordAcceptance.Expired, _set.Offer(_node, late));
     }
 
     public static TheoryData<RecordKind, byte[]> KindsThatCannotBeRenewed => new()
@@ -103,7 +103,7 @@ public sealed class RenewalTests
         Accept(record, Now);
         Accept(Renewal(Alice, Now, record), Now);
         Assert.Equal([record.Id], Expire(Now.Plus(Hour + Skew)));
-        Assert.Equal(Acceptance.Expired, _set.Offer(record, Now.Plus(Hour + Skew)));
+        Assert.Equal(RecordAcceptance.Expired, _set.Offer(record, Now.Plus(Hour + Skew)));
     }
 
     [Fact]
@@ -115,8 +115,8 @@ public sealed class RenewalTests
         Accept(Renewal(Alice, first, _node, lapsed, alive), first);
         Accept(Renewal(Alice, second, _node), second);
         Assert.Equal([lapsed.Id], Expire(second));
-        Assert.Equal(Acceptance.Expired, _set.Offer(lapsed, second));
-        Assert.Equal(Acceptance.Stale, _set.Offer(Renewal(Alice, first, _node, lapsed, alive), second));
+        Assert.Equal(RecordAcceptance.Expired, _set.Offer(lapsed, second));
+        Assert.Equal(RecordAcceptance.Stale, _set.Offer(Renewal(Alice, first, _node, lapsed, alive), second));
         Assert.Equal([alive.Id], Expire(Now.Plus(2 * Day + Lease + Skew)));
     }
 
@@ -128,7 +128,7 @@ public sealed class RenewalTests
         Accept(holding, Now);
         var (one, two) = (Now.Plus(Day), Now.Plus(2 * Day));
         Accept(Page(Alice, 0, one, _node, holding), one);
-        var last = Page(Alice, Renewals.MaxPages - 1, two, holding);
+        var last = Page(Alice, LeaseRenewalCodec.MaxPages - 1, two, holding);
         Accept(last, two);
         Accept(Page(Alice, 0, two.Plus(1), _node), two.Plus(1));
         Assert.Equal(new[] { holding.Id, last.Id }.Order(), Expire(two.Plus(Lease + Skew)));
@@ -143,7 +143,7 @@ public sealed class RenewalTests
         var later = Now.Plus(Day);
         var newer = NodeRecord(Alice, (ulong)later.UnixMs, later.UnixMs);
         Accept(newer, later);
-        Assert.Equal(Acceptance.Stale, _set.Offer(_node, Now.Plus(2 * Day)));
+        Assert.Equal(RecordAcceptance.Stale, _set.Offer(_node, Now.Plus(2 * Day)));
         Assert.DoesNotContain(newer.Id, Expire(Now.Plus(Lease + Skew)));
         Assert.Equal([newer.Id], Expire(later.Plus(Lease + Skew)));
     }
@@ -176,7 +176,7 @@ public sealed class RenewalTests
     [Theory]
     [MemberData(nameof(ValidRenewals))]
     public void Offer_WithinTheLimits_IsAccepted(byte[] subject, int listed) =>
-        Assert.Equal(Acceptance.Accepted, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
+        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
 
     public static TheoryData<byte[], int> InvalidRenewals => new()
     {
@@ -186,18 +186,19 @@ public sealed class RenewalTests
     [Theory]
     [MemberData(nameof(InvalidRenewals))]
     public void Offer_BeyondTheLimits_IsMalformed(byte[] subject, int listed) =>
-        Assert.Equal(Acceptance.Malformed, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
+        Assert.Equal(RecordAcceptance.Malformed, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
 
     private static Record CreateRenewalWithCount(byte[] subject, int listed) => CreateSigned(
-        Alice, RecordKind.Renewal, subject, Renewals.Write(Enumerable.Range(1, listed).Select(n => (ulong)n)), Lease);
+        Alice, RecordKind.Renewal, subject, LeaseRenewalCodec.Write(Enumerable.Range(1, listed).Select(n => (ulong)n)),
+        Lease);
 
     [Fact]
     public void Lists_UnsortedIds_FindsTheRecord()
     {
         var body = new V1.Renewal { Records = { ulong.MaxValue, _node.Id.Prefix, 7, 7 } };
         var renewal = CreateSigned(Alice, RecordKind.Renewal, [], body, Lease);
-        Assert.True(Renewals.Lists(renewal, _node));
-        Assert.False(Renewals.Lists(renewal, NodeRecord(Bob, 1, Now.UnixMs)));
+        Assert.True(LeaseRenewalCodec.Lists(renewal, _node));
+        Assert.False(LeaseRenewalCodec.Lists(renewal, NodeRecord(Bob, 1, Now.UnixMs)));
     }
 
     /// <summary>Sets that receive the same records in any order hold the same records at every point in time.</summary>

@@ -69,7 +69,7 @@ public sealed class ReplayTests
         var fresh = new RecordSet(Network, Alice);
         foreach (var live in _records.Records.OrderBy(r => r.Kind != RecordKind.Charter)
             .ThenBy(r => r.Kind != RecordKind.Renewal).ToList())
-            Assert.Equal(Acceptance.Accepted, fresh.Offer(live, _now));
+            Assert.Equal(RecordAcceptance.Accepted, fresh.Offer(live, _now));
         foreach (var replay in GetReplayOrders()) AssertNoneAccepted(fresh, replay, _now);
     }
 
@@ -108,17 +108,18 @@ public sealed class ReplayTests
                 Publish(key, RecordKind.Holding, Hash256.Compute([(byte)model]).ToArray(),
                     new V1.Holding { LastScrubDay = (uint)step }, 72 * Hour);
         if ((step + author) % PerDay != 0) return;
-        var renewedIds = _records.Records.Where(r => r.Author == key.Id && Renewals.MayRenew(r.Kind))
+        var renewedIds = _records.Records.Where(r => r.Author == key.Id && LeaseRenewalCodec.MayRenew(r.Kind))
             .Select(r => r.Id.Prefix).Where(id => (id ^ (ulong)step / 40) % 5 > 0);
-        Publish(key, RecordKind.Renewal, [], Renewals.Write(renewedIds), 72 * Hour);
+        Publish(key, RecordKind.Renewal, [], LeaseRenewalCodec.Write(renewedIds), 72 * Hour);
     }
 
     private static byte[] CreateSliceSubject(int slice) => RecordBodies.CreateSliceSubject(_model, slice);
 
     private void Publish(SimKey key, RecordKind kind, byte[] subject, IMessage body, long ttlMs)
     {
-        var record = EnvelopeCodec.Write(key, Network, kind, subject, body, (ulong)_now.UnixMs, _now.UnixMs, ttlMs);
-        Assert.Equal(Acceptance.Accepted, _records.Offer(record, _now));
+        var record = RecordEnvelopeCodec.Write(
+            key, Network, kind, subject, body, (ulong)_now.UnixMs, _now.UnixMs, ttlMs);
+        Assert.Equal(RecordAcceptance.Accepted, _records.Offer(record, _now));
         _history.Add(record);
     }
 
@@ -132,13 +133,14 @@ public sealed class ReplayTests
 
     private static void AssertNoneAccepted(RecordSet records, IReadOnlyList<Record> replay, Instant now)
     {
-        SortedDictionary<Acceptance, int> verdicts = [];
+        SortedDictionary<RecordAcceptance, int> verdicts = [];
         foreach (var record in replay)
         {
             var verdict = records.Offer(record.Bytes, now, out _);
             verdicts[verdict] = verdicts.GetValueOrDefault(verdict) + 1;
         }
         Assert.All(verdicts.Keys, verdict =>
-            Assert.True(verdict is Acceptance.Duplicate or Acceptance.Stale or Acceptance.Expired, $"{verdict}"));
+            Assert.True(verdict is RecordAcceptance.Duplicate or RecordAcceptance.Stale or RecordAcceptance.Expired,
+                $"{verdict}"));
     }
 }

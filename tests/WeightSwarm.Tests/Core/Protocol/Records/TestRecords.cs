@@ -21,13 +21,13 @@ internal static class TestRecords
     public static Instant Now { get; } = new(5_000_000, 1_800_000_000_000);
 
     public static Record NodeRecord(SimKey key, ulong seq, long issuedMs, long ttlMs = 72 * Hour, ulong free = 1) =>
-        EnvelopeCodec.Write(
+        RecordEnvelopeCodec.Write(
         key, Network, RecordKind.Node, [], new V1.Node { FreeBytes = free }, seq, issuedMs, ttlMs);
 
     public static Record CreateSigned(
         SimKey key, RecordKind kind, byte[] subject, IMessage body, long ttlMs = Hour, ulong seq = 1,
         long? issuedMs = null) =>
-        EnvelopeCodec.Write(key, Network, kind, subject, body, seq, issuedMs ?? Now.UnixMs, ttlMs);
+        RecordEnvelopeCodec.Write(key, Network, kind, subject, body, seq, issuedMs ?? Now.UnixMs, ttlMs);
 
     public static Record Charter(SimKey key, Policy policy, params Curator[] curators) =>
         Charter(key, 1, policy, curators);

@@ -14,7 +14,7 @@ public sealed class AuditScheduleTests
 
     private static SwarmFixture CreateSwarmInSubnets(int nodes, int perSubnet)
     {
-        var swarm = new SwarmFixture().WithCopies(3, DomainRule.Subnet, _timings);
+        var swarm = new SwarmFixture().WithCopies(3, FailureDomainRule.Subnet, _timings);
         for (var node = 1; node <= nodes; node++) swarm.Node(node, subnet: $"v4:10.0.{node / perSubnet}.0/24");
         return swarm;
     }
@@ -45,7 +45,8 @@ public sealed class AuditScheduleTests
     [Fact]
     public void GetAuditors_ExcludesNodesOnProbation()
     {
-        var swarm = new SwarmFixture().WithCopies(3, DomainRule.Subnet, _timings).Node(1, subnet: "v4:10.0.1.0/24")
+        var swarm = new SwarmFixture().WithCopies(3, FailureDomainRule.Subnet, _timings)
+            .Node(1, subnet: "v4:10.0.1.0/24")
             .Node(2, subnet: "v4:10.0.2.0/24");
         for (var node = 3; node < 30; node++) swarm.OnProbation(node, $"v4:10.1.{node}.0/24");
         var schedule = new AuditSchedule(swarm.SeenBy(1), SwarmFixture.Now);

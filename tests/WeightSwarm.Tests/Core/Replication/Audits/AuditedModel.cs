@@ -47,35 +47,35 @@ internal sealed class AuditedModel
             Licence = "MIT",
             SliceLeaves = layout.SliceLeaves,
         };
-        ByTorrent = SliceLeafMap.Create(Metainfo, PiecesPerSlice);
-        ByManifest = SliceLeafMap.Create(Manifest, Entry);
+        ByTorrent = SliceMerkleLeafMap.Create(Metainfo, PiecesPerSlice);
+        ByManifest = SliceMerkleLeafMap.Create(Manifest, Entry);
     }
 
     public Metainfo Metainfo { get; }
     public Manifest Manifest { get; }
     public Entry Entry { get; }
-    public SliceLeafMap ByTorrent { get; }
-    public SliceLeafMap ByManifest { get; }
+    public SliceMerkleLeafMap ByTorrent { get; }
+    public SliceMerkleLeafMap ByManifest { get; }
 
     public ReadOnlySpan<byte> GetContent(int file) => _contents[file];
 
     /// <summary>Returns all leaves of a slice, computed by iterating over its pieces.</summary>
-    public List<LeafPosition> GetLeaves(int slice)
+    public List<MerkleLeafPosition> GetLeaves(int slice)
     {
         var (first, count) = Entry.GetPieceRange(slice);
-        List<LeafPosition> leaves = [];
+        List<MerkleLeafPosition> leaves = [];
         for (var piece = first; piece < first + count; piece++)
         {
             var file = Metainfo.GetFileIndex(piece);
             var firstLeaf = (piece - Metainfo.Files[file].FirstPiece) * (PieceBytes / NaiveTorrent.Leaf);
             for (var at = 0L; at < Metainfo.GetPieceBytes(piece); at += NaiveTorrent.Leaf)
-                leaves.Add(new LeafPosition(file, firstLeaf + at / NaiveTorrent.Leaf));
+                leaves.Add(new MerkleLeafPosition(file, firstLeaf + at / NaiveTorrent.Leaf));
         }
         return leaves;
     }
 
     /// <summary>Returns the proof that an honest holder would give.</summary>
-    public LeafProof Prove(LeafPosition position)
+    public MerkleLeafProof Prove(MerkleLeafPosition position)
     {
         var file = Metainfo.Files[position.File];
         var pieceInFile = (int)(position.Leaf / (PieceBytes / NaiveTorrent.Leaf));

@@ -34,7 +34,7 @@ public sealed class TimedCoreTests
 
     public TimedCoreTests()
     {
-        _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription(
+        _bench.Handle(new CoreInput.DescriptionChanged(new NodeSelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
         _bench.Handle(new CoreInput.Publish(TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Entry,
             _entry.ModelId.ToArray(), RecordBodies.MapEntry(_entry), 400L * 86_400_000)));
@@ -45,14 +45,14 @@ public sealed class TimedCoreTests
     private CopyKey Copy(int slice) => new(new SimKey(7, Peer).Id, _entry.ModelId, slice);
 
     private void PushRecord(RecordKind kind, byte[] subject, IMessage body) =>
-        _bench.Frame(_session, CoreBench.Push(EnvelopeCodec.Write(
+        _bench.Frame(_session, CoreBench.Push(RecordEnvelopeCodec.Write(
             new SimKey(7, Peer), TestRecords.Network, kind, subject, body,
             _seq = Math.Max(_seq + 1, (ulong)_bench.Now.UnixMs), _bench.Now.UnixMs, 30_000)));
 
     /// <summary>
     /// Advances time while the peer stays online and holds slice 0. Challenges end with the given outcomes.
     /// </summary>
-    private List<CoreOutput> Advance(long ms, TimedOutcome timed, ChallengeOutcome audit)
+    private List<CoreOutput> Advance(long ms, TimedHashOutcome timed, ChallengeOutcome audit)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -82,11 +82,11 @@ public sealed class TimedCoreTests
     }
 
     [Theory]
-    [InlineData(TimedOutcome.InTime)]
-    [InlineData(TimedOutcome.Slow)]
-    [InlineData(TimedOutcome.NotHeld)]
-    [InlineData(TimedOutcome.Unknown)]
-    public void TimedChallenge_WithoutAMismatch_TriggersNoFullAudit(TimedOutcome outcome)
+    [InlineData(TimedHashOutcome.InTime)]
+    [InlineData(TimedHashOutcome.Slow)]
+    [InlineData(TimedHashOutcome.NotHeld)]
+    [InlineData(TimedHashOutcome.Unknown)]
+    public void TimedChallenge_WithoutAMismatch_TriggersNoFullAudit(TimedHashOutcome outcome)
     {
         var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, ChallengeOutcome.Proven);
@@ -94,7 +94,7 @@ public sealed class TimedCoreTests
         Assert.InRange(requests.Count, 1, 2);
         Assert.All(requests, request => Assert.Equal(Copy(0), request.Copy));
         Assert.DoesNotContain(
-            outputs.OfType<CoreOutput.RequestAudit>(), request => request.Leaves == LeafDraw.MaxLeaves);
+            outputs.OfType<CoreOutput.RequestAudit>(), request => request.Leaves == ChallengeLeafSelector.MaxLeaves);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
@@ -102,10 +102,12 @@ public sealed class TimedCoreTests
     public void TimedChallenge_WithWrongHash_IsResolvedByAnAudit()
     {
         var outputs = Advance(
-            2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedOutcome.Different, ChallengeOutcome.Proven);
+            2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedHashOutcome.Different,
+            ChallengeOutcome.Proven);
         Assert.NotEmpty(outputs.OfType<CoreOutput.RequestTimedHash>());
         Assert.InRange(
-            outputs.OfType<CoreOutput.RequestAudit>().Count(request => request.Leaves == LeafDraw.MaxLeaves), 2, 4);
+            outputs.OfType<CoreOutput.RequestAudit>()
+                .Count(request => request.Leaves == ChallengeLeafSelector.MaxLeaves), 2, 4);
         Assert.Empty(_bench.Core.Audits.Failed);
         Assert.True(_bench.Core.TimedHashes.Get(Copy(0)).Different > 0);
     }

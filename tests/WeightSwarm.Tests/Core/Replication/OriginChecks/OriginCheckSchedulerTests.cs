@@ -13,7 +13,7 @@ public sealed class OriginCheckSchedulerTests
     public void ThreeHolders_CheckAboutWeekly_AndTheirReportsNeverLapse()
     {
         var model = new WatchedModel(holders: 8);
-        Assert.Equal([null, OriginState.There], model.Advance(35 * Day));
+        Assert.Equal([null, DownloadOriginState.There], model.Advance(35 * Day));
         var checks = model.Checks.ToLookup(check => check.Holder, check => check.AtMs);
         Assert.Equal([0, 1, 2], checks.Select(holder => holder.Key));
         var gaps = checks.SelectMany(times => times.Zip(times.Skip(1), (first, next) => next - first)).ToList();
@@ -29,7 +29,7 @@ public sealed class OriginCheckSchedulerTests
         for (var day = 0; day < 4; day++)
         {
             model.Restart(0);
-            Assert.Equal([OriginState.There], model.Advance(Day));
+            Assert.Equal([DownloadOriginState.There], model.Advance(Day));
         }
         Assert.Single(model.Checks);
     }
@@ -38,9 +38,9 @@ public sealed class OriginCheckSchedulerTests
     public void Holders_ThatAreOfflineOrCannotCheck_AreReplaced()
     {
         var model = new WatchedModel(
-            holders: 6) { ObservedState = at => at == 0 ? OriginState.Unknown : OriginState.There };
+            holders: 6) { ObservedState = at => at == 0 ? DownloadOriginState.Unknown : DownloadOriginState.There };
         model.Advance(Day);
-        model.ObservedState = at => at < 2 ? null : OriginState.There;
+        model.ObservedState = at => at < 2 ? null : DownloadOriginState.There;
         model.Advance(4 * Day);
         Assert.Equal(
             model.Holders.Skip(2).Take(3).Select(key => key.Id),
@@ -53,8 +53,8 @@ public sealed class OriginCheckSchedulerTests
         var model = new WatchedModel(holders: 5);
         model.Advance(Day);
         model.Checks.Clear();
-        model.ObservedState = _ => OriginState.Gated;
-        Assert.Equal([OriginState.There, OriginState.Gated], model.Advance(8 * Day));
+        model.ObservedState = _ => DownloadOriginState.Gated;
+        Assert.Equal([DownloadOriginState.There, DownloadOriginState.Gated], model.Advance(8 * Day));
         Assert.Equal(3, model.Checks.Count);
         Assert.InRange(model.Checks[^1].AtMs - model.Checks[0].AtMs, 0, Hour);
         Assert.Equal(model.Checks[0].AtMs, model.View.Models[0].Origin.Verdict!.SinceMs);
@@ -65,36 +65,36 @@ public sealed class OriginCheckSchedulerTests
     {
         var model = new WatchedModel(holders: 5);
         model.Advance(Day);
-        model.ObservedState = at => at == 1 ? OriginState.Gone : OriginState.There;
-        Assert.Equal([OriginState.There], model.Advance(20 * Day));
+        model.ObservedState = at => at == 1 ? DownloadOriginState.Gone : DownloadOriginState.There;
+        Assert.Equal([DownloadOriginState.There], model.Advance(20 * Day));
         Assert.InRange(model.Checks.Count, 9, 14);
     }
 
     [Fact]
     public void Unreachable_CountsAfterAWeek_AndDoesNotOverrideGone()
     {
-        var model = new WatchedModel(holders: 3) { ObservedState = _ => OriginState.Unreachable };
+        var model = new WatchedModel(holders: 3) { ObservedState = _ => DownloadOriginState.Unreachable };
         Assert.Equal([null], model.Advance(7 * Day));
-        Assert.Equal([null, OriginState.Unreachable], model.Advance(2 * Day));
-        model.ObservedState = _ => OriginState.Gone;
+        Assert.Equal([null, DownloadOriginState.Unreachable], model.Advance(2 * Day));
+        model.ObservedState = _ => DownloadOriginState.Gone;
         model.Advance(2 * Day);
-        model.ObservedState = _ => OriginState.Unreachable;
-        Assert.Equal([OriginState.Gone], model.Advance(20 * Day));
+        model.ObservedState = _ => DownloadOriginState.Unreachable;
+        Assert.Equal([DownloadOriginState.Gone], model.Advance(20 * Day));
     }
 
     [Theory]
     [InlineData(1, 2)]
     [InlineData(3, 4)]
     [InlineData(5, 7)]
-    [InlineData(12, 12 + ReleaseRule.TrimMargin)]
+    [InlineData(12, 12 + ReplicaReleaseRule.TrimMargin)]
     public void Target_IsRaised_WhileTheOriginHasChanged_ButNotForReleases(int copies, int raised)
     {
-        var model = new WatchedModel(holders: 2, copies) { ObservedState = _ => OriginState.Disabled };
+        var model = new WatchedModel(holders: 2, copies) { ObservedState = _ => DownloadOriginState.Disabled };
         model.Advance(Day);
         Assert.Equal(raised, model.Target);
-        var facts = new ReleaseFactsReader(model.View, model.Holders[0].Id, model.Now);
+        var facts = new ReplicaReleaseInputsReader(model.View, model.Holders[0].Id, model.Now);
         Assert.Equal(copies, facts.Read(model.View.Models[0].Entry.ModelId, 0)!.Target);
-        model.ObservedState = _ => OriginState.There;
+        model.ObservedState = _ => DownloadOriginState.There;
         model.Advance(8 * Day);
         Assert.Equal(copies, model.Target);
     }

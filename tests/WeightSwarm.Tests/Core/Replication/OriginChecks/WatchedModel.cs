@@ -25,9 +25,10 @@ internal sealed class WatchedModel
     public WatchedModel(int holders, int copies = 5)
     {
         Holders = [.. Enumerable.Range(1, holders).Select(number => new SimKey(7, number))
-            .OrderBy(key => OriginView.ComputeScore(_entry.ModelId, key.Id))];
+            .OrderBy(key => DownloadOriginVerdict.ComputeScore(_entry.ModelId, key.Id))];
         _schedulers = [.. Holders.Select(_ => new OriginCheckScheduler())];
-        Offer(TestRecords.Charter(TestRecords.Founder, new Policy(copies, Timings.Real, DomainRule.Node, 1 << 30)));
+        Offer(TestRecords.Charter(
+            TestRecords.Founder, new Policy(copies, Timings.Real, FailureDomainRule.Node, 1 << 30)));
         Offer(TestRecords.CreateSigned(
             TestRecords.Founder, RecordKind.Entry, Id, RecordBodies.MapEntry(_entry), 400 * Day));
         // Holdings bypass the record set so that they need no renewals.
@@ -47,14 +48,14 @@ internal sealed class WatchedModel
     /// The origin state that a holder observes, by its index. Null if the holder is offline or does not support origin
     /// checks.
     /// </summary>
-    public Func<int, OriginState?> ObservedState { get; set; } = _ => OriginState.There;
+    public Func<int, DownloadOriginState?> ObservedState { get; set; } = _ => DownloadOriginState.There;
 
     /// <summary>The checks made so far, with their times in Unix milliseconds.</summary>
     public List<(int Holder, long AtMs)> Checks { get; } = [];
 
     public SwarmView View => _views.Build(_ => null, [])!;
 
-    public OriginState? Verdict => View.Models[0].Origin.Verdict?.State;
+    public DownloadOriginState? Verdict => View.Models[0].Origin.Verdict?.State;
 
     public int Target => View.Models[0].GetTarget(View.Policy);
 
@@ -68,9 +69,9 @@ internal sealed class WatchedModel
             author, RecordKind.OriginReport, subject, body, Timings.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
 
     /// <summary>Advances time and returns the sequence of verdicts.</summary>
-    public List<OriginState?> Advance(long ms)
+    public List<DownloadOriginState?> Advance(long ms)
     {
-        List<OriginState?> verdicts = [Verdict];
+        List<DownloadOriginState?> verdicts = [Verdict];
         for (var end = Now.UnixMs + ms; Now.UnixMs < end; Now = Now.Plus(10 * TestRecords.Minute))
         {
             foreach (var record in _records.Expire(Now)) _views.OnExpired(record, Now);
@@ -88,12 +89,12 @@ internal sealed class WatchedModel
             return;
         if (task.IsCheck) Checks.Add((holder, Now.UnixMs));
         if ((task.IsCheck ? scheduler.OnChecked(task, state, "", Timings.Real, Now) : task.Own) is { } finding)
-            Report(key, Id, OriginReports.Write(finding));
+            Report(key, Id, DownloadOriginReportCodec.Write(finding));
     }
 
     private void Offer(Record record)
     {
-        Assert.Equal(Acceptance.Accepted, _records.Offer(record, Now));
+        Assert.Equal(RecordAcceptance.Accepted, _records.Offer(record, Now));
         _views.OnAccepted(record, Now);
     }
 }

@@ -108,7 +108,7 @@ internal sealed class ClosedLoop
     private void RunPlanner(Member member)
     {
         member.NextPlanMs += _options.PlanMs;
-        var own = new LocalSituation
+        var own = new LocalPlannerInput
         {
             FreeBytes = member.FreeBytes,
             DonatedBytes = member.FreeBytes,
@@ -131,7 +131,7 @@ internal sealed class ClosedLoop
         ClaimTimes.Add(ElapsedMs);
         member.Fetching.Add(step.Slice, _now + _options.TransferMs);
         member.FreeBytes -= step.Bytes;
-        var claim = new SliceClaim(SwarmFixture.Id(member.Number), step.Slice, 0, step.Score, 0, _now);
+        var claim = new SliceFetchClaim(SwarmFixture.Id(member.Number), step.Slice, 0, step.Score, 0, _now);
         Broadcast(member, m => m.KnownClaims[(step.Slice, member.Number)] = claim with { ProgressAtMs = _now });
         BroadcastFreeBytes(member);
     }
@@ -177,7 +177,7 @@ internal sealed class ClosedLoop
         }
     }
 
-    private DomainRule Domains => _options.Locations.IsEmpty ? DomainRule.Node : DomainRule.Subnet;
+    private FailureDomainRule Domains => _options.Locations.IsEmpty ? FailureDomainRule.Node : FailureDomainRule.Subnet;
 
     private SwarmView BuildView(Member member) => new()
     {
@@ -241,7 +241,7 @@ internal sealed class ClosedLoop
         public SortedSet<int> Held { get; } = [];
         public SortedDictionary<int, long> Fetching { get; } = [];
         public SortedSet<(int Node, int Slice)> KnownHeld { get; } = [];
-        public SortedDictionary<(int Slice, int Node), SliceClaim> KnownClaims { get; } = [];
+        public SortedDictionary<(int Slice, int Node), SliceFetchClaim> KnownClaims { get; } = [];
         public long[] KnownFreeBytes { get; }
         public ImmutableSortedDictionary<NodeId, NodeView>? Nodes { get; set; }
         public long[] LastDeliveryMs { get; }

@@ -9,16 +9,16 @@ namespace WeightSwarm.Tests.Core.Replication.Planning;
 /// <summary>Planning works around nodes whose owners decline a model.</summary>
 public sealed class DeclinePlanningTests
 {
-    private static readonly DeclineRule _noMit = new() { Licence = "MIT", Reason = "not here" };
-    private static readonly DeclineRule _noLarge = new() { LargerThan = 1_000_000 };
+    private static readonly ModelDeclineRule _noMit = new() { Licence = "MIT", Reason = "not here" };
+    private static readonly ModelDeclineRule _noLarge = new() { LargerThan = 1_000_000 };
 
     /// <summary>One MIT-licensed slice, held by node 9, which is full.</summary>
     private static SwarmFixture OneSlice(int copies = 2) =>
         new SwarmFixture().WithCopies(copies).With(SwarmFixture.Model(0, 1)).Node(9, free: 0).Holds(9, 0);
 
-    private static PlanStep GetStep(SwarmFixture swarm, int node, params DeclineRule[] own) =>
+    private static PlanStep GetStep(SwarmFixture swarm, int node, params ModelDeclineRule[] own) =>
         Assert.Single(new Planner().Plan(
-            swarm.SeenBy(node), SwarmFixture.CreateSituation() with { Declines = new DeclineRuleSet([.. own]) },
+            swarm.SeenBy(node), SwarmFixture.CreateSituation() with { Declines = new ModelDeclineRuleSet([.. own]) },
             SwarmFixture.Now).Steps);
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class DeclinePlanningTests
     {
         var swarm = OneSlice().Node(1).Claims(1, 0, progress: 95);
         var own = SwarmFixture.CreateSituation(
-            fetching: SliceSet.All(1)) with { Declines = new DeclineRuleSet([_noMit]) };
+            fetching: SliceSet.All(1)) with { Declines = new ModelDeclineRuleSet([_noMit]) };
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
         Assert.Equal(PlanAction.Cancel, step.Action);
         var repair = SwarmFixture.CreateSituation(
@@ -67,7 +67,8 @@ public sealed class DeclinePlanningTests
     public void Plan_DeclinedButAlreadyHeld_IsKeptAndCounted()
     {
         var swarm = OneSlice().Node(1).Holds(1, 0).Declining(1, _noMit);
-        var own = SwarmFixture.CreateSituation(held: SliceSet.All(1)) with { Declines = new DeclineRuleSet([_noMit]) };
+        var own = SwarmFixture.CreateSituation(
+            held: SliceSet.All(1)) with { Declines = new ModelDeclineRuleSet([_noMit]) };
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
         Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
@@ -80,9 +81,11 @@ public sealed class DeclinePlanningTests
     {
         var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, 1)).Nodes(1, 3);
         for (var young = 1000; young < 1003; young++) swarm.OnProbation(young).Holds(young, 0);
-        Assert.Equal(1, SliceCounter.Count(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now).Durable);
+        Assert.Equal(
+            1, SliceReplicaCounter.Count(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now).Durable);
         for (var n = 1; n <= 3; n++) swarm.Declining(n, _noMit);
-        Assert.Equal(3, SliceCounter.Count(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now).Durable);
+        Assert.Equal(
+            3, SliceReplicaCounter.Count(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now).Durable);
     }
 
     [Fact]
@@ -130,6 +133,6 @@ public sealed class DeclinePlanningTests
     private static string? ExplainUnplaceable(SwarmFixture swarm)
     {
         var view = swarm.SeenBy(9);
-        return new UnplaceableSlices(view, SwarmFixture.Now).Explain(view.Models[0]);
+        return new UnplaceableSliceFinder(view, SwarmFixture.Now).Explain(view.Models[0]);
     }
 }

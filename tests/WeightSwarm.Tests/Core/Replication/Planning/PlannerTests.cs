@@ -12,16 +12,16 @@ public sealed class PlannerTests
 {
     private const long Slice = 64 << 20;
 
-    private static SwarmFixture OneSlice(int copies = 2, DomainRule domains = DomainRule.Node) =>
+    private static SwarmFixture OneSlice(int copies = 2, FailureDomainRule domains = FailureDomainRule.Node) =>
         new SwarmFixture().WithCopies(copies, domains).With(SwarmFixture.Model(0, 1)).Node(1).Node(9).Holds(9, 0);
 
     private static PlanStep GetStep(
-        SwarmFixture swarm, LocalSituation? own = null, long afterMs = 0, Planner? planner = null) =>
+        SwarmFixture swarm, LocalPlannerInput? own = null, long afterMs = 0, Planner? planner = null) =>
         Assert.Single((planner ?? new Planner())
             .Plan(swarm.SeenBy(1), own ?? SwarmFixture.CreateSituation(), SwarmFixture.Now.Plus(afterMs)).Steps);
 
     /// <summary>Returns the step that the same planner gives once its wait is over.</summary>
-    private static PlanStep GetStepWhenDue(SwarmFixture swarm, LocalSituation? own = null)
+    private static PlanStep GetStepWhenDue(SwarmFixture swarm, LocalPlannerInput? own = null)
     {
         var planner = new Planner();
         var step = GetStep(swarm, own, 0, planner);
@@ -219,14 +219,14 @@ public sealed class PlannerTests
     public void Plan_CopyInTheSameDomain_IsBlocked()
     {
         const string Subnet = "v4:203.0.113.0/24";
-        var step = GetStep(OneSlice(2, DomainRule.Subnet).Node(1, subnet: Subnet).Node(9, subnet: Subnet));
+        var step = GetStep(OneSlice(2, FailureDomainRule.Subnet).Node(1, subnet: Subnet).Node(9, subnet: Subnet));
         Assert.Equal("another copy in the same subnet 203.0.113.0/24", step.Reason);
     }
 
     [Fact]
     public void Plan_CandidateInADomainWithACopy_IsNotWaitedFor()
     {
-        var swarm = OneSlice(2, DomainRule.Subnet).Node(9, site: "attic").Nodes(2, 5);
+        var swarm = OneSlice(2, FailureDomainRule.Subnet).Node(9, site: "attic").Nodes(2, 5);
         for (var node = 2; node <= 5; node++) swarm.Node(node, site: "attic");
         Assert.InRange(GetStep(swarm).DueInMs, 0, 200);
     }
@@ -381,7 +381,7 @@ public sealed class PlannerTests
         Assert.Equal(1, CountTaken(swarm, SwarmFixture.CreateSituation(freeBytes: 90L << 30)));
     }
 
-    private static int CountTaken(SwarmFixture swarm, LocalSituation own)
+    private static int CountTaken(SwarmFixture swarm, LocalPlannerInput own)
     {
         var planner = new Planner();
         planner.Plan(swarm.SeenBy(1), own, SwarmFixture.Now);
@@ -435,12 +435,12 @@ public sealed class PlannerTests
     [Fact]
     public void Plan_BetterClaimInTheSameDomain_Cancels()
     {
-        var swarm = OneSlice(5, DomainRule.Subnet).Node(1, site: "attic").Node(2, site: "attic")
+        var swarm = OneSlice(5, FailureDomainRule.Subnet).Node(1, site: "attic").Node(2, site: "attic")
             .Claims(1, 0, score: 5).Claims(2, 0, score: 4);
         var step = GetStep(swarm, SwarmFixture.CreateSituation(fetching: SliceSet.All(1)));
         Assert.Equal(
             (PlanAction.Cancel, "another node is making a copy in the same site attic"), (step.Action, step.Reason));
-        var worse = OneSlice(5, DomainRule.Subnet).Node(1, site: "attic").Node(2, site: "attic")
+        var worse = OneSlice(5, FailureDomainRule.Subnet).Node(1, site: "attic").Node(2, site: "attic")
             .Claims(1, 0, score: 5).Claims(2, 0, score: 6);
         Assert.Equal(PlanAction.Fetch, GetStep(worse, SwarmFixture.CreateSituation(fetching: SliceSet.All(1))).Action);
     }

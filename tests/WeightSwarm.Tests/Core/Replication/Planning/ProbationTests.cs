@@ -39,7 +39,7 @@ public sealed class ProbationTests
     {
         var swarm = FiveCopySwarm().OnProbation(1, "v4:203.0.113.0/24").Holds(1, 0)
             .Node(2, absentMs: 1_000, subnet: "v4:203.0.113.0/24").Holds(2, 0);
-        var count = SliceCounter.Explain(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now);
+        var count = SliceReplicaCounter.Explain(swarm.SeenBy(9).Models[0], 0, swarm.SeenBy(9), SwarmFixture.Now);
         Assert.True(count.Copies.Single(c => c.Node == SwarmFixture.Id(2)).Counted);
         var youngCopy = count.Copies.Single(c => c.Node == SwarmFixture.Id(1));
         Assert.Contains("same subnet", youngCopy.Reason, StringComparison.Ordinal);
@@ -62,7 +62,7 @@ public sealed class ProbationTests
         for (var i = 0; i < 9; i++) swarm.OnProbation(1000 + i).Claims(1000 + i, 0, score: 0);
         swarm.Claims(2, 0, score: 7);
         var view = swarm.SeenBy(1);
-        var count = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
+        var count = SliceReplicaCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
         Assert.Equal((2, 2), (count.Claims, count.Need));
         Assert.Contains(count.Copies, c => c.Reason.StartsWith(
             "download ignored: new node, on probation for another 3 min", StringComparison.Ordinal));
@@ -74,7 +74,8 @@ public sealed class ProbationTests
         var swarm = FiveCopySwarm();
         for (var i = 0; i < 5; i++) swarm.Node(1 + i).OnProbation(1000 + i).Holds(1000 + i, 0);
         var view = swarm.SeenBy(1);
-        var reasons = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now).Copies.Select(c => c.Reason)
+        var reasons = SliceReplicaCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now)
+            .Copies.Select(c => c.Reason)
             .ToList();
         Assert.Equal(4, reasons.Count(r => r.EndsWith(
             "at most 1 of 5 copies may be on such nodes", StringComparison.Ordinal)));
@@ -98,13 +99,14 @@ public sealed class ProbationTests
     public void Release_ReliesOnYoungNodesForAtMostAThirdOfTheTarget(int established, int young, int relied)
     {
         var holders = Enumerable.Range(0, young)
-            .Select(i => new ReleaseHolder(SwarmFixture.Id(i), [], true, OnProbation: true))
-            .Concat(Enumerable.Range(100, established).Select(i => new ReleaseHolder(SwarmFixture.Id(i), [], true)));
-        Assert.Equal(relied, ReleaseRule.CountSeen(new ReleaseFacts { Target = 5, Holders = [.. holders] }));
+            .Select(i => new OtherSliceHolder(SwarmFixture.Id(i), [], true, OnProbation: true))
+            .Concat(Enumerable.Range(100, established).Select(i => new OtherSliceHolder(SwarmFixture.Id(i), [], true)));
+        Assert.Equal(
+            relied, ReplicaReleaseRule.CountSeen(new ReplicaReleaseInputs { Target = 5, Holders = [.. holders] }));
     }
 
     /// <summary>
-    /// Checks ModelTally's guarantee on random networks: enough copies remain if all young nodes disappear.
+    /// Checks ModelReplicaCounter's guarantee on random networks: enough copies remain if all young nodes disappear.
     /// </summary>
     [Fact]
     public void Count_WithNoNeed_SurvivesTheLossOfAllYoungNodes()
@@ -113,12 +115,12 @@ public sealed class ProbationTests
         for (var trial = 0; trial < 3_000; trial++)
         {
             var (wanted, established, young, candidates) = (1 + Draw(9), Draw(9), Draw(30), Draw(9));
-            var swarm = FiveCopySwarm().WithCopies(wanted, DomainRule.Subnet);
+            var swarm = FiveCopySwarm().WithCopies(wanted, FailureDomainRule.Subnet);
             for (var i = 0; i < established; i++) swarm.Node(1 + i, free: 0, subnet: DrawSubnet()).Holds(1 + i, 0);
             for (var i = 0; i < young; i++) swarm.OnProbation(1000 + i, DrawSubnet()).Holds(1000 + i, 0);
             for (var i = 0; i < candidates; i++) swarm.Node(2000 + i, subnet: DrawSubnet());
             var view = swarm.SeenBy(1);
-            var count = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
+            var count = SliceReplicaCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
             if (count.Need > 0) continue;
             var left = count.Copies.Count(c => c.Counted && !view.Nodes[c.Node].IsOnProbation(SwarmFixture.Now));
             var holding = count.Copies.Where(c => c.Counted).Select(c => c.Node).ToHashSet();
@@ -137,11 +139,11 @@ public sealed class ProbationTests
     }
 
     private static SwarmFixture FiveCopySwarm() =>
-        new SwarmFixture().WithCopies(5, DomainRule.Subnet).With(SwarmFixture.Model(0, 1));
+        new SwarmFixture().WithCopies(5, FailureDomainRule.Subnet).With(SwarmFixture.Model(0, 1));
 
-    private static SliceCount CountCopies(SwarmFixture swarm)
+    private static SliceReplicaCount CountCopies(SwarmFixture swarm)
     {
         var view = swarm.SeenBy(9_999);
-        return SliceCounter.Count(view.Models[0], 0, view, SwarmFixture.Now);
+        return SliceReplicaCounter.Count(view.Models[0], 0, view, SwarmFixture.Now);
     }
 }

@@ -79,8 +79,8 @@ public sealed class ShardedPlanTests
     {
         var swarm = CreateSwarm(120, copies: 3).Holds(9, 0);
         var view = CreateView(swarm, n => n >= 10 && n < 10 + subscribers ? [_bucket] : [(_bucket + 1) % 8]);
-        var index = new NodeIndex(view, SwarmFixture.Now);
-        var (tally, placement) = (new ModelTally(index, view.Models[0]), new Placement(index));
+        var index = new PlannerNodeTable(view, SwarmFixture.Now);
+        var (tally, placement) = (new ModelReplicaCounter(index, view.Models[0]), new ReplicaPlacementPredictor(index));
         tally.Count(0, withOwnClaim: true);
         var taken = new List<int>();
         for (var copy = 0; copy < 2; copy++)
@@ -103,10 +103,11 @@ public sealed class ShardedPlanTests
         List<int> joined = [];
         foreach (var node in nodes.Where(n => !GetBuckets(n).Contains(_bucket)))
         {
-            var own = new Subscriptions(SwarmFixture.Id(node), new BucketRules(1, 0, Bits), 0);
+            var own = new OwnBucketSubscriptions(SwarmFixture.Id(node), new CatalogueShardingRules(1, 0, Bits), 0);
             own.Shard([], Timings.Real, SwarmFixture.Now);
             var view = CreateView(swarm, GetBuckets) with { Self = SwarmFixture.Id(node) };
-            if (BucketShortfall.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket)) joined.Add(node);
+            if (UndersubscribedBucketSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket))
+                joined.Add(node);
         }
         Assert.InRange(joined.Count, 2, 3);
         Assert.Equal(
@@ -120,17 +121,18 @@ public sealed class ShardedPlanTests
     public void Shortfall_SubscriberStaysWhileNeeded(int candidates, bool stays)
     {
         var view = CreateView(CreateSwarm(20), n => n <= candidates ? [_bucket] : [(_bucket + 1) % 8]);
-        var own = new Subscriptions(SwarmFixture.Id(1), new BucketRules(1, 0, Bits), 0);
+        var own = new OwnBucketSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
         own.Shard([_bucket], Timings.Real, SwarmFixture.Now);
-        Assert.Equal(stays, BucketShortfall.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket));
+        Assert.Equal(stays, UndersubscribedBucketSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket));
     }
 
     [Fact]
     public void Shortfall_FullNodeDoesNotSubscribe()
     {
         var swarm = CreateSwarm(20).Node(1, free: 1);
-        var own = new Subscriptions(SwarmFixture.Id(1), new BucketRules(1, 0, Bits), 0);
+        var own = new OwnBucketSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
         own.Shard([_bucket], Timings.Real, SwarmFixture.Now);
-        Assert.Empty(BucketShortfall.SelectBuckets(CreateView(swarm, _ => [(_bucket + 1) % 8]), own, SwarmFixture.Now));
+        Assert.Empty(UndersubscribedBucketSelector.SelectBuckets(
+            CreateView(swarm, _ => [(_bucket + 1) % 8]), own, SwarmFixture.Now));
     }
 }

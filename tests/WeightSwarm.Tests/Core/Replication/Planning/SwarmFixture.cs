@@ -20,9 +20,9 @@ internal sealed class SwarmFixture
 
     private readonly SortedDictionary<NodeId, NodeView> _nodes = [];
     private readonly List<(int Model, Holder Holder)> _holders = [];
-    private readonly List<(int Model, SliceClaim Claim)> _claims = [];
+    private readonly List<(int Model, SliceFetchClaim Claim)> _claims = [];
     private readonly List<Entry> _entries = [];
-    private Policy _policy = new(3, Timings.Drill, DomainRule.Node, 64 << 20);
+    private Policy _policy = new(3, Timings.Drill, FailureDomainRule.Node, 64 << 20);
 
     public static Instant Now => new(NowMs, 1_800_000_000_000);
 
@@ -53,7 +53,8 @@ internal sealed class SwarmFixture
         SliceLeaves = [.. Enumerable.Repeat((int)(sliceBytes >> 14), slices)],
     };
 
-    public SwarmFixture WithCopies(int copies, DomainRule domains = DomainRule.Node, Timings? timings = null)
+    public SwarmFixture WithCopies(
+        int copies, FailureDomainRule domains = FailureDomainRule.Node, Timings? timings = null)
     {
         _policy = _policy with { Copies = copies, Domains = domains, Timings = timings ?? Timings.Drill };
         return this;
@@ -100,9 +101,9 @@ internal sealed class SwarmFixture
     }
 
     /// <summary>Sets the decline rules of an existing node.</summary>
-    public SwarmFixture Declining(int number, params DeclineRule[] rules)
+    public SwarmFixture Declining(int number, params ModelDeclineRule[] rules)
     {
-        _nodes[Id(number)] = _nodes[Id(number)] with { Declines = new DeclineRuleSet([.. rules]) };
+        _nodes[Id(number)] = _nodes[Id(number)] with { Declines = new ModelDeclineRuleSet([.. rules]) };
         return this;
     }
 
@@ -141,7 +142,7 @@ internal sealed class SwarmFixture
     public SwarmFixture Claims(
         int node, int slice, ulong score = 1, int progress = 0, long quietMs = 0, ulong epoch = 0)
     {
-        _claims.Add((0, new SliceClaim(Id(node), slice, epoch, score, progress, NowMs - quietMs)));
+        _claims.Add((0, new SliceFetchClaim(Id(node), slice, epoch, score, progress, NowMs - quietMs)));
         return this;
     }
 
@@ -158,7 +159,7 @@ internal sealed class SwarmFixture
             [.. _claims.Where(c => c.Model == at).Select(c => c.Claim).OrderBy(c => c.Slice).ThenBy(c => c.Node)]))],
     };
 
-    public static LocalSituation CreateSituation(
+    public static LocalPlannerInput CreateSituation(
         long freeBytes = 100 * Gigabyte, SliceSet? fetching = null, SliceSet? held = null) => new()
         {
             FreeBytes = freeBytes,

@@ -41,7 +41,8 @@ public sealed class NetworkChangeTests
         var bench = _node.Bench;
         bench.Handle(new CoreInput.Publish(bench.NodeRecord(2, 1, CoreBench.GetPeerAddress(2))));
         _node.Advance(2 * Timings.Drill.SettleMs);
-        _node.ChangeCharter(charter => charter with { Policy = charter.Policy with { Domains = DomainRule.Subnet } });
+        _node.ChangeCharter(
+            charter => charter with { Policy = charter.Policy with { Domains = FailureDomainRule.Subnet } });
         bench.Handle(new CoreInput.Publish(bench.NodeRecord(3, 1, CoreBench.GetPeerAddress(3))));
 
         var nodes = _node.Core.View!.Nodes;
@@ -82,7 +83,7 @@ public sealed class NetworkChangeTests
             RecordKind.Charter, default, RecordBodies.MapCharter("next", _node.Core.Charter!.Policy),
             RecordSet.CatalogueTtlMs);
         var records = RecordDraft.SignAll(
-            [charter, .. SuccessorCatalogue.Draft(_node.Core)], founder, network, (ulong)now.UnixMs, now.UnixMs);
+            [charter, .. CatalogueMigration.Draft(_node.Core)], founder, network, (ulong)now.UnixMs, now.UnixMs);
         var core = new SwarmCore(
             new CoreDependencies(network, TestRecords.Alice, TestRecords.Alice, new SimDisk(1), 1, new byte[32]), now);
         core.Handle(new CoreInput.RecordsRestored([.. records.Select(record => record.Bytes)]), now);

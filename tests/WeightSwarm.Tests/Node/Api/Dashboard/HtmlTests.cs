@@ -35,7 +35,7 @@ public class HtmlTests
     [Fact]
     public void Commands_InASentence_AreCode()
     {
-        var markup = CommandMarkup.Inline("Ask `weightswarm why a<b` first").ToString();
+        var markup = ShellCommandMarkup.Inline("Ask `weightswarm why a<b` first").ToString();
         Assert.StartsWith("Ask <span", markup, StringComparison.Ordinal);
         Assert.Contains("<code>weightswarm why a&lt;b</code>", markup, StringComparison.Ordinal);
         Assert.EndsWith(" first", markup, StringComparison.Ordinal);

@@ -60,7 +60,7 @@ public class OverviewPageTests
     [Fact]
     public void Owner_GetsButtons_AndOthersGetCommands()
     {
-        var facts = new OverviewData(CreateStatus(), new HealthReply(), _now);
+        var facts = new OverviewPageData(CreateStatus(), new HealthReply(), _now);
         var (owner, reader) = (RenderPage(facts, isOwner: true), RenderPage(facts, isOwner: false));
         Assert.Contains("action=\"/do/pause\"", owner, StringComparison.Ordinal);
         Assert.DoesNotContain("<form", reader, StringComparison.Ordinal);
@@ -97,7 +97,7 @@ public class OverviewPageTests
         node.Paused.Add(new PauseReasonInfo { Name = Hostile, Text = Hostile });
         var model = Samples.Health(Hostile, "thin", 1);
         model.LastDrill = new DrillInfo { AtMs = 1, Outcome = Hostile };
-        var facts = new OverviewData(node, new HealthReply { Models = { model } }, _now);
+        var facts = new OverviewPageData(node, new HealthReply { Models = { model } }, _now);
         var page = RenderPage(facts, isOwner);
         Assert.DoesNotContain("<img src=x", page, StringComparison.Ordinal);
         Assert.DoesNotContain("\"'&", page, StringComparison.Ordinal);
@@ -135,8 +135,8 @@ public class OverviewPageTests
     };
 
     private static string RenderReadOnly(StatusReply node, params ModelHealth[] models) =>
-        RenderPage(new OverviewData(node, new HealthReply { Models = { models } }, _now), isOwner: false);
+        RenderPage(new OverviewPageData(node, new HealthReply { Models = { models } }, _now), isOwner: false);
 
-    private static string RenderPage(OverviewData facts, bool isOwner) =>
-        OverviewPage.Render(facts, new ActionControls(isOwner)).Render().ToString();
+    private static string RenderPage(OverviewPageData facts, bool isOwner) =>
+        OverviewPage.Render(facts, new DashboardActionControls(isOwner)).Render().ToString();
 }

@@ -15,7 +15,7 @@ public sealed class FolderChangeCheckTests : IDisposable
     public async Task Check_UnchangedFolder_Passes()
     {
         _folder.Write("w", [1]);
-        var scan = FolderScan.Run(_folder.Root);
+        var scan = ModelFolderScanner.Run(_folder.Root);
         await CheckAsync(scan);
         Assert.Equal(["w"], scan.Files.Select(file => file.Path));
     }
@@ -24,7 +24,7 @@ public sealed class FolderChangeCheckTests : IDisposable
     public void CheckWriters_FileOpenForWriting_IsRejectedByName()
     {
         var path = _folder.Write("w", [1]);
-        var scan = FolderScan.Run(_folder.Root);
+        var scan = ModelFolderScanner.Run(_folder.Root);
         using (File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite))
             FolderChangeCheck.CheckWriters(scan);
         using var writer = File.Open(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
@@ -39,7 +39,7 @@ public sealed class FolderChangeCheckTests : IDisposable
     public async Task Check_ChangedOrNewFile_IsRejectedByName(string name, string change)
     {
         _folder.Write("w", [1]);
-        var scan = FolderScan.Run(_folder.Root);
+        var scan = ModelFolderScanner.Run(_folder.Root);
         var path = _folder.Write(name, [1, 2]);
         var error = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
         Assert.Contains($"'{path}' {change}", error.Message, StringComparison.Ordinal);
@@ -50,12 +50,12 @@ public sealed class FolderChangeCheckTests : IDisposable
     {
         var path = _folder.Write("w", [1]);
         _folder.Write("other", [1]);
-        var scan = FolderScan.Run(_folder.Root);
+        var scan = ModelFolderScanner.Run(_folder.Root);
         File.Delete(path);
         var error = await Assert.ThrowsAsync<ControlException>(() => CheckAsync(scan));
         Assert.Contains($"'{path}' disappeared", error.Message, StringComparison.Ordinal);
     }
 
     private Task CheckAsync(FolderScanResult scan) =>
-        _check.CheckAsync(scan, () => FolderScan.Run(_folder.Root), CancellationToken.None);
+        _check.CheckAsync(scan, () => ModelFolderScanner.Run(_folder.Root), CancellationToken.None);
 }

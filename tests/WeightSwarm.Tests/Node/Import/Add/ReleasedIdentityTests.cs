@@ -31,7 +31,7 @@ public sealed class ReleasedIdentityTests : IDisposable
         "model.safetensors", "org--single", "e27aa571d2efa0c541521f7d6eb6057e0180324452ee04719d32c7ff706f2c87")]
     public async Task Hash_FolderWithoutJunk_MatchesTheFirstRelease(string path, string name, string hash)
     {
-        var hashed = await new ModelHasher().HashAsync(FolderScan.Run(_folder.Path(path)), name);
+        var hashed = await new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Path(path)), name);
         Assert.Equal(hash, hashed.Model!.Metainfo.InfoHashV2.ToString());
     }
 
@@ -41,7 +41,7 @@ public sealed class ReleasedIdentityTests : IDisposable
         _folder.Write(".DS_Store", [1]);
         _folder.Write("sub/Thumbs.db", [1]);
         _folder.Write(".env", [1]);
-        var hashed = await new ModelHasher().HashAsync(FolderScan.Run(_folder.Root), "org--tiny");
+        var hashed = await new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Root), "org--tiny");
         Assert.Equal(
             "5be852231e8313d11cd1798054f88469fa9cd4bd8c65acdb3ee4b1da438309b5",
             hashed.Model!.Metainfo.InfoHashV2.ToString());

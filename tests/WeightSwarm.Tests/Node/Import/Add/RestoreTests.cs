@@ -36,9 +36,9 @@ public sealed class RestoreTests : IDisposable
     [Fact]
     public async Task Verify_IntactFolder_PassesAndReportsFullProgress()
     {
-        var last = new WeightProgress(0, 0, "");
-        var verdicts = await FileVerifier.VerifyAsync(Staging, _manifest.Files, new Sink(p => last = p));
-        Assert.All(verdicts, v => Assert.Equal((VerifyOutcome.Intact, ""), (v.Outcome, v.Detail)));
+        var last = new FileHashProgress(0, 0, "");
+        var verdicts = await ManifestFileVerifier.VerifyAsync(Staging, _manifest.Files, new Sink(p => last = p));
+        Assert.All(verdicts, v => Assert.Equal((FileVerificationStatus.Intact, ""), (v.Outcome, v.Detail)));
         Assert.Equal(_manifest.Files.AsEnumerable(), verdicts.Select(v => v.File));
         Assert.Equal((_manifest.Bytes, _manifest.Bytes), (last.Bytes, last.TotalBytes));
     }
@@ -51,9 +51,10 @@ public sealed class RestoreTests : IDisposable
         File.WriteAllBytes(_folder.Path("stage/a.bin"), flipped);
         File.Delete(_folder.Path("stage/d/e/f.json"));
         File.WriteAllBytes(_folder.Path("stage/d/empty"), [1]);
-        var verdicts = await FileVerifier.VerifyAsync(Staging, _manifest.Files);
+        var verdicts = await ManifestFileVerifier.VerifyAsync(Staging, _manifest.Files);
         Assert.Equal(
-            [VerifyOutcome.Corrupt, VerifyOutcome.Missing, VerifyOutcome.WrongSize], verdicts.Select(v => v.Outcome));
+            [FileVerificationStatus.Corrupt, FileVerificationStatus.Missing, FileVerificationStatus.WrongSize],
+            verdicts.Select(v => v.Outcome));
         Assert.All(verdicts, v => Assert.Contains(v.File.Path, v.Detail, StringComparison.Ordinal));
     }
 
@@ -62,9 +63,10 @@ public sealed class RestoreTests : IDisposable
     {
         File.Delete(_folder.Path("stage/a.bin"));
         Directory.CreateDirectory(_folder.Path("stage/a.bin"));
-        Assert.Equal(VerifyOutcome.Unreadable, (await FileVerifier.VerifyAsync(Staging, _manifest.Files))[0].Outcome);
-        var parent = await FileVerifier.VerifyAsync(_folder.Write("file", [1]), _manifest.Files);
-        Assert.All(parent, v => Assert.Equal(VerifyOutcome.Unreadable, v.Outcome));
+        Assert.Equal(FileVerificationStatus.Unreadable,
+            (await ManifestFileVerifier.VerifyAsync(Staging, _manifest.Files))[0].Outcome);
+        var parent = await ManifestFileVerifier.VerifyAsync(_folder.Write("file", [1]), _manifest.Files);
+        Assert.All(parent, v => Assert.Equal(FileVerificationStatus.Unreadable, v.Outcome));
     }
 
     [Fact]
@@ -73,16 +75,16 @@ public sealed class RestoreTests : IDisposable
         using var cancellation = new CancellationTokenSource();
         cancellation.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            FileVerifier.VerifyAsync(Staging, _manifest.Files, null, cancellation.Token));
+            ManifestFileVerifier.VerifyAsync(Staging, _manifest.Files, null, cancellation.Token));
     }
 
     [Fact]
     public async Task Publish_StagedFiles_AreMovedToTheTarget()
     {
         File.Delete(_folder.Path("stage/d/empty"));
-        AssertComplete(RestorePublisher.Publish(Staging, Target, _manifest.Files));
-        var verdicts = await FileVerifier.VerifyAsync(Target, _manifest.Files);
-        Assert.All(verdicts, v => Assert.Equal(VerifyOutcome.Intact, v.Outcome));
+        AssertComplete(RestoredFileMover.Publish(Staging, Target, _manifest.Files));
+        var verdicts = await ManifestFileVerifier.VerifyAsync(Target, _manifest.Files);
+        Assert.All(verdicts, v => Assert.Equal(FileVerificationStatus.Intact, v.Outcome));
         Assert.Empty(Directory.EnumerateFiles(Staging, "*", SearchOption.AllDirectories));
     }
 
@@ -90,7 +92,7 @@ public sealed class RestoreTests : IDisposable
     public void Publish_IntoAFolderWithOtherFiles_LeavesThemAlone()
     {
         var other = _folder.Write("out/model/d/mine", [9]);
-        AssertComplete(RestorePublisher.Publish(Staging, Target, _manifest.Files));
+        AssertComplete(RestoredFileMover.Publish(Staging, Target, _manifest.Files));
         Assert.Equal([9], File.ReadAllBytes(other));
     }
 
@@ -101,7 +103,7 @@ public sealed class RestoreTests : IDisposable
     public void Publish_WhereANameIsTaken_ChangesNothing(string taken)
     {
         var path = _folder.Write($"out/model/{taken}", [9]);
-        AssertRejected(PublishOutcome.Collision, path);
+        AssertRejected(RestoreMoveStatus.Collision, path);
         Assert.Equal([9], File.ReadAllBytes(path));
         Assert.Equal([path], Directory.EnumerateFiles(Target, "*", SearchOption.AllDirectories));
     }
@@ -111,7 +113,7 @@ public sealed class RestoreTests : IDisposable
     {
         Directory.CreateDirectory(Target);
         File.CreateSymbolicLink(Path.Combine(Target, "a.bin"), "/nowhere/at/all");
-        AssertRejected(PublishOutcome.Collision, "a.bin");
+        AssertRejected(RestoreMoveStatus.Collision, "a.bin");
     }
 
     [Fact]
@@ -121,7 +123,7 @@ public sealed class RestoreTests : IDisposable
         Directory.CreateDirectory(snapshot);
         Directory.CreateDirectory(_folder.Path("models--o--m/blobs"));
         File.CreateSymbolicLink(Path.Combine(snapshot, "a.bin"), "../../blobs/1234");
-        AssertComplete(RestorePublisher.Publish(Staging, snapshot, _manifest.Files));
+        AssertComplete(RestoredFileMover.Publish(Staging, snapshot, _manifest.Files));
         Assert.Equal("../../blobs/1234", new FileInfo(Path.Combine(snapshot, "a.bin")).LinkTarget);
         var content = _files.Single(f => f.Path == "a.bin").Content;
         Assert.Equal(content, File.ReadAllBytes(_folder.Path("models--o--m/blobs/1234")));
@@ -134,8 +136,8 @@ public sealed class RestoreTests : IDisposable
     public void Publish_FileInPlaceOfAFolder_ChangesNothing(string file)
     {
         _folder.Write(file, [9]);
-        var result = RestorePublisher.Publish(Staging, Target, _manifest.Files);
-        Assert.True(result.Outcome is PublishOutcome.Collision or PublishOutcome.Failed, result.Reason);
+        var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
+        Assert.True(result.Outcome is RestoreMoveStatus.Collision or RestoreMoveStatus.Failed, result.Reason);
         Assert.Equal([9], File.ReadAllBytes(_folder.Path(file)));
         AssertStagingIntact();
     }
@@ -146,7 +148,7 @@ public sealed class RestoreTests : IDisposable
         Directory.CreateDirectory(Target);
         Directory.CreateDirectory(_folder.Path("elsewhere"));
         Directory.CreateSymbolicLink(Path.Combine(Target, "d"), _folder.Path("elsewhere"));
-        AssertRejected(PublishOutcome.Collision, "/d'");
+        AssertRejected(RestoreMoveStatus.Collision, "/d'");
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path("elsewhere")));
     }
 
@@ -154,12 +156,12 @@ public sealed class RestoreTests : IDisposable
     public void Publish_UnstagedFile_ChangesNothing()
     {
         File.WriteAllBytes(_folder.Path("stage/a.bin"), [1]);
-        var result = RestorePublisher.Publish(Staging, Target, _manifest.Files);
-        Assert.Equal(PublishOutcome.NotStaged, result.Outcome);
+        var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
+        Assert.Equal(RestoreMoveStatus.NotStaged, result.Outcome);
         Assert.Contains("a.bin' has 1 bytes, not 49153", result.Reason, StringComparison.Ordinal);
         File.Delete(_folder.Path("stage/a.bin"));
         File.CreateSymbolicLink(_folder.Path("stage/a.bin"), "/etc/hostname");
-        Assert.Equal(PublishOutcome.NotStaged, RestorePublisher.Publish(Staging, Target, _manifest.Files).Outcome);
+        Assert.Equal(RestoreMoveStatus.NotStaged, RestoredFileMover.Publish(Staging, Target, _manifest.Files).Outcome);
         Assert.False(Directory.Exists(_folder.Path("out")));
     }
 
@@ -169,8 +171,8 @@ public sealed class RestoreTests : IDisposable
         // /dev/shm is a separate volume on every Linux system that has it.
         Assert.True(Directory.Exists("/dev/shm"), "this test needs /dev/shm");
         var elsewhere = $"/dev/shm/weightswarm-test-{Guid.NewGuid():N}";
-        var result = RestorePublisher.Publish(Staging, elsewhere, _manifest.Files);
-        Assert.Equal(PublishOutcome.OtherVolume, result.Outcome);
+        var result = RestoredFileMover.Publish(Staging, elsewhere, _manifest.Files);
+        Assert.Equal(RestoreMoveStatus.OtherVolume, result.Outcome);
         Assert.False(Directory.Exists(elsewhere));
         AssertStagingIntact();
     }
@@ -178,15 +180,15 @@ public sealed class RestoreTests : IDisposable
     [Fact]
     public void Durable_MissingPaths_Throw()
     {
-        Assert.ThrowsAny<IOException>(() => Durable.FlushFolder(_folder.Path("none")));
-        Assert.ThrowsAny<IOException>(() => Durable.FlushFile(_folder.Path("none")));
-        Durable.FlushFolder(_folder.Root);
-        Durable.FlushFile(_folder.Path("stage/a.bin"));
+        Assert.ThrowsAny<IOException>(() => FileFlusher.FlushFolder(_folder.Path("none")));
+        Assert.ThrowsAny<IOException>(() => FileFlusher.FlushFile(_folder.Path("none")));
+        FileFlusher.FlushFolder(_folder.Root);
+        FileFlusher.FlushFile(_folder.Path("stage/a.bin"));
     }
 
-    private void AssertRejected(PublishOutcome outcome, string expected)
+    private void AssertRejected(RestoreMoveStatus outcome, string expected)
     {
-        var result = RestorePublisher.Publish(Staging, Target, _manifest.Files);
+        var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
         Assert.Equal(outcome, result.Outcome);
         Assert.Contains(expected, result.Reason, StringComparison.Ordinal);
         AssertStagingIntact();
@@ -195,11 +197,11 @@ public sealed class RestoreTests : IDisposable
     private void AssertStagingIntact() =>
         Assert.All(_files, f => Assert.Equal(f.Content, File.ReadAllBytes(_folder.Path($"stage/{f.Path}"))));
 
-    private static void AssertComplete(PublishResult result) =>
-        Assert.Equal(("", PublishOutcome.Complete), (result.Reason, result.Outcome));
+    private static void AssertComplete(RestoreMoveResult result) =>
+        Assert.Equal(("", RestoreMoveStatus.Complete), (result.Reason, result.Outcome));
 
-    private sealed class Sink(Action<WeightProgress> report) : IProgress<WeightProgress>
+    private sealed class Sink(Action<FileHashProgress> report) : IProgress<FileHashProgress>
     {
-        public void Report(WeightProgress value) => report(value);
+        public void Report(FileHashProgress value) => report(value);
     }
 }

@@ -76,7 +76,7 @@ public sealed class OtherStoresTests : IDisposable
         var weights = new GgufWriter(3, false).Start(1, 1).Text("general.license").U32(8).Text("apache-2.0")
             .Text("norm").U32(1).Size(1).U32(0).U64(0).Data(32, 4);
         _folder.Write(".lmstudio/models/org/Tiny-GGUF/tiny.gguf", weights);
-        var found = MachineSearch.Run([new ModelStore("LM Studio", _folder.Path(".lmstudio/models"))]);
+        var found = LocalModelSearch.Run([new ToolModelFolder("LM Studio", _folder.Path(".lmstudio/models"))]);
         var model = Assert.Single(found.Models);
         Assert.Equal(("org/Tiny-GGUF", "Apache-2.0", ""), (model.Name, model.Licence, model.Problem));
     }
@@ -101,8 +101,8 @@ public sealed class OtherStoresTests : IDisposable
     {
         _folder.Write("models/a.gguf", _weights);
         Directory.CreateSymbolicLink(_folder.Path("link"), _folder.Path("models"));
-        var found = MachineSearch.Run(
-            [new ModelStore("a", _folder.Path("models")), new ModelStore("b", _folder.Path("link"))]);
+        var found = LocalModelSearch.Run(
+            [new ToolModelFolder("a", _folder.Path("models")), new ToolModelFolder("b", _folder.Path("link"))]);
         Assert.Equal((1, 1), (found.Models.Length, found.Stores.Length));
     }
 
@@ -110,7 +110,8 @@ public sealed class OtherStoresTests : IDisposable
     public void FindActive_PrefersVariable_ThenExistingFolder_ThenDefault()
     {
         var variables = new Dictionary<string, string>();
-        string? FindActive(string tool) => KnownStores.FindActive(tool, variables.GetValueOrDefault, _folder.Root);
+        string? FindActive(string tool) =>
+            KnownModelFolders.FindActive(tool, variables.GetValueOrDefault, _folder.Root);
         Assert.Equal(_folder.Path(".lmstudio/models"), FindActive("LM Studio"));
         Directory.CreateDirectory(_folder.Path(".cache/lm-studio/models"));
         Assert.Equal(_folder.Path(".cache/lm-studio/models"), FindActive("LM Studio"));
@@ -118,20 +119,21 @@ public sealed class OtherStoresTests : IDisposable
         Assert.Equal(_folder.Path(".cache/huggingface/hub"), FindActive("Hugging Face"));
         variables["HF_HOME"] = "/data/hf";
         Assert.Equal("/data/hf/hub", FindActive("Hugging Face"));
-        Assert.Null(KnownStores.FindActive("LM Studio", _ => null, ""));
+        Assert.Null(KnownModelFolders.FindActive("LM Studio", _ => null, ""));
     }
 
     [Fact]
     public void List_IncludesConfiguredAndDefaultFolders()
     {
         var variables = new Dictionary<string, string> { ["HF_HOME"] = "/data/hf", ["OLLAMA_MODELS"] = "~/ollama/" };
-        var paths = KnownStores.List(variables.GetValueOrDefault, "/home/ann").Select(store => store.Path).ToList();
+        var paths = KnownModelFolders.List(variables.GetValueOrDefault, "/home/ann").Select(store => store.Path)
+            .ToList();
         Assert.Contains("/data/hf/hub", paths);
         Assert.Contains("/home/ann/.cache/huggingface/hub", paths);
         Assert.Contains("/home/ann/ollama", paths);
         Assert.Contains("/home/ann/.lmstudio/models", paths);
-        Assert.DoesNotContain(KnownStores.List(_ => null, ""), store => !Path.IsPathRooted(store.Path));
+        Assert.DoesNotContain(KnownModelFolders.List(_ => null, ""), store => !Path.IsPathRooted(store.Path));
     }
 
-    private SearchResult Run() => MachineSearch.Run([new ModelStore("x", _folder.Root)]);
+    private LocalModelSearchResult Run() => LocalModelSearch.Run([new ToolModelFolder("x", _folder.Root)]);
 }

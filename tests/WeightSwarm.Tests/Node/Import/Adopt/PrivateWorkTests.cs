@@ -57,7 +57,8 @@ public sealed class PrivateWorkTests : IDisposable
 
     private void AssertReason(string expected)
     {
-        var reason = Assert.Single(MachineSearch.Run([new ModelStore("folder", _folder.Root)]).Models).PrivateReason;
+        var reason = Assert.Single(LocalModelSearch.Run([new ToolModelFolder("folder", _folder.Root)]).Models)
+            .PrivateReason;
         Assert.Equal(expected.Length > 0, reason.Length > 0);
         Assert.Contains(expected, reason, StringComparison.Ordinal);
     }

@@ -32,7 +32,8 @@ public sealed class DiskRestoreTests : IDisposable
     [Fact]
     public async Task Restore_NamesMissingRanges_AndContinuesWithTheNextDisk()
     {
-        MissingRange[] expected = [new(Weights, 3 * Piece, Piece, 2, 2), new(Weights, 5 * Piece, 6 * Piece + 7, 3, 6)];
+        MissingFileRange[] expected =
+            [new(Weights, 3 * Piece, Piece, 2, 2), new(Weights, 5 * Piece, 6 * Piece + 7, 3, 6)];
         Assert.Equal(expected, await RestoreAsync(Write(_temp.At("a"), ..4)));
         Assert.StartsWith(".weightswarm-", Path.GetFileName(Assert.Single(Directory.GetFileSystemEntries(Target))));
         Directory.Move(Write(_temp.At("b"), 4.., cut: 2), _temp.At("renamed"));
@@ -41,8 +42,8 @@ public sealed class DiskRestoreTests : IDisposable
     }
 
     [Theory]
-    [InlineData(MetadataFiles.Torrent, "no-metainfo")]
-    [InlineData(MetadataFiles.Entry, "no-such-model")]
+    [InlineData(RecoveryMetadataFiles.Torrent, "no-metainfo")]
+    [InlineData(RecoveryMetadataFiles.Entry, "no-such-model")]
     public async Task DamagedMetadata_IsTakenFromAnotherDisk(string name, string code)
     {
         var disk = Write(_temp.At("a"), ..);
@@ -57,7 +58,7 @@ public sealed class DiskRestoreTests : IDisposable
     public async Task DamagedManifest_IsRebuiltFromTheChecksums()
     {
         var disk = Write(_temp.At("a"), ..);
-        File.WriteAllText(Path.Combine(disk, "recovery", MetadataFiles.Manifest), "rotten");
+        File.WriteAllText(Path.Combine(disk, "recovery", RecoveryMetadataFiles.Manifest), "rotten");
         Assert.Empty(await RestoreAsync(disk));
         AssertRestored(Target);
     }
@@ -91,7 +92,7 @@ public sealed class DiskRestoreTests : IDisposable
 
     private async Task<int> RunReadmeAsync(string disk)
     {
-        var script = File.ReadLines(Path.Combine(disk, "recovery", MetadataFiles.Readme))
+        var script = File.ReadLines(Path.Combine(disk, "recovery", RecoveryMetadataFiles.Readme))
             .SkipWhile(line => !line.Contains("while IFS")).TakeWhile(line => line.Length > 0);
         using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", string.Join('\n', script)])
         {
@@ -104,10 +105,10 @@ public sealed class DiskRestoreTests : IDisposable
         return shell.ExitCode;
     }
 
-    private DiskListing ListDisk(bool verify, string disk) =>
-        Assert.Single(DiskListing.List([disk], verify, _ => { }, _warnings.Add, default));
+    private DiskModelListing ListDisk(bool verify, string disk) =>
+        Assert.Single(DiskModelListing.List([disk], verify, _ => { }, _warnings.Add, default));
 
-    private async Task<IReadOnlyList<MissingRange>> RestoreAsync(params string[] disks) =>
+    private async Task<IReadOnlyList<MissingFileRange>> RestoreAsync(params string[] disks) =>
         (await DiskRestoreHandler.RunAsync(
             new RestoreRequest { Model = "model", Folder = Target }, disks, _ => { }, _warnings.Add, default)).Missing;
 }

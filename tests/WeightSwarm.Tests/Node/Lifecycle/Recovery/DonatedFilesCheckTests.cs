@@ -54,8 +54,8 @@ public sealed class DonatedFilesCheckTests : IDisposable
         file.SetLength(1 << 22);
     }
 
-    private static AddPlan Plan(string path, bool force) =>
-        AddPlan.Create(new AddModelRequest(path, "org/other", "MIT", "", 0, force), default);
+    private static AddModelPlan Plan(string path, bool force) =>
+        AddModelPlan.Create(new AddModelRequest(path, "org/other", "MIT", "", 0, force), default);
 
     private static void AssertRejected(string path, bool force) =>
         Assert.Equal("donated-files", Assert.Throws<ControlException>(() => Plan(path, force)).Code);

@@ -19,7 +19,7 @@ public sealed class DonationRecoveryTests : IDisposable
     private readonly TempFolder _state = new(), _disk = new();
     private readonly NodeStore _store;
     private readonly DonationLedger _ledger;
-    private readonly MetadataWriter _writer;
+    private readonly RecoveryMetadataWriter _writer;
 
     public DonationRecoveryTests()
     {
@@ -28,7 +28,7 @@ public sealed class DonationRecoveryTests : IDisposable
         _store = StoreFiles.Open(_state);
         _ledger = new DonationLedger(
             _store.Donations, NodeId.FromPublicKey("self"u8), _state.Root, volumes, StoreFiles.Time);
-        _writer = new MetadataWriter(_store, _ledger);
+        _writer = new RecoveryMetadataWriter(_store, _ledger);
     }
 
     private string Donation => _disk.At("weightswarm");
@@ -53,7 +53,7 @@ public sealed class DonationRecoveryTests : IDisposable
         Assert.Null(_ledger.TryReserve(id, 1));
 
         Assert.Equal(0, _writer.Write(Content, id, folder, null));
-        Assert.NotNull(new DiskModel(Content.Entry.ModelId, [folder]).Load().Content);
+        Assert.NotNull(new RecoverableDiskModel(Content.Entry.ModelId, [folder]).Load().Content);
         Assert.Equal(DonationFolder.CountBytes(Donation, default), _ledger.GetStatus(id)!.UsedBytes);
     }
 
@@ -61,7 +61,7 @@ public sealed class DonationRecoveryTests : IDisposable
     public void Writer_RepairsAFlippedBitInTheTorrent_AndLeavesAnIntactOneAlone()
     {
         var (id, folder) = DonateWithoutMetadata();
-        var path = Path.Combine(folder, "recovery", MetadataFiles.Torrent);
+        var path = Path.Combine(folder, "recovery", RecoveryMetadataFiles.Torrent);
         _writer.Write(Content, id, folder, null);
         byte[] damaged = [.. TestDisks.Torrent];
         damaged[^2] ^= 1;
@@ -97,27 +97,27 @@ public sealed class DonationRecoveryTests : IDisposable
         var (id, folder) = DonateWithoutMetadata();
         using var founder = new EcdsaKey();
         var network = new NetworkId(NodeId.FromPublicKey(founder.PublicKey).Hash);
-        var record = EnvelopeCodec.Write(
+        var record = RecordEnvelopeCodec.Write(
             founder, network, RecordKind.Entry, Content.Entry.ModelId.ToArray(), RecordBodies.MapEntry(Content.Entry),
             seq: 1, issuedMs: 1, ttlMs: 1000);
         int CountSecrets() => Directory.GetFiles(Donation, "*", SearchOption.AllDirectories).Count(path =>
             File.ReadAllBytes(path).AsSpan().IndexOf(founder.PublicKey) >= 0
             || File.ReadAllText(path).Contains(network.ToString()));
 
-        _writer.Write(Content, id, folder, new SignedEntry(record, network, IsPrivate: false));
+        _writer.Write(Content, id, folder, new SignedCatalogueEntry(record, network, IsPrivate: false));
         Assert.Equal(2, CountSecrets());
-        _writer.Write(Content, id, folder, new SignedEntry(record, network, IsPrivate: true));
+        _writer.Write(Content, id, folder, new SignedCatalogueEntry(record, network, IsPrivate: true));
         Assert.Equal(0, CountSecrets());
-        File.Delete(Path.Combine(folder, "recovery", MetadataFiles.Entry));
-        Assert.Empty(new MetadataImporter(_store).Import(Donation, default));
-        Assert.Equal(OfferRestriction.Private, _store.Offers.GetRestrictions()[Content.Entry.ModelId]);
+        File.Delete(Path.Combine(folder, "recovery", RecoveryMetadataFiles.Entry));
+        Assert.Empty(new RecoveryMetadataImporter(_store).Import(Donation, default));
+        Assert.Equal(ModelOfferRestriction.Private, _store.Offers.GetRestrictions()[Content.Entry.ModelId]);
     }
 
     [Fact]
     public void UntrustedNames_NeitherAddLinesNorCollide()
     {
         var entry = Content.Entry with { Source = "a\nb\u001b" };
-        Assert.Contains("a?b?\n", RecoveryText.DescribeModel(Content with { Entry = entry }));
+        Assert.Contains("a?b?\n", RecoveryInstructions.DescribeModel(Content with { Entry = entry }));
         Assert.Equal("/m/recovery-metadata", DonationFolder.GetMetadataFolder("/m", "Recovery"));
     }
 
@@ -134,9 +134,9 @@ public sealed class DonationRecoveryTests : IDisposable
         Assert.DoesNotContain("delete", error);
         Assert.Equal(DonateOutcome.SmallerThanContents, TakeOver(Piece).Outcome);
 
-        Assert.Empty(new MetadataImporter(_store).Import(Donation, default));
+        Assert.Empty(new RecoveryMetadataImporter(_store).Import(Donation, default));
         Assert.True(_ledger.UsesSliceFiles(TakeOver(Quota).Donation!.Id));
-        Assert.Equal(3, DiskFiles.Open(Content, perSlice: true, folder).SlicePieces);
+        Assert.Equal(3, ModelDiskLayout.Open(Content, perSlice: true, folder).SlicePieces);
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class DonationRecoveryTests : IDisposable
     }
 
     private DonateResult TakeOver(long quota) =>
-        _ledger.TakeOver(quota, TakeOverCandidate.Inspect(_disk.Root, default));
+        _ledger.TakeOver(quota, DonationTakeOverCandidate.Inspect(_disk.Root, default));
 
     private (Guid Id, string Folder) DonateWithoutMetadata()
     {

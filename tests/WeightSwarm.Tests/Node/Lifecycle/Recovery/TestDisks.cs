@@ -29,7 +29,7 @@ internal static class TestDisks
     public static string Write(string donation, Range pieces, int cut = 0, bool metadata = true)
     {
         var content = cut == 0 ? Content : CreateContent(cut);
-        var (metainfo, layout) = (content.Metainfo, DiskFiles.Create(content, cut > 0));
+        var (metainfo, layout) = (content.Metainfo, ModelDiskLayout.Create(content, cut > 0));
         var folder = DonationFolder.GetModelFolder(donation, content.Entry.ModelId);
         foreach (var piece in Enumerable.Range(0, metainfo.Pieces).Take(pieces))
         {
@@ -44,7 +44,7 @@ internal static class TestDisks
         }
         if (!metadata) return folder;
         Directory.CreateDirectory(Path.Combine(folder, "recovery"));
-        foreach (var (name, bytes) in MetadataFiles.Render(content, layout, Torrent, null, null))
+        foreach (var (name, bytes) in RecoveryMetadataFiles.Render(content, layout, Torrent, null, null))
             File.WriteAllBytes(Path.Combine(folder, "recovery", name), bytes);
         return folder;
     }

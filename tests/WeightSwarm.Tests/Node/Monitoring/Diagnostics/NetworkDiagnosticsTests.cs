@@ -25,7 +25,7 @@ public sealed class NetworkDiagnosticsTests
     [Fact]
     public void SpareNode_InSameSubnet_DoesNotCount()
     {
-        var swarm = new SwarmFixture().WithCopies(2, DomainRule.Subnet).Node(1, subnet: "v4:10.0.1.0/24")
+        var swarm = new SwarmFixture().WithCopies(2, FailureDomainRule.Subnet).Node(1, subnet: "v4:10.0.1.0/24")
             .Node(2, subnet: "v4:10.0.2.0/24").Node(3, subnet: "v4:10.0.2.0/24");
         Assert.Equal("no-spare-node", GetDiagnosticName(swarm.SeenBy(1)));
         Assert.Null(GetDiagnosticName(swarm.Node(3, subnet: "v4:10.0.3.0/24").SeenBy(1)));

@@ -20,7 +20,8 @@ public sealed class ScrubDiagnosticsTests
     [InlineData(-400, 60L, true)]
     public void Slice_OverdueByADay_IsReported(long verifiedDays, long? readDays, bool isReported)
     {
-        var read = new SliceReadTime(_key, 0, Now - verifiedDays * Day, readDays is { } days ? Now - days * Day : null);
+        var read = new SliceScrubTime(
+            _key, 0, Now - verifiedDays * Day, readDays is { } days ? Now - days * Day : null);
         var found = ScrubDiagnostics.FindOverdue([read], _ => "org/model", Timings.Real.ScrubMs, Now).ToList();
         Assert.Equal(isReported ? 1 : 0, found.Count);
         if (isReported)

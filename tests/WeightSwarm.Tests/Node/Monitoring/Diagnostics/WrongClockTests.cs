@@ -30,12 +30,13 @@ public sealed class WrongClockTests
         Assert.Equal(skewMs > 0, _bench.Core.Nodes.ContainsKey(new SimKey(7, Newcomer).Id));
         Assert.Equal(-skewMs, _bench.Core.PeersAheadMs);
         var diagnostic =
-            Assert.Single(SelfDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
+            Assert.Single(NodeSelfCheckDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
         Assert.Contains($"3 days {(skewMs > 0 ? "ahead of" : "behind")}", diagnostic.Text, StringComparison.Ordinal);
 
         SetClock(0);
         ReceivePings(liars: 0);
-        Assert.DoesNotContain(SelfDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
+        Assert.DoesNotContain(
+            NodeSelfCheckDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
     }
 
     [Fact]
@@ -83,6 +84,6 @@ public sealed class WrongClockTests
     }
 
     /// <summary>Delivers the record of an unknown node through a peer.</summary>
-    private void PushNewcomerRecord() => _bench.Frame(_peers[0], CoreBench.Push(EnvelopeCodec.Write(
+    private void PushNewcomerRecord() => _bench.Frame(_peers[0], CoreBench.Push(RecordEnvelopeCodec.Write(
         new SimKey(7, Newcomer), TestRecords.Network, RecordKind.Node, [], new V1.Node(), 1, TrueMs, 30_000)));
 }

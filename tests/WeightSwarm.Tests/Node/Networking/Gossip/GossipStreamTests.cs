@@ -13,7 +13,7 @@ public sealed class GossipStreamTests
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<Frame> _incoming = Channel.CreateUnbounded<Frame>();
-    private readonly List<(Violation Violation, string What)> _violations = [];
+    private readonly List<(ProtocolViolation Violation, string What)> _violations = [];
     private readonly Queue<Action> _waiting = new();
 
     /// <summary>A slow reply may find its stream closed, which must not crash the daemon.</summary>
@@ -37,7 +37,7 @@ public sealed class GossipStreamTests
         var running = stream.RunAsync(CreateSink(), CancellationToken.None);
         stream.Send(new Frame { Ping = new Ping() });
         await running.WaitAsync(_timeout);
-        Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Violation);
+        Assert.Equal(ProtocolViolation.SlowReader, Assert.Single(_violations).Violation);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class GossipStreamTests
         };
         for (var i = 0; i <= GossipStream.MaxQueuedBytes / (128 * 1024); i++) stream.Send(part);
         await running.WaitAsync(_timeout);
-        Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Violation);
+        Assert.Equal(ProtocolViolation.SlowReader, Assert.Single(_violations).Violation);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class GossipStreamTests
             SendTimeout = timeout ?? TimeSpan.FromSeconds(10),
         };
 
-    private StreamSink CreateSink() =>
+    private GossipStreamCallbacks CreateSink() =>
         new((_, handled) => _waiting.Enqueue(handled), (violation, what) => _violations.Add((violation, what)));
 
     private sealed class Reader(Channel<Frame> frames) : IAsyncStreamReader<Frame>

@@ -126,18 +126,21 @@ public sealed class BackgroundLoopTests
     }
 
     /// <summary>Call this before running the host, which disposes it.</summary>
-    private static HostFailure GetFailure(IHost host) => host.Services.GetRequiredService<HostFailure>();
+    private static BackgroundFailureHandler GetFailure(IHost host) =>
+        host.Services.GetRequiredService<BackgroundFailureHandler>();
 
     private static IHost CreateHost(Func<CancellationToken, Task> work, LogLines log)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(log);
-        builder.Services.AddSingleton<HostFailure>();
-        builder.Services.AddHostedService(services => new Loop(services.GetRequiredService<HostFailure>(), work));
+        builder.Services.AddSingleton<BackgroundFailureHandler>();
+        builder.Services.AddHostedService(
+            services => new Loop(services.GetRequiredService<BackgroundFailureHandler>(), work));
         return builder.Build();
     }
 
-    private sealed class Loop(HostFailure failure, Func<CancellationToken, Task> work) : BackgroundLoop(failure)
+    private sealed class Loop(BackgroundFailureHandler failure, Func<CancellationToken, Task> work)
+        : BackgroundLoop(failure)
     {
         protected override string Name => "test loop";
 

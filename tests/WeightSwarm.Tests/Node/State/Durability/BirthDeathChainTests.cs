@@ -16,7 +16,7 @@ public sealed class BirthDeathChainTests
     [InlineData(64, 1000, 365)]
     public void LossWithin_WithoutRepair_IsProbabilityThatAllCopiesDie(int copies, double lifetime, double days)
     {
-        var chain = new BirthDeathChain(lifetime, RepairTimes.Never, copies);
+        var chain = new BirthDeathChain(lifetime, ReplicaRepairTimes.Never, copies);
         var closed = Math.Pow(-Expm1(-days / lifetime), copies);
         AssertNear(closed, chain.ComputeLossWithin(copies, days), 1e-9);
     }
@@ -95,7 +95,7 @@ public sealed class BirthDeathChainTests
         const double days = 90;
         var random = new Random(seed);
         var lost = Enumerable.Range(0, trials).Count(_ => IsLost(random, target, lifetime, start, days));
-        var chain = new BirthDeathChain(lifetime, k => RepairTimes.GetMeanDays(target, k), target);
+        var chain = new BirthDeathChain(lifetime, k => ReplicaRepairTimes.GetMeanDays(target, k), target);
         var expected = chain.ComputeLossWithin(start, days);
         var deviation = Math.Sqrt(expected * (1 - expected) / trials);
         Assert.True(Math.Abs(((double)lost / trials) - expected) <= 4 * deviation,
@@ -110,7 +110,7 @@ public sealed class BirthDeathChainTests
         while (true)
         {
             var repaired = ends.Count < target
-                ? now + SampleExponential(random, RepairTimes.GetMeanDays(target, ends.Count))
+                ? now + SampleExponential(random, ReplicaRepairTimes.GetMeanDays(target, ends.Count))
                 : double.PositiveInfinity;
             var (first, at) = ends.Select((end, i) => (end, i)).Min();
             now = Math.Min(first, repaired);

@@ -18,12 +18,12 @@ public sealed class NodeSettingsTests : IDisposable
     [Fact]
     public void UnsetSettings_HaveDefaults()
     {
-        var settings = NodeSettings.Read(SettingInput.Empty);
+        var settings = NodeSettings.Read(DaemonSettingInputs.Empty);
         Assert.Empty(settings.Faults);
         Assert.Equal(6890, settings.Get<int>(SettingTable.GossipPort));
         Assert.Empty(settings.GetAll<string>(SettingTable.DhtNodes));
         Assert.Equal("default", $"{settings.GetValue(SettingTable.Listen).Place}");
-        Assert.Empty(LimitSettings.ToRules(settings));
+        Assert.Empty(RateLimitSettingsMapper.ToRules(settings));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("loud", LogLevel.Information)]
     public void LogLevel_FromEnvironment_IsParsedLeniently(string text, LogLevel level)
     {
-        var settings = NodeSettings.Read(SettingInput.Empty with { Environment = _ => text });
+        var settings = NodeSettings.Read(DaemonSettingInputs.Empty with { Environment = _ => text });
         Assert.Equal(level, settings.Get<LogLevel>(SettingTable.LogLevel));
         Assert.DoesNotContain(settings.Faults, fault => fault.Setting == SettingTable.LogLevel.Name);
     }
@@ -72,7 +72,7 @@ public sealed class NodeSettingsTests : IDisposable
             when = "22:00-06:00"
             download = "unlimited"
             """);
-        var rules = LimitSettings.ToRules(ReadValid()).ToList();
+        var rules = RateLimitSettingsMapper.ToRules(ReadValid()).ToList();
         Assert.Equal(["mon-fri 08:00-18:00; sat", "22:00-06:00", ""], rules.Select(rule => rule.When));
         Assert.Equal([500_000, null, 5_000_000], rules.Select(rule => rule.Up));
         Assert.Equal([null, 0, null], rules.Select(rule => rule.Down));
@@ -172,7 +172,7 @@ public sealed class NodeSettingsTests : IDisposable
         string? explicitPath, string variable, string state, string file, bool isExplicit)
     {
         var variables = new Dictionary<string, string> { ["HOME"] = "/home/ann", ["WEIGHTSWARM_CONFIG"] = variable };
-        var input = SettingInput.Resolve(explicitPath, state, variables.GetValueOrDefault);
+        var input = DaemonSettingInputs.Resolve(explicitPath, state, variables.GetValueOrDefault);
         Assert.Equal((file, isExplicit), (input.File, input.IsExplicit));
     }
 
@@ -187,7 +187,8 @@ public sealed class NodeSettingsTests : IDisposable
                 (setting.Default + setting.Example).Length > 0, $"{setting.Name} has neither a default nor an example");
         }
         Assert.Equal(SettingTable.All.Length, SettingTable.All.Select(setting => setting.Name).Distinct().Count());
-        Assert.Equal(IPAddress.IPv6Any, NodeSettings.Read(SettingInput.Empty).Get<IPAddress>(SettingTable.Listen));
+        Assert.Equal(
+            IPAddress.IPv6Any, NodeSettings.Read(DaemonSettingInputs.Empty).Get<IPAddress>(SettingTable.Listen));
     }
 
     private static (string Text, string Place) GetValueAndSource(NodeSettings settings, Setting setting) =>
@@ -202,7 +203,8 @@ public sealed class NodeSettingsTests : IDisposable
         return settings;
     }
 
-    private SettingInput CreateInput(Dictionary<string, string> variables, params (string Name, string Text)[] flags) =>
+    private DaemonSettingInputs CreateInput(
+        Dictionary<string, string> variables, params (string Name, string Text)[] flags) =>
         new(
         Path, true, variables.GetValueOrDefault,
         flags.ToImmutableDictionary(flag => flag.Name, flag => ImmutableArray.Create(flag.Text)));

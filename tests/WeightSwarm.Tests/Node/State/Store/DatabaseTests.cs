@@ -42,7 +42,7 @@ public sealed partial class DatabaseTests : IDisposable
             "INSERT INTO label VALUES (1, 'acme', 'attic')",
         ]);
         using var store = StoreFiles.Open(_folder);
-        Assert.Equal(new NodeLabels("acme", "attic", 0, ""), store.Labels.Get());
+        Assert.Equal(new FailureDomainLabels("acme", "attic", 0, ""), store.Labels.Get());
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed partial class DatabaseTests : IDisposable
             "INSERT INTO label VALUES (1, 'acme', 'attic', 3320, 'DE')",
         ]);
         using var store = StoreFiles.Open(_folder);
-        Assert.Equal(new NodeLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
+        Assert.Equal(new FailureDomainLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
         Assert.Empty(store.Notices.ListReceivers());
         Assert.Equal(0, store.Notices.GetHistory("a@example.org").SentMs);
     }
@@ -78,7 +78,7 @@ public sealed partial class DatabaseTests : IDisposable
         StoreFiles.RunSql(DatabasePath, "PRAGMA user_version = 99");
         var before = StoreFiles.ComputeFingerprint(_folder);
 
-        var error = Assert.Throws<StoreException>(() => StoreFiles.Open(_folder));
+        var error = Assert.Throws<NodeStoreException>(() => StoreFiles.Open(_folder));
 
         Assert.Contains("version 99", error.Message, StringComparison.Ordinal);
         Assert.Contains(DatabasePath, error.Message, StringComparison.Ordinal);
@@ -91,7 +91,7 @@ public sealed partial class DatabaseTests : IDisposable
         StoreFiles.RunSql(DatabasePath, "CREATE TABLE bookmark (url TEXT)");
         var before = StoreFiles.ComputeFingerprint(_folder);
 
-        var error = Assert.Throws<StoreException>(() => StoreFiles.Open(_folder));
+        var error = Assert.Throws<NodeStoreException>(() => StoreFiles.Open(_folder));
 
         Assert.Contains("another program", error.Message, StringComparison.Ordinal);
         Assert.Equal(before, StoreFiles.ComputeFingerprint(_folder));
@@ -105,8 +105,8 @@ public sealed partial class DatabaseTests : IDisposable
         Damage(0.6);
         var before = StoreFiles.ComputeFingerprint(_folder);
 
-        var first = Assert.Throws<StoreCorruptException>(() => store.Records.LoadAll());
-        Assert.Throws<StoreCorruptException>(() => store.Records.Upsert(CreateRecords(1000, 1)));
+        var first = Assert.Throws<DatabaseCorruptException>(() => store.Records.LoadAll());
+        Assert.Throws<DatabaseCorruptException>(() => store.Records.Upsert(CreateRecords(1000, 1)));
         store.Dispose();
 
         Assert.Equal(DatabasePath, first.DatabasePath);
@@ -131,7 +131,7 @@ public sealed partial class DatabaseTests : IDisposable
     public void Open_MissingFolder_ReportsPath()
     {
         var path = _folder.At("missing");
-        var error = Assert.Throws<StoreException>(() => NodeStore.Open(path, StoreFiles.Time));
+        var error = Assert.Throws<NodeStoreException>(() => NodeStore.Open(path, StoreFiles.Time));
         Assert.Contains(path, error.Message, StringComparison.Ordinal);
     }
 
@@ -163,7 +163,7 @@ public sealed partial class DatabaseTests : IDisposable
     private static IEnumerable<StoredRecord> CreateRecords(int first, int count) =>
         Enumerable.Range(first, count).Select(
         n => new StoredRecord(
-            new RecordRegister(NodeId.FromPublicKey(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
+            new StoredRecordKey(NodeId.FromPublicKey(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
             Seq: 1, ExpiresMs: 1, new byte[700]));
 
     private static List<string> ReadSchema(string path) => StoreFiles

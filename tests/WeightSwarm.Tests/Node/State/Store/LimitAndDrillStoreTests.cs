@@ -12,14 +12,14 @@ public sealed class LimitAndDrillStoreTests : IDisposable
     [Fact]
     public void Limits_SurviveRestartInOrder()
     {
-        LimitRule[] rules =
+        RateLimitRule[] rules =
         [
-            new([WeekWindow.Parse("mon-fri 08:00-18:00")!, WeekWindow.Parse("sat")!], 1_000_000, null),
-            new([WeekWindow.Parse("22:00-06:00")!], 0, 0), new([], null, 5),
+            new([WeeklyTimeWindow.Parse("mon-fri 08:00-18:00")!, WeeklyTimeWindow.Parse("sat")!], 1_000_000, null),
+            new([WeeklyTimeWindow.Parse("22:00-06:00")!], 0, 0), new([], null, 5),
         ];
         using (var store = StoreFiles.Open(_folder))
         {
-            store.Limits.Save([new LimitRule([], 1, 1)]);
+            store.Limits.Save([new RateLimitRule([], 1, 1)]);
             store.Limits.Save(rules);
         }
         using var reopened = StoreFiles.Open(_folder);
@@ -32,12 +32,12 @@ public sealed class LimitAndDrillStoreTests : IDisposable
     {
         using (var store = StoreFiles.Open(_folder))
         {
-            Assert.Equal(NodeLabels.None, store.Labels.Get());
-            store.Labels.Save(new NodeLabels("one", "two", 1, "FR"));
-            store.Labels.Save(new NodeLabels("acme", "", uint.MaxValue, "DE"));
+            Assert.Equal(FailureDomainLabels.None, store.Labels.Get());
+            store.Labels.Save(new FailureDomainLabels("one", "two", 1, "FR"));
+            store.Labels.Save(new FailureDomainLabels("acme", "", uint.MaxValue, "DE"));
         }
         using var reopened = StoreFiles.Open(_folder);
-        Assert.Equal(new NodeLabels("acme", "", uint.MaxValue, "DE"), reopened.Labels.Get());
+        Assert.Equal(new FailureDomainLabels("acme", "", uint.MaxValue, "DE"), reopened.Labels.Get());
     }
 
     [Fact]
@@ -46,8 +46,8 @@ public sealed class LimitAndDrillStoreTests : IDisposable
         var (one, two) = (Hash256.Compute([1]), Hash256.Compute([2]));
         using var store = StoreFiles.Open(_folder);
         Assert.Empty(store.Drills.GetLatest());
-        store.Drills.Add(new RestoreDrillRecord(two, 5, 6, 0, false, "incomplete"));
-        for (var n = 0; n < 25; n++) store.Drills.Add(new RestoreDrillRecord(one, n, n, n, true, "ok"));
+        store.Drills.Add(new TestRestoreRecord(two, 5, 6, 0, false, "incomplete"));
+        for (var n = 0; n < 25; n++) store.Drills.Add(new TestRestoreRecord(one, n, n, n, true, "ok"));
         Assert.Equal(
             Enumerable.Range(5, 20).Select(n => $"{n}"),
             StoreFiles.RunSql(

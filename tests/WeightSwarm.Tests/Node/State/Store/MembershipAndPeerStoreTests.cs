@@ -81,8 +81,8 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     [Fact]
     public void Anchors_Saved_ReplaceTheOldOnesInOrder()
     {
-        var a = new Anchor(_nodeA, IPEndPoint.Parse("127.0.0.1:1"));
-        var b = new Anchor(_nodeB, IPEndPoint.Parse("[::1]:2"));
+        var a = new RememberedPeer(_nodeA, IPEndPoint.Parse("127.0.0.1:1"));
+        var b = new RememberedPeer(_nodeB, IPEndPoint.Parse("[::1]:2"));
         using (var store = StoreFiles.Open(_folder))
         {
             store.Peers.SaveAnchors([a, b]);

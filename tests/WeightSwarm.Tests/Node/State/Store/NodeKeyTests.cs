@@ -59,7 +59,7 @@ public sealed class NodeKeyTests : IDisposable
     {
         NodeKey.LoadOrCreate(KeyPath).Dispose();
         File.SetUnixFileMode(KeyPath, UnixFileMode.UserRead | UnixFileMode.UserWrite | extra);
-        var error = Assert.Throws<SetupException>(() => NodeKey.LoadOrCreate(KeyPath));
+        var error = Assert.Throws<DaemonSetupException>(() => NodeKey.LoadOrCreate(KeyPath));
         Assert.Contains($"mode {octal}", error.Message, StringComparison.Ordinal);
         Assert.Contains($"chmod 600 {KeyPath}", error.Message, StringComparison.Ordinal);
     }
@@ -72,7 +72,7 @@ public sealed class NodeKeyTests : IDisposable
         {
             File.WriteAllText(KeyPath, text);
             File.SetUnixFileMode(KeyPath, UnixFileMode.UserRead);
-            var error = Assert.Throws<SetupException>(() => NodeKey.LoadOrCreate(KeyPath));
+            var error = Assert.Throws<DaemonSetupException>(() => NodeKey.LoadOrCreate(KeyPath));
             Assert.Contains(KeyPath, error.Message, StringComparison.Ordinal);
             Assert.Equal(text, File.ReadAllText(KeyPath));
             File.Delete(KeyPath);
@@ -82,7 +82,7 @@ public sealed class NodeKeyTests : IDisposable
     [Fact]
     public void Load_MissingFile_Throws()
     {
-        var error = Assert.Throws<SetupException>(() => NodeKey.Load(KeyPath));
+        var error = Assert.Throws<DaemonSetupException>(() => NodeKey.Load(KeyPath));
         Assert.Contains(KeyPath, error.Message, StringComparison.Ordinal);
     }
 

@@ -29,7 +29,7 @@ public sealed class StateFolderTests : IDisposable
     {
         using (StateFolder.Acquire(_folder.Root))
         {
-            var error = Assert.Throws<SetupException>(() => StateFolder.Acquire(_folder.Root));
+            var error = Assert.Throws<DaemonSetupException>(() => StateFolder.Acquire(_folder.Root));
             Assert.Equal($"a daemon already runs on {_folder.Root} (pid {Environment.ProcessId})", error.Message);
         }
         StateFolder.Acquire(_folder.Root).Dispose();
@@ -40,7 +40,8 @@ public sealed class StateFolderTests : IDisposable
     {
         File.WriteAllText(_folder.At("file"), "");
         Assert.Contains(
-            _folder.At("file"), Assert.Throws<SetupException>(() => StateFolder.Acquire(_folder.At("file"))).Message,
+            _folder.At("file"),
+            Assert.Throws<DaemonSetupException>(() => StateFolder.Acquire(_folder.At("file"))).Message,
             StringComparison.Ordinal);
     }
 
@@ -61,10 +62,10 @@ public sealed class StateFolderTests : IDisposable
     {
         var available = StateFolder.MaxSocketPathBytes - $"{_folder.Root}//control.sock".Length;
         var path = _folder.At(new string(letter, available / bytes + 1));
-        var error = Assert.Throws<SetupException>(() => StateFolder.GetControlSocketPath(path));
+        var error = Assert.Throws<DaemonSetupException>(() => StateFolder.GetControlSocketPath(path));
         Assert.Contains("107", error.Message, StringComparison.Ordinal);
         Assert.Contains("--state DIR", error.Message, StringComparison.Ordinal);
-        Assert.Throws<SetupException>(() => StateFolder.Acquire(path));
+        Assert.Throws<DaemonSetupException>(() => StateFolder.Acquire(path));
         Assert.False(Directory.Exists(path));
     }
 
@@ -80,7 +81,7 @@ public sealed class StateFolderTests : IDisposable
             Assert.False(Path.Exists(state.ControlSocketPath));
         }
         File.WriteAllText(state.ControlSocketPath, "somebody's");
-        Assert.Throws<SetupException>(state.RemoveStaleControlSocket);
+        Assert.Throws<DaemonSetupException>(state.RemoveStaleControlSocket);
         Assert.True(File.Exists(state.ControlSocketPath));
     }
 
@@ -95,6 +96,6 @@ public sealed class StateFolderTests : IDisposable
 
     [Fact]
     public void DefaultPath_WithoutHome_SuggestsStateOption() => Assert.Contains(
-        "--state DIR", Assert.Throws<SetupException>(() => StateFolder.GetDefaultPath(false, _ => null)).Message,
+        "--state DIR", Assert.Throws<DaemonSetupException>(() => StateFolder.GetDefaultPath(false, _ => null)).Message,
         StringComparison.Ordinal);
 }

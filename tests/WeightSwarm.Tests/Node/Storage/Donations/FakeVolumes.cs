@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Node.Storage.Donations;
 /// <summary>
 /// Simulates volumes of any size over real folders. A folder belongs to the longest mount path that contains it.
 /// </summary>
-internal sealed class FakeVolumes : IVolumes
+internal sealed class FakeVolumes : IVolumeInspector
 {
     private readonly SortedDictionary<string, VolumeInfo> _mounts = new(StringComparer.Ordinal)
     {

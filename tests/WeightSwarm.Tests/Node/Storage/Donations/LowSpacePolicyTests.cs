@@ -59,7 +59,7 @@ public sealed class LowSpacePolicyTests : IDisposable
     [Fact]
     public void OtherReleaseReasons_AreNotDelayed()
     {
-        var drain = CreateDemand(ReleaseReason.Drain);
+        var drain = CreateDemand(SliceReleaseReason.Drain);
         Assert.Same(drain, _policy.Apply(_donation, drain, Timings.Real));
     }
 
@@ -69,12 +69,12 @@ public sealed class LowSpacePolicyTests : IDisposable
         _folder.Dispose();
     }
 
-    private ReleaseDemand? AdvanceAndApply(long ms)
+    private SpaceReleaseRequest? AdvanceAndApply(long ms)
     {
         _time.Advance(TimeSpan.FromMilliseconds(ms));
-        return _policy.Apply(_donation, CreateDemand(ReleaseReason.LowSpace), Timings.Real);
+        return _policy.Apply(_donation, CreateDemand(SliceReleaseReason.LowSpace), Timings.Real);
     }
 
-    private static ReleaseDemand CreateDemand(ReleaseReason reason) =>
+    private static SpaceReleaseRequest CreateDemand(SliceReleaseReason reason) =>
         new("/disk", reason, 1, null, ImmutableSortedDictionary<Hash256, SliceSet>.Empty);
 }

@@ -63,16 +63,16 @@ public sealed class ModelDeletionTests : IAsyncDisposable
         Directory.Move(_rig.Donation.Path, _rig.At("away"));
         await _rig.TickAsync(60_000);
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
-        Assert.Equal([_rig.Key], _rig.Store.Models.Marks.List(FolderMark.Delete));
+        Assert.Equal([_rig.Key], _rig.Store.Models.Marks.List(ModelFolderMark.Delete));
         Directory.Move(_rig.At("away"), _rig.Donation.Path);
         await _rig.TickAsync(60_000);
         AssertDeleted();
     }
 
     [Theory]
-    [InlineData(0, ReleaseReason.Drain)]
-    [InlineData(1, ReleaseReason.Shrink)]
-    public async Task SmallerQuota_BeforeAWithdrawal_WaitsForTheOwnersDeadline(long quota, ReleaseReason reason)
+    [InlineData(0, SliceReleaseReason.Drain)]
+    [InlineData(1, SliceReleaseReason.Shrink)]
+    public async Task SmallerQuota_BeforeAWithdrawal_WaitsForTheOwnersDeadline(long quota, SliceReleaseReason reason)
     {
         await _rig.HoldAsync(0, 1);
         var ledger = _rig.Get<DonationLedger>();
@@ -89,16 +89,16 @@ public sealed class ModelDeletionTests : IAsyncDisposable
     public async Task FullVolume_NeverDeletesAWithdrawnModel()
     {
         await _rig.HoldAsync(0, 1);
-        ((FakeVolumes)_rig.Get<IVolumes>()).Change(99, volume => volume with { FreeBytes = 0 });
+        ((FakeVolumes)_rig.Get<IVolumeInspector>()).Change(99, volume => volume with { FreeBytes = 0 });
         await WithdrawAndWaitAsync();
-        AssertBlocked(ReleaseReason.LowSpace);
+        AssertBlocked(SliceReleaseReason.LowSpace);
     }
 
     private async Task WithdrawAndWaitAsync()
     {
-        await _rig.SetListingAsync(ListingState.WithdrawnByCurator);
+        await _rig.SetListingAsync(ModelListingState.WithdrawnByCurator);
         await WaitMonthsAsync();
-        await _rig.SetListingAsync(ListingState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ModelListingState.WithdrawnByFounder);
         await WaitMonthsAsync();
     }
 
@@ -107,10 +107,10 @@ public sealed class ModelDeletionTests : IAsyncDisposable
         for (var month = 0; month < 3; month++) await _rig.TickAsync(MonthMs);
     }
 
-    private void AssertBlocked(ReleaseReason reason)
+    private void AssertBlocked(SliceReleaseReason reason)
     {
         _rig.AssertIntact();
-        Assert.Equal(new BlockedRelease(reason, SliceSet.All(2)), _rig.Loaded.BlockedRelease);
+        Assert.Equal(new BlockedSliceRelease(reason, SliceSet.All(2)), _rig.Loaded.BlockedRelease);
     }
 
     private void AssertDeleted()
@@ -118,6 +118,6 @@ public sealed class ModelDeletionTests : IAsyncDisposable
         Assert.False(Directory.Exists(_rig.Key.Folder));
         Assert.Empty(_rig.Store.Models.List());
         Assert.Empty(_rig.Store.Entries.List());
-        Assert.Empty(_rig.Store.Models.Marks.List(FolderMark.Delete));
+        Assert.Empty(_rig.Store.Models.Marks.List(ModelFolderMark.Delete));
     }
 }

@@ -56,7 +56,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         foreach (var name in new[] { "a", "b" })
             await using (var file = File.OpenWrite(_rig.GetFilePath(name))) file.WriteByte(0x5a);
         var second = new BadPiece(5, secondFault, "b", "b is not right");
-        await _rig.Queue.ReportFindingAsync(new SliceFinding(_rig.Key, 1, [second], IsComplete: false));
+        await _rig.Queue.ReportFindingAsync(new SliceVerificationResult(_rig.Key, 1, [second], IsComplete: false));
 
         await ReportFindingAsync(slice: 0, new BadPiece(0, PieceFault.HashMismatch, "a", "a has other bytes"));
         Assert.DoesNotContain((byte)1, _rig.Get<ReplicaTable>().Models[_rig.Key.Model].GetPriorities());
@@ -92,7 +92,8 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         await _rig.HoldAsync(0, 1);
         await _rig.SeedAsync();
         await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.WriteByte(0x5a);
-        var slow = SliceVerifier.Resume(_rig.Get<IHeldModels>().List()[0], slice: 0, cursor: null, new DiskReader(), 0);
+        var slow = SliceVerifier.Resume(
+            _rig.Get<IHeldModelSource>().List()[0], slice: 0, cursor: null, new UncachedDiskReader(), 0);
         await ReportFindingAsync(slice: 0, slow.VerifyNextPiece().Bad!);
         await _rig.WaitForStepAsync("core: verified 0");
         while (!slow.IsDone) slow.VerifyNextPiece();
@@ -128,7 +129,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     public async Task EndDrain_RestoresOnlyDrainedSlices()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.Release(0, ReleaseReason.Drain);
+        _rig.Release(0, SliceReleaseReason.Drain);
         _rig.Release(1);
         await _rig.WaitUntilAsync(() => _rig.GetSliceState(1) == (false, true), "slice 1 in the trash");
         Assert.Equal(1, await _rig.Queue.EndDrainAsync());
@@ -141,7 +142,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     public async Task EndDrain_LeavesUnsharedModelInTrash()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.Release(0, ReleaseReason.Drain);
+        _rig.Release(0, SliceReleaseReason.Drain);
         _rig.Store.Unshared.Add(_rig.Content.Entry.ModelId, rule: 1);
         Assert.Equal(0, await _rig.Queue.EndDrainAsync());
         Assert.Equal((false, true), _rig.GetSliceState(0));
@@ -155,7 +156,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     public async Task Resume_FromStaleStore_VerifiesBeforeAdvertisingOrDeleting()
     {
         await _rig.RecordAsync(0, 1);
-        Assert.True(_rig.Store.Trash.Put(_rig.Key, 1, ReleaseReason.Trim, copiesLeft: 5, unproven: false));
+        Assert.True(_rig.Store.Trash.Put(_rig.Key, 1, SliceReleaseReason.Trim, copiesLeft: 5, unproven: false));
         var marker = DonationMarker.Read(_rig.Donation.Path)!;
         (marker with { Generation = marker.Generation + 9 }).Write(_rig.Donation.Path);
         await _rig.ResumeAsync();
@@ -182,7 +183,8 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     }
 
     private Task ReportFindingAsync(int slice, params BadPiece[] bad) =>
-        _rig.Get<IHeldModels>().ReportFindingAsync(new SliceFinding(_rig.Key, slice, [.. bad], IsComplete: true));
+        _rig.Get<IHeldModelSource>()
+            .ReportFindingAsync(new SliceVerificationResult(_rig.Key, slice, [.. bad], IsComplete: true));
 }
 
 /// <summary>When a donation is full of released slices, the trash is emptied to make space for new fetches.</summary>

@@ -20,16 +20,16 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     public async Task StoredEntry_LoadsTheModel_AndOnlyAListingSharesIt()
     {
         await _rig.RecordAsync(0, 1);
-        await _rig.SetListingAsync(ListingState.Local);
-        Assert.Empty(_rig.Get<IHeldModels>().List());
+        await _rig.SetListingAsync(ModelListingState.Local);
+        Assert.Empty(_rig.Get<IHeldModelSource>().List());
 
         _rig.Store.Entries.Save(_rig.Content.Entry);
         await _rig.TickAsync();
-        Assert.Equal(2, Assert.Single(_rig.Get<IHeldModels>().List()).Held.Count);
+        Assert.Equal(2, Assert.Single(_rig.Get<IHeldModelSource>().List()).Held.Count);
         Assert.All(await _rig.GetStepsAsync(), step => Assert.Equal("core: dropped", step));
         Assert.Equal((false, false), _rig.GetSliceState(0));
 
-        await _rig.SetListingAsync(ListingState.Proposed);
+        await _rig.SetListingAsync(ModelListingState.Proposed);
         await _rig.WaitForStepAsync("core: held [0 1]");
         Assert.Equal((true, false), _rig.GetSliceState(0));
     }
@@ -38,10 +38,10 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     public async Task Withdrawal_StopsSeeding_OnlyIfByFounder()
     {
         await _rig.HoldAsync(0, 1);
-        await _rig.SetListingAsync(ListingState.WithdrawnByCurator);
+        await _rig.SetListingAsync(ModelListingState.WithdrawnByCurator);
         Assert.DoesNotContain("engine: Remove", await _rig.GetStepsAsync());
 
-        await _rig.SetListingAsync(ListingState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ModelListingState.WithdrawnByFounder);
         await _rig.TickAsync();
         await _rig.GetStepsAsync();
         _rig.AssertOrder("core: dropped", "engine: Remove");
@@ -59,7 +59,7 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
             MetainfoHash = Hash256.Compute(torrent),
             MetainfoBytes = torrent.Length,
         };
-        await _rig.SetListingAsync(ListingState.Catalogued, entry);
+        await _rig.SetListingAsync(ModelListingState.Catalogued, entry);
         var stored = _rig.Store.Entries.Get(entry.ModelId)!;
         Assert.Equal(("other/name", _rig.Content.Entry.MetainfoHash), (stored.Model, stored.MetainfoHash));
 
@@ -79,14 +79,14 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.Write(new byte[4 * ScrubbedModel.Piece]);
         await _rig.ResumeAsync();
 
-        await _rig.SetListingAsync(ListingState.Catalogued, Reslice(piecesPerSlice));
+        await _rig.SetListingAsync(ModelListingState.Catalogued, Reslice(piecesPerSlice));
         await _rig.WaitUntilAsync(() => !_rig.Loaded.IsScanningForStrays, "the scan");
         await _rig.GetStepsAsync();
         _rig.AssertOrder("core: held [1]", "core: dropped", $"core: held [{held}]");
         // Unsharing immediately deletes a folder that has no slices; a new entry must not make this one appear empty.
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: false);
 
-        await _rig.SetListingAsync(ListingState.Catalogued);
+        await _rig.SetListingAsync(ModelListingState.Catalogued);
         await _rig.WaitUntilAsync(() => _rig.GetSliceState(1).Held, "the original slice");
         Assert.Equal([1], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
     }
@@ -104,10 +104,10 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     public void CutFiles_KeepTheirLayout_UnderAnotherSliceSize()
     {
         Directory.CreateDirectory(_rig.Key.Folder);
-        DiskFiles.PinCut(_rig.Key.Folder, 4);
-        DiskFiles.PinCut(_rig.Key.Folder, 2);
-        var files = DiskFiles.Open(_rig.Content with { Entry = Reslice(1) }, perSlice: true, _rig.Key.Folder);
-        Assert.Equal<DiskFile>(DiskFiles.Create(_rig.Content, perSlice: true).All, files.All);
+        ModelDiskLayout.PinCut(_rig.Key.Folder, 4);
+        ModelDiskLayout.PinCut(_rig.Key.Folder, 2);
+        var files = ModelDiskLayout.Open(_rig.Content with { Entry = Reslice(1) }, perSlice: true, _rig.Key.Folder);
+        Assert.Equal<ModelDiskFile>(ModelDiskLayout.Create(_rig.Content, perSlice: true).All, files.All);
     }
 
     [Fact]
@@ -129,13 +129,13 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     {
         await _rig.RecordAsync();
         File.Delete(_rig.GetFilePath("b"));
-        _rig.Store.Models.Marks.Set(_rig.Key, FolderMark.Scan);
+        _rig.Store.Models.Marks.Set(_rig.Key, ModelFolderMark.Scan);
         _rig.Store.Entries.Save(_rig.Content.Entry);
-        await _rig.SetListingAsync(ListingState.Local);
+        await _rig.SetListingAsync(ModelListingState.Local);
         await _rig.WaitUntilAsync(() => !_rig.Loaded.Held.IsEmpty, "the scan");
         await _rig.TickAsync();
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
-        Assert.Empty(_rig.Store.Models.Marks.List(FolderMark.Scan));
+        Assert.Empty(_rig.Store.Models.Marks.List(ModelFolderMark.Scan));
         Assert.DoesNotContain("core: verified 0", await _rig.GetStepsAsync());
     }
 
@@ -150,7 +150,7 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         ScrubbedModel.Write(Path.Combine(key.Folder, _rig.Content.Metainfo.Name));
         using (ledger.TryReserve(_rig.Donation.Id, ledger.GetStatus(_rig.Donation.Id)!.AvailableBytes))
         {
-            var local = new LocalModel(key, second.Id, SliceSet.Empty, []);
+            var local = new LocalModelFolder(key, second.Id, SliceSet.Empty, []);
             _rig.Queue.Post(new FetchQueue.Rebuild(local, _rig.Content.Entry));
             await _rig.TickAsync();
             await _rig.WaitUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count > 0, "the warning");

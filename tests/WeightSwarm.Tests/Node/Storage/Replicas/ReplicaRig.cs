@@ -49,12 +49,14 @@ internal sealed class ReplicaRig : IAsyncDisposable
         var options = new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback };
         _services = new ServiceCollection().AddLogging()
             .AddSingleton<IHostApplicationLifetime>(new RecordingLifetime(_steps))
-            .AddPlatform(options).AddState(NodeSettings.Read(SettingInput.Empty)).AddNetworking(options).AddStorage()
+            .AddPlatform(options).AddState(NodeSettings.Read(DaemonSettingInputs.Empty)).AddNetworking(options)
+            .AddStorage()
             .AddCatalogue().AddImport().AddExport().AddHosting().AddBackgroundServices(options)
             .AddSingleton<TimeProvider>(new JumpingTime(1_800_000_000_000))
-            .AddSingleton<IVolumes>(new FakeVolumes())
-            .AddSingleton<IEngineFactory>(new RecordingEngineFactory(this))
-            .AddSingleton(provider => new Listings(provider.GetRequiredService<SwarmInbox>(), (_, _) => Listing))
+            .AddSingleton<IVolumeInspector>(new FakeVolumes())
+            .AddSingleton<ITorrentEngineFactory>(new RecordingEngineFactory(this))
+            .AddSingleton(
+                provider => new ModelListingLookup(provider.GetRequiredService<SwarmInbox>(), (_, _) => Listing))
             .BuildServiceProvider();
         _ = ServeAsync(Get<SwarmInbox>());
         Donation = Get<DonationLedger>().Donate(quota, _folder.At("donation")).Donation!;
@@ -65,14 +67,14 @@ internal sealed class ReplicaRig : IAsyncDisposable
         {
             Entry = content.Entry with { MetainfoHash = Store.Content.Put(torrent), MetainfoBytes = torrent.Length },
         };
-        Listing = new Listing(ListingState.Catalogued, Content.Entry, IsPrivate: true);
+        Listing = new ModelListing(ModelListingState.Catalogued, Content.Entry, IsPrivate: true);
         Key = new LocalModelKey(
             Content.Entry.ModelId, DonationFolder.GetModelFolder(Donation.Path, Content.Entry.ModelId));
         _loop = Get<ReplicaLoop>();
     }
 
     /// <summary>The listing returned for the model; initially catalogued.</summary>
-    public Listing Listing { get; set; }
+    public ModelListing Listing { get; set; }
 
     public Donation Donation { get; }
 
@@ -148,7 +150,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Releases a slice, as the planner does when enough other nodes hold it.</summary>
-    public void Release(int slice, ReleaseReason reason = ReleaseReason.Trim) => Queue.MoveToTrash(
+    public void Release(int slice, SliceReleaseReason reason = SliceReleaseReason.Trim) => Queue.MoveToTrash(
         new CoreOutput.MoveToTrash(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
 
     /// <summary>Returns a slice's state as seen by the rest of the daemon.</summary>
@@ -178,9 +180,10 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Changes the model's listing and waits until the replica loop has applied it.</summary>
-    public Task SetListingAsync(ListingState state, Entry? entry = null)
+    public Task SetListingAsync(ModelListingState state, Entry? entry = null)
     {
-        Listing = new Listing(state, state == ListingState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
+        Listing = new ModelListing(
+            state, state == ModelListingState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
         return ResumeAsync();
     }
 
@@ -240,7 +243,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private string FormatUnrecordedSuffix(int slice) =>
         Store.Models.Find(Key)?.Verified.Contains(slice) == true ? "" : " without a record of it";
 
-    private sealed class RecordingEngineFactory(ReplicaRig rig) : IEngineFactory
+    private sealed class RecordingEngineFactory(ReplicaRig rig) : ITorrentEngineFactory
     {
         public ITorrentEngine Create(TorrentEngineOptions options)
         {

@@ -162,7 +162,7 @@ public sealed class DiskHealthMonitorTests : IDisposable
         return _monitor.RecordFinding(_model, CreateFinding(isComplete, fault, pieces), Timings.Real);
     }
 
-    private SliceFinding CreateFinding(bool isComplete, PieceFault fault, params int[] pieces) =>
+    private SliceVerificationResult CreateFinding(bool isComplete, PieceFault fault, params int[] pieces) =>
         new(_model.Key, 0, [.. pieces.Select(piece => CreateBadPiece(fault, piece))], isComplete);
 
     private BadPiece CreateBadPiece(PieceFault fault, int piece)

@@ -28,7 +28,7 @@ public sealed class ScrubLoopTests : IDisposable
     private readonly FakeHolder _holder = new();
     private readonly FakeLoad _load = new();
     private readonly List<(string Path, long Offset, long AtMs)> _reads = [];
-    private readonly FaultyReader _reader = new(new DiskReader());
+    private readonly FaultyReader _reader = new(new UncachedDiskReader());
     private NodeStore _store;
     private DonationLedger _ledger;
 
@@ -195,10 +195,10 @@ public sealed class ScrubLoopTests : IDisposable
 
     private async Task RunAsync(long ms)
     {
-        var failure = new HostFailure(new NoLifetime(), NullLogger<HostFailure>.Instance);
+        var failure = new BackgroundFailureHandler(new NoLifetime(), NullLogger<BackgroundFailureHandler>.Instance);
         using var loop = new ScrubLoop(
-            _holder, () => _reader, _load, new ScrubProgress(_store.Scrubs, _time), new ReadSpeed(), _store.Scrubs,
-            _ledger,
+            _holder, () => _reader, _load, new ScrubProgressTracker(_store.Scrubs, _time), new DiskReadSpeedTracker(),
+            _store.Scrubs, _ledger,
             _ => Task.FromResult<Timings?>(_timings), new Clock(_time), failure, NullLogger<ScrubLoop>.Instance);
         await loop.StartAsync(CancellationToken.None);
         await Eventually.Ends(_time.RunAsync(ms), _deadline, () => $"{_reads.Count} reads; {failure.Reason}");
@@ -206,17 +206,17 @@ public sealed class ScrubLoopTests : IDisposable
         Assert.Null(failure.Reason);
     }
 
-    private sealed class FakeHolder : IHeldModels
+    private sealed class FakeHolder : IHeldModelSource
     {
         public List<HeldModel> Models { get; } = [];
-        public List<SliceFinding> Findings { get; } = [];
+        public List<SliceVerificationResult> Findings { get; } = [];
         public List<int> ReadsBefore { get; } = [];
         public Func<int> Reads { get; set; } = () => 0;
-        public Action<SliceFinding>? OnFinding { get; set; }
+        public Action<SliceVerificationResult>? OnFinding { get; set; }
 
         public IReadOnlyList<HeldModel> List() => [.. Models];
 
-        public Task ReportFindingAsync(SliceFinding finding)
+        public Task ReportFindingAsync(SliceVerificationResult finding)
         {
             Findings.Add(finding);
             ReadsBefore.Add(Reads());
@@ -225,7 +225,7 @@ public sealed class ScrubLoopTests : IDisposable
             return Task.CompletedTask;
         }
 
-        private void Withdraw(SliceFinding finding)
+        private void Withdraw(SliceVerificationResult finding)
         {
             var at = Models.FindIndex(model => model.Key == finding.Key);
             Models[at] = Models[at] with
@@ -236,7 +236,7 @@ public sealed class ScrubLoopTests : IDisposable
         }
     }
 
-    private sealed class FakeLoad : ILoadGauge
+    private sealed class FakeLoad : ISystemLoadGauge
     {
         public bool IsBusy { get; set; }
     }

@@ -54,7 +54,7 @@ internal static class ScrubbedModel
         };
         return new HeldModel(
             new LocalModelKey(entry.ModelId, root), new ModelContent(entry, manifest, metainfo), donation,
-            DiskFiles.CreateUncut(metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
+            ModelDiskLayout.CreateUncut(metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
     }
 
     private static byte[] Bytes(int count, int seed)
@@ -78,7 +78,7 @@ internal sealed class FaultyReader(IScrubReader inner) : IScrubReader
 
     public List<(string Path, long Offset)> Reads { get; } = [];
 
-    public (PathContent Content, long Bytes) Stat(string path, bool followLinks) => inner.Stat(path, followLinks);
+    public (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks) => inner.Stat(path, followLinks);
 
     public IScrubFile Open(string path, bool followLinks) =>
         new FaultyFile(this, path, inner.Open(path, followLinks));

@@ -9,7 +9,7 @@ public sealed class SliceVerifierTests : IDisposable
     private const int Piece = ScrubbedModel.Piece;
 
     private readonly TempFolder _folder = new();
-    private readonly FaultyReader _reader = new(new DiskReader());
+    private readonly FaultyReader _reader = new(new UncachedDiskReader());
     private readonly HeldModel _model;
 
     public SliceVerifierTests()

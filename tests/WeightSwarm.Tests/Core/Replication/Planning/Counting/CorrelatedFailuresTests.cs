@@ -79,10 +79,10 @@ public sealed class CorrelatedFailuresTests
         return swarm;
     }
 
-    private static SliceCount Count(SwarmFixture swarm)
+    private static SliceReplicaCount Count(SwarmFixture swarm)
     {
         var view = swarm.SeenBy(2);
-        return SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
+        return SliceReplicaCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class DiscreditedNodesTests
     public void Count_CopiesOnDiscreditedNodes_CountsOnlyOne(int first, int second, int counted, int need)
     {
         var view = CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, first), .. Failed(2, second)]);
-        var count = SliceCounter.Count(view.Models[0], Slice, view, SwarmFixture.Now);
+        var count = SliceReplicaCounter.Count(view.Models[0], Slice, view, SwarmFixture.Now);
         Assert.Equal((counted, need), (count.Durable, count.Need));
     }
 
@@ -32,7 +32,7 @@ public sealed class DiscreditedNodesTests
     public void Count_WhenNoOtherNodeHasSpace_CountsThemAll()
     {
         var view = CreateSwarm(candidates: 0).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)]);
-        var count = SliceCounter.Count(view.Models[0], Slice, view, SwarmFixture.Now);
+        var count = SliceReplicaCounter.Count(view.Models[0], Slice, view, SwarmFixture.Now);
         Assert.Equal((5, 0), (count.Durable, count.Need));
     }
 
@@ -40,7 +40,7 @@ public sealed class DiscreditedNodesTests
     public void Explain_UncountedCopyOnDiscreditedNode_GivesTheReason()
     {
         var view = CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)]);
-        var copies = SliceCounter.Explain(view.Models[0], Slice, view, SwarmFixture.Now).Copies;
+        var copies = SliceReplicaCounter.Explain(view.Models[0], Slice, view, SwarmFixture.Now).Copies;
         var excluded = Assert.Single(copies, copy => !copy.Counted);
         Assert.Equal(
             "not counted: on probation because other parts on this node failed audits; at most 1 of 5 copies may be " +
@@ -55,8 +55,8 @@ public sealed class DiscreditedNodesTests
         Assert.Equal(
             4, CountRelied(CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)])));
 
-        static int CountRelied(SwarmView view) => ReleaseRule.CountSeen(
-            new ReleaseFactsReader(view, SwarmFixture.Id(9), SwarmFixture.Now)
+        static int CountRelied(SwarmView view) => ReplicaReleaseRule.CountSeen(
+            new ReplicaReleaseInputsReader(view, SwarmFixture.Id(9), SwarmFixture.Now)
                 .Read(view.Models[0].Entry.ModelId, Slice)!);
     }
 
@@ -64,7 +64,7 @@ public sealed class DiscreditedNodesTests
     [Fact]
     public void NodeIndex_DiscreditedNode_IsOnProbationButNotYoung()
     {
-        var nodes = new NodeIndex(
+        var nodes = new PlannerNodeTable(
             CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2)]), SwarmFixture.Now);
         var at = nodes.Find(SwarmFixture.Id(1));
         Assert.Equal((true, false), (nodes.OnProbation[at], nodes.Young[at]));

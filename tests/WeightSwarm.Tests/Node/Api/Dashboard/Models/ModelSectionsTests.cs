@@ -17,7 +17,7 @@ public sealed class ModelSectionsTests
     [InlineData(Hostile, false)]
     public void Source_IsALink_OnlyForWebUrls(string source, bool isLink)
     {
-        var page = OriginSection.Render(
+        var page = ModelOriginSection.Render(
             new ShowReply { Model = new ModelInfo { Source = source, Licence = Hostile } }, proof: null,
             new OriginInfo { Words = Hostile }, DateTimeOffset.UnixEpoch).ToString();
         Assert.Equal(isLink, page.Contains("<a ", StringComparison.Ordinal));
@@ -34,12 +34,12 @@ public sealed class ModelSectionsTests
                 Slice = part,
                 Copies = { new WhyCopy { NodeId = "a", Counted = part < 4000, Verified = part < 1000 } },
             });
-        var row = PartRow.FromWhyReply(why, "a", isHere: false);
+        var row = SliceStateRow.FromWhyReply(why, "a", isHere: false);
         Assert.Equal(
             [("checked", 0, 1000), ("unchecked", 1000, 3000), ("idle", 4000, 1000)],
             row.GetRuns(maxSeparate: 60).Select(run => (run.Kind, run.First, run.Count)));
         Assert.Equal("1000 parts audited, 3000 parts unaudited, 1000 parts not counted", row.Describe());
-        Assert.Equal("5000 parts not held", PartRow.FromWhyReply(why, "b", isHere: false).Describe());
+        Assert.Equal("5000 parts not held", SliceStateRow.FromWhyReply(why, "b", isHere: false).Describe());
     }
 
     [Theory]
@@ -48,7 +48,7 @@ public sealed class ModelSectionsTests
     [InlineData("1 now, fewer than before.", 1, 3, 2)]
     public void History_StartsWithASummary(string summary, int copies, params int[] past)
     {
-        var page = HistorySection.Render(
+        var page = CopyHistorySection.Render(
             [.. past.Select((count, at) => CreateEntry(count, daysAgo: 11 - at))], copies, target: 3, _now).ToString();
         Assert.Contains(summary, page, StringComparison.Ordinal);
     }
@@ -56,11 +56,11 @@ public sealed class ModelSectionsTests
     [Fact]
     public void History_HasAGap_WhereNothingWasRecorded()
     {
-        var page = HistorySection.Render(
+        var page = CopyHistorySection.Render(
             [CreateEntry(3, daysAgo: 300), CreateEntry(2, daysAgo: 10)], 2, target: 3, _now).ToString();
         Assert.Equal(2, page.Split("class=\"line\" d=\"")[1].Split('"')[0].Count(c => c == 'M'));
     }
 
-    private static CopyHistoryEntry CreateEntry(int copies, int daysAgo) =>
+    private static ReplicaCountHistoryEntry CreateEntry(int copies, int daysAgo) =>
         new(Hash256.Compute([1]), _now.AddDays(-daysAgo).ToUnixTimeMilliseconds(), copies);
 }

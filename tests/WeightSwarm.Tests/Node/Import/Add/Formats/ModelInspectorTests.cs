@@ -30,7 +30,7 @@ public sealed class ModelInspectorTests : IDisposable
         Assert.Empty(facts.Notes);
         Assert.Equal((110, 2, 2, "LlamaForCausalLM"), (facts.Facts.Parameters, facts.Facts.ShardsPresent,
             facts.Facts.ShardsExpected, facts.Facts.Architecture));
-        Assert.Equal([HazardLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class ModelInspectorTests : IDisposable
     {
         var complete = WeightBytes.SmallSafetensors();
         WriteFile("d/model.safetensors", complete[..^1]);
-        var error = Assert.Throws<ControlException>(() => WeightCheck.Run(Scan(), force: false));
+        var error = Assert.Throws<ControlException>(() => WeightFileValidator.Run(Scan(), force: false));
         Assert.Equal((ControlExit.VerificationFailed, "broken-weights"), (error.Exit, error.Code));
         Assert.Contains(
             $"'d/model.safetensors', offset {complete.Length - 1}: the file is truncated", error.Message,
@@ -59,7 +59,7 @@ public sealed class ModelInspectorTests : IDisposable
     {
         WriteFile("model.safetensors", WeightBytes.SmallSafetensors()[..^1]);
         WriteFile("other.safetensors", WeightBytes.SmallSafetensors());
-        var facts = WeightCheck.Run(Scan(), force: true);
+        var facts = WeightFileValidator.Run(Scan(), force: true);
         Assert.Equal((1, 2), (facts.Facts.BrokenFiles, facts.Facts.ShardsPresent));
         Assert.Equal("model.safetensors", Assert.Single(facts.Errors).File);
     }
@@ -94,7 +94,7 @@ public sealed class ModelInspectorTests : IDisposable
         WriteFile("model.safetensors", WeightBytes.SmallSafetensors());
         WriteFile("model.safetensors.aria2", "\0\u0001");
         Assert.Contains("model.safetensors.aria2", Assert.Single(Inspect().Errors).Message, StringComparison.Ordinal);
-        var alone = FolderScan.Run(_folder.Path("model.safetensors"));
+        var alone = ModelFolderScanner.Run(_folder.Path("model.safetensors"));
         Assert.Equal("model.safetensors", Assert.Single(ModelInspector.Inspect(alone).Errors).File);
     }
 
@@ -108,7 +108,7 @@ public sealed class ModelInspectorTests : IDisposable
         WriteFile("raw.bin", Encoding.UTF8.GetBytes("no pickle at all, but a vocabulary"));
         var facts = Inspect();
         Assert.Empty(facts.Errors);
-        Assert.Equal([HazardLabels.ContainsPickle], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal([ModelSafetyLabels.ContainsPickle], facts.Facts.Hazards.AsEnumerable());
         Assert.Equal(["old.pt", "pytorch_model.bin"], facts.Hazards.Select(h => h.File));
     }
 
@@ -120,7 +120,8 @@ public sealed class ModelInspectorTests : IDisposable
         WriteFile(
             "model.pt", ZipBytes.Archive(deflated, ("m/data.pkl", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR."))));
         var facts = Inspect();
-        Assert.Equal([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal(
+            [ModelSafetyLabels.ContainsPickle, ModelSafetyLabels.DangerousPickle], facts.Facts.Hazards.AsEnumerable());
         Assert.Contains(facts.Hazards, h => h.Reason == "contains the pickle m/data.pkl, and it imports os.system");
     }
 
@@ -128,7 +129,7 @@ public sealed class ModelInspectorTests : IDisposable
     public void Inspect_TextPickleInBinFile_IsDangerous()
     {
         WriteFile("pytorch_model.bin", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR", 0xFF, 0xFF));
-        Assert.Contains(HazardLabels.DangerousPickle, Inspect().Facts.Hazards);
+        Assert.Contains(ModelSafetyLabels.DangerousPickle, Inspect().Facts.Hazards);
     }
 
     [Fact]
@@ -137,7 +138,7 @@ public sealed class ModelInspectorTests : IDisposable
         var opcodes = new byte[(64 << 20) + 5];
         opcodes.AsSpan().Fill((byte)'N');
         WriteFile("raw.bin", opcodes);
-        Assert.Contains(HazardLabels.DangerousPickle, Inspect().Facts.Hazards);
+        Assert.Contains(ModelSafetyLabels.DangerousPickle, Inspect().Facts.Hazards);
     }
 
     [Fact]
@@ -182,9 +183,10 @@ public sealed class ModelInspectorTests : IDisposable
         var facts = Inspect();
         Assert.Equal(
             ["config.json", "llama.llamafile", "model.keras", "modeling.py", "old.h5", "run", "script.pt", "start"],
-            facts.Hazards.Where(h => h.Label == HazardLabels.ContainsCode).Select(h => h.File)
+            facts.Hazards.Where(h => h.Label == ModelSafetyLabels.ContainsCode).Select(h => h.File)
                 .Order(StringComparer.Ordinal));
-        Assert.Equal([HazardLabels.ContainsCode, HazardLabels.ContainsPickle], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal(
+            [ModelSafetyLabels.ContainsCode, ModelSafetyLabels.ContainsPickle], facts.Facts.Hazards.AsEnumerable());
     }
 
     [Fact]
@@ -207,7 +209,7 @@ public sealed class ModelInspectorTests : IDisposable
 
     private void WriteFile(string path, string content) => WriteFile(path, Encoding.Latin1.GetBytes(content));
 
-    private FolderScanResult Scan() => FolderScan.Run(_folder.Root);
+    private FolderScanResult Scan() => ModelFolderScanner.Run(_folder.Root);
 
-    private ModelInspection Inspect() => ModelInspector.Inspect(Scan());
+    private ModelInspectionResult Inspect() => ModelInspector.Inspect(Scan());
 }

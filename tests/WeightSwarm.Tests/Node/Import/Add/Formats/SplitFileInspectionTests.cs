@@ -24,7 +24,7 @@ public sealed class SplitFileInspectionTests : IDisposable
         Assert.Empty(facts.Errors);
         Assert.Equal((515, 3, 3, "llama"), (facts.Facts.Parameters, facts.Facts.ShardsPresent,
             facts.Facts.ShardsExpected, facts.Facts.Architecture));
-        Assert.Equal([HazardLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
     }
 
     [Theory]
@@ -56,5 +56,5 @@ public sealed class SplitFileInspectionTests : IDisposable
         foreach (var (name, piece) in names.Zip(_original.Chunk(size))) _folder.Write(name, piece);
     }
 
-    private ModelInspection Inspect() => ModelInspector.Inspect(FolderScan.Run(_folder.Root));
+    private ModelInspectionResult Inspect() => ModelInspector.Inspect(ModelFolderScanner.Run(_folder.Root));
 }

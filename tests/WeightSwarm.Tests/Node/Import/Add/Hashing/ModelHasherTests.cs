@@ -70,8 +70,8 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     {
         _folder.Write("a", NaiveTorrent.CreateContent(1, 20 * K));
         _folder.Write("b", NaiveTorrent.CreateContent(1, (3 * K) + 1));
-        var seen = new List<WeightProgress>();
-        await new ModelHasher(2).HashAsync(FolderScan.Run(_folder.Root), "n", new Sink(seen.Add), K);
+        var seen = new List<FileHashProgress>();
+        await new ModelHasher(2).HashAsync(ModelFolderScanner.Run(_folder.Root), "n", new Sink(seen.Add), K);
         Assert.Equal(seen.OrderBy(p => p.Bytes), seen);
         Assert.Equal((23 * K) + 1, seen[^1].Bytes);
         Assert.All(seen, p => Assert.Equal((23 * K) + 1, p.TotalBytes));
@@ -82,7 +82,7 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     {
         _folder.Write("a", NaiveTorrent.CreateContent(1, 3 * K));
         var path = _folder.Write("b", NaiveTorrent.CreateContent(2, 3 * K));
-        var scan = FolderScan.Run(_folder.Root);
+        var scan = ModelFolderScanner.Run(_folder.Root);
         File.WriteAllBytes(path, NaiveTorrent.CreateContent(3, 3 * K));
         await AssertChangeDetectedAsync(scan, path, null);
     }
@@ -92,7 +92,7 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     {
         _folder.Write("a", [1]);
         var path = _folder.Write("b", [2]);
-        var scan = FolderScan.Run(_folder.Root);
+        var scan = ModelFolderScanner.Run(_folder.Root);
         File.Delete(path);
         await AssertChangeDetectedAsync(scan, path, null);
     }
@@ -107,7 +107,7 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     {
         // With one worker and few buffers, the reader is far from the end of the file at the first progress report.
         var path = _folder.Write("w", NaiveTorrent.CreateContent(1, 200 * K));
-        var scan = FolderScan.Run(_folder.Root);
+        var scan = ModelFolderScanner.Run(_folder.Root);
         var changed = false;
         await AssertChangeDetectedAsync(scan, path, new Sink(_ =>
         {
@@ -124,7 +124,8 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
         using var cancellation = new CancellationTokenSource();
         var sink = new Sink(_ => cancellation.Cancel());
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            new ModelHasher(1).HashAsync(FolderScan.Run(_folder.Root), "n", sink, K, cancellation: cancellation.Token));
+            new ModelHasher(1)
+                .HashAsync(ModelFolderScanner.Run(_folder.Root), "n", sink, K, cancellation: cancellation.Token));
     }
 
     [Fact]
@@ -133,20 +134,20 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
         _folder.Write("w", NaiveTorrent.CreateContent(1, 200 * K));
         var sink = new Sink(_ => throw new InvalidOperationException("a bug"));
         await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            new ModelHasher(2).HashAsync(FolderScan.Run(_folder.Root), "n", sink, K));
+            new ModelHasher(2).HashAsync(ModelFolderScanner.Run(_folder.Root), "n", sink, K));
     }
 
     [Fact]
     public async Task Hash_FailedScan_Throws() => await Assert.ThrowsAsync<ArgumentException>(() =>
-        new ModelHasher().HashAsync(FolderScan.Run(_folder.Path("none")), "n"));
+        new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Path("none")), "n"));
 
     private async Task AssertMatchesReferenceAsync((string Path, byte[] Content)[] files, int pieceLength, int workers)
     {
         var root = _folder.Path(Guid.NewGuid().ToString("N"));
         foreach (var (path, content) in files) _folder.Write(Path.Combine(root, path), content);
         var (expected, bytes) = NaiveTorrent.Build("name", pieceLength, files);
-        var result = await new ModelHasher(workers).HashAsync(FolderScan.Run(root), "name", null, pieceLength);
-        Assert.Equal(("", HashOutcome.Complete), (result.Reason, result.Outcome));
+        var result = await new ModelHasher(workers).HashAsync(ModelFolderScanner.Run(root), "name", null, pieceLength);
+        Assert.Equal(("", ModelHashStatus.Complete), (result.Reason, result.Outcome));
         Assert.Equal(expected.Metainfo!.InfoHashV2, result.Model!.Metainfo.InfoHashV2);
         Assert.Equal(bytes, result.Model.MetainfoBytes.ToArray());
         var contents = files.ToDictionary(f => f.Path, f => f.Content);
@@ -158,16 +159,16 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
 
     private async Task<HashedModel> Hash()
     {
-        var result = await new ModelHasher().HashAsync(FolderScan.Run(_folder.Root), "n");
+        var result = await new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Root), "n");
         Assert.True(result.Model is not null, result.Reason);
         return result.Model;
     }
 
     private static async Task AssertChangeDetectedAsync(
-        FolderScanResult scan, string path, IProgress<WeightProgress>? progress)
+        FolderScanResult scan, string path, IProgress<FileHashProgress>? progress)
     {
         var result = await new ModelHasher(1).HashAsync(scan, "n", progress, K);
-        Assert.Equal(HashOutcome.Changed, result.Outcome);
+        Assert.Equal(ModelHashStatus.Changed, result.Outcome);
         Assert.Contains($"'{path}' changed", result.Reason, StringComparison.Ordinal);
         Assert.Null(result.Model);
     }
@@ -193,8 +194,8 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
         file.Write([1, 2, 3]);
     }
 
-    private sealed class Sink(Action<WeightProgress> report) : IProgress<WeightProgress>
+    private sealed class Sink(Action<FileHashProgress> report) : IProgress<FileHashProgress>
     {
-        public void Report(WeightProgress value) => report(value);
+        public void Report(FileHashProgress value) => report(value);
     }
 }

@@ -50,7 +50,7 @@ internal static class ReleasedState
             ("$old", OriginalFolder), ("$new", folder));
         // Unpacking changes inodes and times. Update the stamps so that the files do not appear replaced.
         foreach (var path in Directory.EnumerateFiles(own, "*", SearchOption.AllDirectories))
-            if (FileStamp.Read(path) is { } stamp)
+            if (FileChangeStamp.Read(path) is { } stamp)
                 Execute(connection, "UPDATE local_file SET mtime_ns = $ns, inode = $inode WHERE path = $path",
                     ("$ns", stamp.ModifiedNs), ("$inode", unchecked((long)stamp.Inode)),
                     ("$path", Path.GetRelativePath(own, path)));

@@ -39,7 +39,7 @@ public sealed class ReleasedStateTests : IDisposable
         Assert.NotEmpty(store.Records.LoadAll());
         Assert.Equal(4, store.Content.List().Count);
         Assert.All(store.Content.List(), hash =>
-            Assert.Equal(ContentOutcome.Found, store.Content.Read(hash).Outcome));
+            Assert.Equal(ContentReadOutcome.Found, store.Content.Read(hash).Outcome));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class ReleasedStateTests : IDisposable
     {
         using var key = NodeKey.LoadOrCreate(Path.Combine(_state, "node.key"));
         using var store = NodeStore.Open(_state, StoreFiles.Time);
-        var ledger = new DonationLedger(store.Donations, key.Id, _state, new LinuxVolumes(), StoreFiles.Time);
+        var ledger = new DonationLedger(store.Donations, key.Id, _state, new LinuxVolumeInspector(), StoreFiles.Time);
         var donation = Assert.Single(ledger.GetStatus());
         Assert.Equal(DonationState.Present, donation.State);
         Assert.Equal(
@@ -63,7 +63,7 @@ public sealed class ReleasedStateTests : IDisposable
         Assert.Equal(
             [("mon-fri 08:00-18:00", 2_000_000, null), ("", null, 5_000_000)],
             store.Limits.Load().Select(rule => (rule.When, rule.Up, rule.Down)));
-        Assert.Equal(new NodeLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
+        Assert.Equal(new FailureDomainLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
         var declined = Assert.Single(store.Declines.Load());
         Assert.Equal(
             (1, "CC-BY-NC-*", 200_000_000_000L, "no room"),

@@ -18,7 +18,7 @@ public sealed class SliceEraserTests : IDisposable
 
     private ModelContent Content => new(_model.Entry, _model.Manifest, _model.Metainfo);
 
-    private DiskFiles Files => DiskFiles.CreateUncut(_model.Metainfo);
+    private ModelDiskLayout Files => ModelDiskLayout.CreateUncut(_model.Metainfo);
 
     private string GetPath(int file) => Path.Combine(Root, _model.Metainfo.Name, _model.Metainfo.Files[file].Path);
 
@@ -85,7 +85,7 @@ public sealed class SliceEraserTests : IDisposable
         WriteAll();
         const int large = 6;
         var other = Path.Combine(Root, "other program's");
-        Assert.Equal(LinkOutcome.Created, HardLink.Create(GetPath(large), other, out _));
+        Assert.Equal(HardLinkResult.Created, HardLink.Create(GetPath(large), other, out _));
         var file = _model.Metainfo.Files[large];
         var fileSlices = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.GetSliceIndex).Distinct()
             .ToList();

@@ -1,8 +1,0 @@
-using WeightSwarm.Core.Common.Identity;
-
-namespace WeightSwarm.Core.Cluster.Membership;
-
-/// <summary>
-/// A node that became a known member (<paramref name="IsNew"/>) or published an address after having none.
-/// </summary>
-internal readonly record struct Arrival(NodeId Node, bool IsNew, bool GainedAddress);

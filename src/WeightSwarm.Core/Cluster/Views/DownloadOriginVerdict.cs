@@ -1,0 +1,67 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>
+/// A node that holds a model and checks that it is still at its download URL, with the result of its check.
+/// </summary>
+public sealed record DownloadOriginWatcher(NodeId Node, DownloadOriginCheckResult Finding);
+
+/// <summary>
+/// The immutable majority verdict on whether a model is still available at its download origin. The voters are the
+/// three holders with the lowest hash score that have published a report, so one that is blocked by the server, or
+/// lies, is outvoted.
+/// </summary>
+public sealed class DownloadOriginVerdict
+{
+    /// <summary>Number of a model's holders that check whether it is still available at its download URL.</summary>
+    public const int MaxWatchers = 3;
+
+    private DownloadOriginVerdict(ImmutableArray<DownloadOriginWatcher> watchers, DownloadOriginCheckResult? verdict) =>
+        (Watchers, Verdict) = (watchers, verdict);
+
+    /// <summary>The value for a model whose download origin no node has checked.</summary>
+    public static DownloadOriginVerdict Unwatched { get; } = new([], null);
+
+    /// <summary>The holders that check the download origin, ordered by hash score.</summary>
+    public ImmutableArray<DownloadOriginWatcher> Watchers { get; }
+
+    /// <summary>
+    /// The majority result of checking the download origin; null while there is no conclusive report.
+    /// </summary>
+    public DownloadOriginCheckResult? Verdict { get; }
+
+    /// <summary>Whether the model has changed at, or is no longer available from, its download origin.</summary>
+    public bool HasChanged => Verdict is { State: > DownloadOriginState.There };
+
+    /// <summary>
+    /// Computes the hash score that selects which holders check a model's download origin. It is the same on every
+    /// node, and the lowest scores are selected.
+    /// </summary>
+    public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
+        Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
+
+    /// <summary>Computes the majority verdict on a model's download origin from its holders' reports.</summary>
+    public static DownloadOriginVerdict FromReports(
+        Hash256 model, IEnumerable<DownloadOriginWatcher> reports, Timings timings)
+    {
+        ImmutableArray<DownloadOriginWatcher> watchers =
+            [.. reports.OrderBy(r => ComputeScore(model, r.Node)).Take(MaxWatchers)];
+        var votes = watchers.Select(watcher => watcher.Finding).Where(finding => IsConclusive(finding, timings))
+            .ToList();
+        var changed = votes.FindAll(finding => finding.State != DownloadOriginState.There);
+        // A tie counts as a change: a false alarm costs one replica, but a missed change may cost the model.
+        var agreed = (2 * changed.Count >= votes.Count ? changed : votes).GroupBy(finding => finding.State)
+            .MaxBy(same => (same.Count(), same.Key));
+        return new DownloadOriginVerdict(watchers, agreed is null ? null
+            : agreed.MaxBy(finding => finding.CheckedMs)! with { SinceMs = agreed.Min(finding => finding.SinceMs) });
+    }
+
+    // Servers have outages, so "unreachable" counts only once it has lasted from one weekly check to the next.
+    private static bool IsConclusive(DownloadOriginCheckResult finding, Timings timings) =>
+        finding.State != DownloadOriginState.Unreachable
+        || finding.CheckedMs - finding.SinceMs >= timings.OriginCheckMs;
+}

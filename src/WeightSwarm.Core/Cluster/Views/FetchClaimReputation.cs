@@ -1,0 +1,96 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>
+/// Rates how reliably nodes fulfil their fetch claims, from this node's observations. A claim stops others from
+/// fetching, so a node that claims without fetching delays repairs. A claim is kept when its author ends up holding the
+/// slice. It is broken when another node copies the slice while the author makes no progress on any claim. That shows
+/// that the slice was available, so no node is blamed for a dead source or for fetching slices one at a time. Each node
+/// starts with eight kept claims. If it keeps fewer than four in five, its claims are ignored and no node waits for its
+/// turn. That lasts until it completes a fetch, or claims again at least a day (the timing profile's longest claim
+/// timeout) after its last broken claim. The penalty doubles each time, up to 32 days.
+/// </summary>
+internal sealed class FetchClaimReputation
+{
+    private const int InitialKept = 8, MaxHistory = 64, MaxDoublings = 5;
+
+    private readonly SortedDictionary<NodeId, Balance> _balances = [];
+
+    /// <param name="Kept">Number of claims that the node fulfilled.</param>
+    /// <param name="Broken">Number of its claims that others had to fulfil.</param>
+    /// <param name="BrokenMs">Time of the last broken claim.</param>
+    /// <param name="Demotions">Number of times it fell below four out of five.</param>
+    /// <param name="ProgressMs">When one of its claims last made progress.</param>
+    /// <param name="OwesProof">Whether it was challenged to prove progress and has not done so since.</param>
+    private readonly record struct Balance(
+        int Kept, int Broken, long BrokenMs, int Demotions, long? ProgressMs, bool OwesProof)
+    {
+        // Halve large counts so that recent claims dominate.
+        public Balance Bounded => Kept + Broken <= MaxHistory ? this
+            : this with { Kept = Kept / 2, Broken = Broken / 2 };
+
+        public bool IsPoor => 5 * (Kept + InitialKept) < 4 * (Kept + Broken + InitialKept);
+    }
+
+    /// <summary>Whether the node has broken so many fetch claims that they are ignored.</summary>
+    public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
+
+    /// <summary>
+    /// Gives an unreliable node that claims again another chance if its penalty has ended; returns whether it did.
+    /// </summary>
+    public bool TryForgive(NodeId node, Timings timings, long nowMs)
+    {
+        var balance = _balances.GetValueOrDefault(node);
+        if (!balance.IsPoor || nowMs - balance.BrokenMs < GetPenaltyMs(balance, timings)) return false;
+        // Forgive just enough that one more broken claim makes it unreliable again.
+        while (balance.IsPoor) balance = balance with { Broken = balance.Broken - 1 };
+        _balances[node] = balance;
+        return true;
+    }
+
+    /// <summary>Records that a node has reported progress on one of its fetches.</summary>
+    public void RecordProgress(NodeId node, long nowMs)
+    {
+        var balance = _balances.GetValueOrDefault(node);
+        if (!balance.OwesProof) _balances[node] = balance with { ProgressMs = nowMs };
+    }
+
+    /// <summary>Records that a node has proven progress on one of its fetches.</summary>
+    public void RecordProof(NodeId node, long nowMs) =>
+        _balances[node] = _balances.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
+
+    /// <summary>
+    /// Records an unanswered challenge. The node's reported progress is ignored until it proves some.
+    /// </summary>
+    public void RecordMissingProof(NodeId node) =>
+        _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
+
+    /// <summary>Whether none of the node's claimed fetches has made progress within the timeout.</summary>
+    public bool IsStalled(NodeId node, long timeoutMs, long nowMs) =>
+        _balances.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
+
+    /// <summary>
+    /// Records that a node completed a claimed fetch; returns whether its reliability rating changed.
+    /// </summary>
+    public bool RecordKept(NodeId node, long nowMs) =>
+        Change(node, b => (b with { Kept = b.Kept + 1, ProgressMs = nowMs }).Bounded);
+
+    /// <summary>
+    /// Records that a node failed to complete a claimed fetch; returns whether its reliability rating changed.
+    /// </summary>
+    public bool RecordBroken(NodeId node, long nowMs) =>
+        Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
+
+    private static long GetPenaltyMs(Balance balance, Timings timings) =>
+        timings.U2.ClaimTtlMs << Math.Clamp(balance.Demotions - 1, 0, MaxDoublings);
+
+    private bool Change(NodeId node, Func<Balance, Balance> change)
+    {
+        var before = _balances.GetValueOrDefault(node);
+        var after = change(before);
+        _balances[node] = after.IsPoor && !before.IsPoor ? after with { Demotions = after.Demotions + 1 } : after;
+        return before.IsPoor != after.IsPoor;
+    }
+}

@@ -1,0 +1,161 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>
+/// Tracks all nodes' fetch claims: which are active, when each times out, and which nodes fulfil theirs. The claims are
+/// stored with their model's state; only the per-node history is stored here.
+/// </summary>
+internal sealed class FetchClaimTracker(NodeId self)
+{
+    private const int PruneThreshold = 512;
+
+    private readonly FetchClaimReputation _history = new();
+
+    /// <summary>Whether a node has broken so many fetch claims that they are ignored.</summary>
+    public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
+
+    /// <summary>Applies a new or updated fetch claim record.</summary>
+    /// <returns>Whether its author has just become reliable again.</returns>
+    public bool Apply(ModelRecords parts, Record record, Timings timings, Instant now)
+    {
+        var body = RecordBodies.ReadClaim(record);
+        if (body.Cancelled)
+        {
+            End(parts, record, now);
+            return false;
+        }
+        var key = (RecordBodies.GetSlice(record), record.Author);
+        var percent = (int)Math.Min(body.ProgressPercent, 100);
+        var attempt = GetAttempt(parts, key, percent, SliceProgressMap.FromBitmap(body.Parts.Span), timings, now);
+        parts.Attempts[key] = attempt;
+        parts.Claims[key] = WithAcceptedProgress(
+            new SliceFetchClaim(record.Author, key.Item1, body.Epoch, body.Score, percent, attempt.BestAtMs), attempt);
+        return _history.TryForgive(record.Author, timings, now.MonotonicMs);
+    }
+
+    /// <summary>Ends a fetch claim that was cancelled or expired.</summary>
+    public static void End(ModelRecords parts, Record record, Instant now)
+    {
+        var key = (RecordBodies.GetSlice(record), record.Author);
+        parts.Claims.Remove(key);
+        if (parts.Attempts.TryGetValue(key, out var attempt)) parts.Attempts[key] = attempt.AsEnded(now.MonotonicMs);
+    }
+
+    /// <summary>
+    /// Settles the claims on slices that a node has newly acquired. Its own claims are fulfilled, and other nodes'
+    /// stalled claims on those slices are broken.
+    /// </summary>
+    /// <returns>The nodes whose reliability changed.</returns>
+    public IReadOnlyList<NodeId> Settle(
+        ModelRecords parts, NodeId holder, V1.Holding? before, V1.Holding after, Timings timings, Instant now)
+    {
+        if (parts.Attempts.Count == 0) return [];
+        List<NodeId> changed = [];
+        foreach (var ((slice, node), attempt) in parts.Attempts.ToList())
+        {
+            if (!Has(after, slice) || Has(before, slice)) continue;
+            if (node != holder && !IsAbandoned(attempt, node, timings, now)) continue;
+            parts.Attempts.Remove((slice, node));
+            // A node does not rate itself.
+            if (node == self) continue;
+            if (node == holder ? _history.RecordKept(node, now.MonotonicMs)
+                : _history.RecordBroken(node, now.MonotonicMs))
+                changed.Add(node);
+        }
+        return changed;
+    }
+
+    /// <summary>Marks a fetch claim as suspect, so that only progress that the claimant proves counts.</summary>
+    /// <returns>Whether this node's view of the claim changed.</returns>
+    public static bool RequireProof(ModelRecords parts, CopyKey claim, long ttlMs, Instant now) =>
+        Change(parts, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
+
+    /// <summary>
+    /// Records a claimant's valid Merkle proof for one downloaded block, which confirms the fetch progress it had
+    /// reported by that time.
+    /// </summary>
+    /// <inheritdoc cref="RequireProof" path="/returns"/>
+    public bool OnProven(ModelRecords? parts, CopyKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
+    {
+        _history.RecordProof(claim.Holder, now.MonotonicMs);
+        return parts is not null && Change(parts, claim, attempt => attempt.WithProof(proven, reportedAtMs));
+    }
+
+    /// <summary>Records that a claimant gave no conclusive answer to a challenge.</summary>
+    public void OnUnproven(CopyKey claim) => _history.RecordMissingProof(claim.Holder);
+
+    /// <summary>Records that a claimant failed to prove the fetch progress that it reported.</summary>
+    /// <inheritdoc cref="RequireProof" path="/returns"/>
+    public bool OnDisproved(ModelRecords? parts, CopyKey claim)
+    {
+        _history.RecordMissingProof(claim.Holder);
+        return parts is not null && Change(parts, claim, attempt => attempt.AsDisproved());
+    }
+
+    private static bool Change(ModelRecords parts, CopyKey key, Func<FetchClaimAttempt, FetchClaimAttempt> change)
+    {
+        var at = (key.Slice, key.Holder);
+        if (!parts.Attempts.TryGetValue(at, out var before) || change(before) is var after && after == before)
+            return false;
+        parts.Attempts[at] = after;
+        if (!parts.Claims.TryGetValue(at, out var claim)) return false;
+        parts.Claims[at] = WithAcceptedProgress(claim, after);
+        return true;
+    }
+
+    private FetchClaimAttempt GetAttempt(
+        ModelRecords parts, (int, NodeId) key, int percent, SliceProgressMap reported, Timings timings, Instant now)
+    {
+        if (parts.Attempts.Count > PruneThreshold) PruneAttempts(parts, timings, now);
+        return parts.Attempts.TryGetValue(key, out var known) && !IsOld(known, timings, now)
+            ? Continue(known, key.Item2, percent, reported, now)
+            : FetchClaimAttempt.Create(percent, reported, now.MonotonicMs);
+    }
+
+    private FetchClaimAttempt Continue(
+        FetchClaimAttempt known, NodeId author, int percent, SliceProgressMap reported, Instant now)
+    {
+        var next = known.WithClaim(percent, reported, now.MonotonicMs);
+        // Once this node requires proof, progress counts only after it is proven.
+        if (next.Best > known.Best && next.Proof is null) _history.RecordProgress(author, now.MonotonicMs);
+        return next;
+    }
+
+    /// <summary>
+    /// Whether a node's attempt to fetch a slice has failed, stalled or exceeded the maximum fetch time.
+    /// </summary>
+    private bool IsAbandoned(FetchClaimAttempt attempt, NodeId author, Timings timings, Instant now)
+    {
+        var (atMs, waits) = (now.MonotonicMs, timings.U0);
+        if (attempt.Proof is { Failed: true } || atMs - attempt.StartedMs >= waits.MaxFetchMs) return true;
+        return atMs - attempt.AcceptedAtMs >= waits.ClaimTtlMs && _history.IsStalled(author, waits.ClaimTtlMs, atMs);
+    }
+
+    private static void PruneAttempts(ModelRecords parts, Timings timings, Instant now)
+    {
+        foreach (var (key, attempt) in parts.Attempts.ToList())
+            if (IsOld(attempt, timings, now))
+                parts.Attempts.Remove(key);
+    }
+
+    private static bool IsOld(FetchClaimAttempt attempt, Timings timings, Instant now) =>
+        !attempt.Open && now.MonotonicMs - attempt.SeenMs >= timings.U2.ClaimTtlMs;
+
+    private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
+        slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
+
+    /// <summary>Returns the fetch claim with its reported progress reduced to what this node accepts as real.</summary>
+    private static SliceFetchClaim WithAcceptedProgress(SliceFetchClaim claim, FetchClaimAttempt attempt) => claim with
+    {
+        ProgressAtMs = attempt.AcceptedAtMs,
+        StartedMs = attempt.StartedMs,
+        IsSuspect = attempt.Proof is not null,
+        IsDisproved = attempt.Proof is { Failed: true },
+    };
+}

@@ -1,0 +1,183 @@
+using System.Net;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>
+/// The network's members, meaning the nodes with an unexpired node record. Caches a snapshot (view) of each member and
+/// rebuilds it only when that member changes.
+/// </summary>
+/// <param name="self">This node.</param>
+/// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
+internal sealed class MemberTable(NodeId self, ulong salt)
+{
+    private readonly SortedDictionary<NodeId, V1.Node> _nodes = [];
+    private readonly List<MemberArrival> _arrivals = [];
+    // The same nodes indexed for lookup, each with the view that it has while online.
+    private readonly FlatMap<NodeId, (V1.Node Body, NodeView View)> _known = new(salt);
+    private SortedSet<NodeId> _reachable = [];
+    private ImmutableSortedDictionary<NodeId, NodeView> _views = ImmutableSortedDictionary<NodeId, NodeView>.Empty;
+    // Nodes whose view must be rebuilt, and nodes that are offline in the latest view.
+    private readonly SortedSet<NodeId> _changed = [], _absent = [];
+
+    /// <summary>The age and admission status of each member.</summary>
+    public MemberAdmission Admission { get; } = new(self);
+
+    /// <summary>The node records by author, as last accepted.</summary>
+    public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _nodes;
+
+    /// <summary>The admitted members that can be dialled, and can therefore be monitors.</summary>
+    public IReadOnlyCollection<NodeId> Reachable => _reachable;
+
+    /// <summary>Increases whenever a member joins, leaves, or gains or loses its address.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>Increases whenever a member leaves or loses its address.</summary>
+    public long Departures { get; private set; }
+
+    /// <summary>The members that joined or gained an address since the last departure, in order.</summary>
+    public IReadOnlyList<MemberArrival> Arrivals => _arrivals;
+
+    /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>
+    internal int ShardedCount { get; private set; }
+
+    /// <summary>Whether a node is a member.</summary>
+    public bool Contains(NodeId node) => _known.TryGetValue(node, out _);
+
+    /// <summary>Finds the body of a member's node record; null for a non-member.</summary>
+    internal V1.Node? FindBody(NodeId node) => _known.Find(node).Body;
+
+    /// <summary>Applies new network rules and recomputes which members are admitted.</summary>
+    internal void ApplyPolicy(Policy policy)
+    {
+        Admission.ApplyPolicy(policy);
+        Admission.AdmitExisting(_nodes);
+        (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NodeView>.Empty, FindReachable());
+        _changed.UnionWith(_nodes.Keys);
+        RecordDeparture();
+    }
+
+    /// <summary>Adds or updates a member from its node record.</summary>
+    /// <returns>Whether it differs from the previous one.</returns>
+    internal bool Apply(Record record, Instant now)
+    {
+        var (author, node) = (record.Author, RecordBodies.ReadNode(record));
+        Admission.OnNodeRecord(author, [.. node.Endpoints.Select(e => new IPAddress(e.Ip.Span))], now);
+        var known = _known.Find(author).Body;
+        if (known?.Equals(node) == true) return false;
+        CountBuckets(known, node);
+        if (known is not null) _views = _views.Remove(author);
+        _changed.Add(author);
+        var reachable = IsReachable(author, node);
+        var moved = reachable ? _reachable.Add(author) : _reachable.Remove(author);
+        if (moved && !reachable) RecordDeparture();
+        else if (moved || known is null)
+        {
+            Version++;
+            _arrivals.Add(new MemberArrival(author, known is null, moved));
+        }
+        _nodes[author] = node;
+        _known.GetOrAddRef(author) = (node, record.GetDerived(CreateOnlineView));
+        return true;
+    }
+
+    /// <summary>Removes a member whose node record expired.</summary>
+    internal void Remove(NodeId node)
+    {
+        CountBuckets(FindBody(node), null);
+        _nodes.Remove(node);
+        _known.Remove(node);
+        _views = _views.Remove(node);
+        _absent.Remove(node);
+        _reachable.Remove(node);
+        var replacements = Admission.OnLeft(node);
+        if (replacements.Count > 0)
+        {
+            _changed.UnionWith(replacements);
+            _reachable = FindReachable();
+        }
+        RecordDeparture();
+    }
+
+    /// <summary>
+    /// Marks a member's cached view as stale, for example because its fetch claim reputation changed.
+    /// </summary>
+    internal void Invalidate(NodeId node) => _changed.Add(node);
+
+    /// <summary>Returns the current views of all admitted members.</summary>
+    /// <param name="absentSinceMs">Returns the monotonic time since which a node is offline, or null.</param>
+    /// <param name="suspects">The nodes that may be offline. All others are online.</param>
+    /// <param name="claims">Provides each node's claim reliability.</param>
+    internal ImmutableSortedDictionary<NodeId, NodeView> GetViews(
+        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchClaimTracker claims)
+    {
+        _changed.UnionWith(suspects);
+        _changed.UnionWith(_absent);
+        if (_changed.Count == 0) return _views;
+        var views = _views.ToBuilder();
+        foreach (var id in _changed)
+        {
+            if (!_known.TryGetValue(id, out var node) || !Admission.IsAdmitted(id)) continue;
+            var since = absentSinceMs(id);
+            if (since is null) _absent.Remove(id);
+            else _absent.Add(id);
+            var probationEndMs = Admission.GetProbationEndMs(id);
+            var unreliable = claims.IsUnreliable(id);
+            views[id] = since is null && probationEndMs is null && !unreliable ? node.View
+                : node.View with { AbsentSinceMs = since, ProbationEndMs = probationEndMs, BreaksClaims = unreliable };
+        }
+        _changed.Clear();
+        return _views = views.ToImmutable();
+    }
+
+    private void CountBuckets(V1.Node? before, V1.Node? after) =>
+        ShardedCount += (after?.Buckets.Count > 0 ? 1 : 0) - (before?.Buckets.Count > 0 ? 1 : 0);
+
+    private void RecordDeparture()
+    {
+        Version++;
+        Departures++;
+        _arrivals.Clear();
+    }
+
+    private bool IsReachable(NodeId author, V1.Node node) =>
+        node.Endpoints.Any(e => e.GossipPort > 0) && Admission.IsAdmitted(author);
+
+    private SortedSet<NodeId> FindReachable() =>
+        [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];
+
+    private static NodeView CreateOnlineView(Record record) =>
+        CreateOnlineView(record.Author, RecordBodies.ReadNode(record));
+
+    private static NodeView CreateOnlineView(NodeId id, V1.Node node) => new()
+    {
+        Id = id,
+        DonatedBytes = (long)node.DonatedBytes,
+        FreeBytes = (long)node.FreeBytes,
+        Operator = node.Operator,
+        Site = node.Site,
+        Asn = node.Asn,
+        Country = node.Country,
+        Subnets = [.. node.Endpoints.Select(e => FormatSubnet(e.Ip.Span)).Distinct().Order(StringComparer.Ordinal)],
+        Draining = node.Draining,
+        AcceptsNothingNew = node.AcceptsNothingNew,
+        Buckets = [.. node.Buckets.Select(b => (int)b)],
+        Declines = DeclineRuleCodec.Decode(node),
+        StartedMs = (long)Math.Min(node.StartedMs, 1UL << 53),
+    };
+
+    /// <summary>The /24 of an IPv4 address or the /48 of an IPv6 one, as text.</summary>
+    internal static string FormatSubnet(ReadOnlySpan<byte> ip)
+    {
+        Span<byte> masked = stackalloc byte[16];
+        ip.CopyTo(masked);
+        masked = masked[..ip.Length];
+        masked[(ip.Length == 4 ? 3 : 6)..].Clear();
+        return $"{(ip.Length == 4 ? "v4" : "v6")}:{new IPAddress(masked)}/{(ip.Length == 4 ? 24 : 48)}";
+    }
+}

@@ -1,0 +1,34 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>Builds the list of models proposed for the catalogue from the gossiped records.</summary>
+internal static class ModelProposalListBuilder
+{
+    /// <summary>
+    /// Lists the proposals for models not yet in the catalogue, oldest first, each with its refusal if any.
+    /// </summary>
+    public static IReadOnlyList<CatalogueProposal> Build(IEnumerable<Record> records, SwarmView? view)
+    {
+        var all = records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
+        var refusals = all.Where(r => r.Kind == RecordKind.Refusal).ToLookup(
+            r => (RecordBodies.GetModel(r), RecordBodies.GetProposer(r)));
+        var catalogued = new SortedSet<Hash256>(view?.Models.Select(m => m.Entry.ModelId) ?? []);
+        return
+        [
+            .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false } && !RecordBodies.IsMisnamed(r))
+                .Select(RecordBodies.MapProposal).Where(p => !catalogued.Contains(p.Entry.ModelId))
+                .Select(p => p with { RejectionReason = FindRefusalReason(refusals[(p.Entry.ModelId, p.Proposer)], p) })
+                .OrderBy(p => p.ProposedMs).ThenBy(p => p.Entry.ModelId),
+        ];
+    }
+
+    /// <summary>
+    /// Returns the reason of the newest refusal issued after the proposal, so proposing again clears a refusal.
+    /// </summary>
+    private static string? FindRefusalReason(IEnumerable<Record> refusals, CatalogueProposal proposal) => refusals
+        .Where(r => r.IssuedMs > proposal.ProposedMs).OrderByDescending(r => r.IssuedMs)
+        .Select(r => RecordBodies.ReadRefusal(r).Reason).FirstOrDefault();
+}

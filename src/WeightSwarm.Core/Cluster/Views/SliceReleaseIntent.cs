@@ -1,0 +1,18 @@
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>Another node's announcement that it intends to release (delete) its replica of a slice.</summary>
+public sealed record SliceReleaseIntent(int Slice, ReplicaReleaseTicket Ticket);
+
+/// <summary>
+/// Orders the nodes that intend to delete their replica of the same slice. The order is the same on every node.
+/// </summary>
+/// <param name="IssuedMs">The author's wall clock at the announcement, in Unix milliseconds.</param>
+/// <param name="Node">The author.</param>
+public readonly record struct ReplicaReleaseTicket(long IssuedMs, NodeId Node) : IComparable<ReplicaReleaseTicket>
+{
+    /// <inheritdoc/>
+    public int CompareTo(ReplicaReleaseTicket other) =>
+        IssuedMs != other.IssuedMs ? IssuedMs.CompareTo(other.IssuedMs) : Node.CompareTo(other.Node);
+}

@@ -1,0 +1,74 @@
+using System.Buffers.Binary;
+using System.Net;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Common.Identity;
+
+/// <summary>
+/// The data a new node needs to find a network: its id and a few member addresses. The text form is "wsw1" followed by
+/// the base32 of the network id (32 bytes), the address count (1), each address (length 4 or 16, bytes, big-endian
+/// port), and the first four bytes of the SHA-256 of all that, to detect typos.
+/// </summary>
+/// <param name="Network">The network to join.</param>
+/// <param name="Addresses">Gossip addresses of members, at most 8.</param>
+public sealed record NetworkInvite(NetworkId Network, ImmutableArray<IPEndPoint> Addresses)
+{
+    private const int MaxAddresses = 8, ChecksumBytes = 4;
+
+    /// <summary>Finds an invite in text, ignoring anything around it. Returns null and a reason on failure.</summary>
+    public static NetworkInvite? Parse(string text, out string problem)
+    {
+        problem = text.Contains(InviteTextScanner.Prefix, StringComparison.OrdinalIgnoreCase)
+            ? "the invite is incomplete or mistyped; copy all of it again, and put it in quotes if it has several lines"
+            : $"an invite starts with \"{InviteTextScanner.Prefix}\"; copy all of it";
+        foreach (var body in InviteTextScanner.EnumerateCandidates(text))
+        {
+            if (!Base32.TryDecode(body, out var bytes)) continue;
+            if (bytes.Length < Hash256.Size + 1 + ChecksumBytes || !HasChecksum(bytes)) continue;
+            var invite = Read(bytes.AsSpan(0, bytes.Length - ChecksumBytes));
+            problem = invite is null ? "the invite contains an invalid address; ask for a new one" : "";
+            return invite;
+        }
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public override string ToString()
+    {
+        var bytes = new List<byte>(Network.Hash.ToArray()) { (byte)Math.Min(Addresses.Length, MaxAddresses) };
+        Span<byte> port = stackalloc byte[2];
+        foreach (var address in Addresses.Take(MaxAddresses))
+        {
+            var ip = address.Address.GetAddressBytes();
+            BinaryPrimitives.WriteUInt16BigEndian(port, (ushort)address.Port);
+            bytes.Add((byte)ip.Length);
+            bytes.AddRange(ip);
+            bytes.AddRange(port);
+        }
+        bytes.AddRange(ComputeChecksum(bytes.ToArray()));
+        return InviteTextScanner.Prefix + Base32.Encode(bytes.ToArray());
+    }
+
+    private static NetworkInvite? Read(ReadOnlySpan<byte> bytes)
+    {
+        var network = new NetworkId(new Hash256(bytes[..Hash256.Size]));
+        var count = bytes[Hash256.Size];
+        var rest = bytes[(Hash256.Size + 1)..];
+        var addresses = ImmutableArray.CreateBuilder<IPEndPoint>();
+        for (var i = 0; i < count; i++)
+        {
+            if (rest.IsEmpty || rest[0] is not (4 or 16) || rest.Length < rest[0] + 3) return null;
+            var ip = new IPAddress(rest.Slice(1, rest[0]));
+            addresses.Add(new IPEndPoint(ip, BinaryPrimitives.ReadUInt16BigEndian(rest[(1 + rest[0])..])));
+            rest = rest[(rest[0] + 3)..];
+        }
+        return rest.IsEmpty && count <= MaxAddresses ? new NetworkInvite(network, addresses.ToImmutable()) : null;
+    }
+
+    private static bool HasChecksum(byte[] bytes) =>
+        ComputeChecksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).AsSpan()
+            .SequenceEqual(bytes.AsSpan(bytes.Length - ChecksumBytes));
+
+    private static byte[] ComputeChecksum(ReadOnlySpan<byte> bytes) =>
+        Hash256.Compute(bytes).ToArray()[..ChecksumBytes];
+}

@@ -1,0 +1,42 @@
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>A safety warning about one file.</summary>
+/// <param name="Label">One of <see cref="ModelSafetyLabels"/>.</param>
+/// <param name="File">Relative path.</param>
+/// <param name="Reason">Explanatory phrase that follows the path.</param>
+public sealed record FileSafetyWarning(string Label, string File, string Reason);
+
+/// <summary>The immutable result of inspecting one file.</summary>
+public sealed record FileInspectionResult
+{
+    /// <summary>Maximum number of hazards kept for an archive's members.</summary>
+    public const int MaxHazards = 100;
+
+    /// <summary>The file's relative path.</summary>
+    public required string Path { get; init; }
+    /// <summary>The file's size.</summary>
+    public long Bytes { get; init; }
+    /// <summary>The file format that the file was parsed as.</summary>
+    public ModelFileKind Kind { get; init; }
+    /// <summary>Tensor totals from the fully parsed header; empty for formats without a tensor header.</summary>
+    public TensorTotals Tensors { get; init; } = TensorTotals.None;
+    /// <summary>The architecture that the file declares, or empty.</summary>
+    public string Architecture { get; init; } = "";
+    /// <summary>Number of files that the model is split into, as this file declares; otherwise 0.</summary>
+    public int Splits { get; init; }
+    /// <summary>Quantisation of the weights next to this file, or null if not specified.</summary>
+    public QuantisationConfig? Quantisation { get; init; }
+    /// <summary>The weight shard files that this index file lists, relative to the model root.</summary>
+    public ImmutableArray<IndexedShard> Shards { get; init; } = [];
+    /// <summary>Other files that this file requires, relative to the model root.</summary>
+    public ImmutableArray<RequiredFile> RequiredFiles { get; init; } = [];
+    /// <summary>Safety warnings about the file.</summary>
+    public ImmutableArray<FileSafetyWarning> Hazards { get; init; } = [];
+    /// <summary>The file's structural error, or null.</summary>
+    public FormatError? Error { get; init; }
+    /// <summary>An informational note, or empty.</summary>
+    public string Note { get; init; } = "";
+
+    /// <summary>The containing folder with a trailing '/', or empty for the model root.</summary>
+    public string Folder => Path[..(Path.LastIndexOf('/') + 1)];
+}

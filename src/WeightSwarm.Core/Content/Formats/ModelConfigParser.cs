@@ -1,0 +1,85 @@
+using System.Text.Json;
+
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>Parses the top level of config.json, tokenizer_config.json or model_index.json.</summary>
+public sealed class ModelConfigParser(string file) : JsonChunkParser(file)
+{
+    /// <summary>Maximum size of a config file that is parsed, in bytes.</summary>
+    public const long MaxFileBytes = 64 << 20;
+
+    private Key _key;
+
+    private enum Key { Other, Architectures, ModelType, ClassName, AutoMap }
+
+    /// <summary>
+    /// The model's architecture: the first "architectures" entry or "_class_name", otherwise "model_type", otherwise
+    /// empty. See <see cref="ModelWeightMetadata"/>.
+    /// </summary>
+    public string Architecture => _architecture.Length > 0 ? _architecture : _modelType;
+
+    /// <summary>Whether "auto_map" names Python classes, which loaders run if told to trust them.</summary>
+    public bool HasAutoMap { get; private set; }
+
+    /// <summary>The "quantization_config" of the model or of its text sub-config.</summary>
+    public QuantisationConfig Quantisation { get; private set; } = new();
+
+    private int _quantisationDepth;
+    private string _field = "";
+    private string _architecture = "";
+    private string _modelType = "";
+
+    private protected override void OnToken(ref Utf8JsonReader reader, long at)
+    {
+        var token = reader.TokenType;
+        ReadQuantisation(ref reader, at);
+        if (reader.CurrentDepth == 1 && token == JsonTokenType.PropertyName) OnTopLevelKey(ref reader);
+        else if (_key == Key.AutoMap) HasAutoMap |= token is JsonTokenType.String;
+        else if (token == JsonTokenType.String && reader.CurrentDepth is 1 or 2) OnStringValue(ref reader, at);
+    }
+
+    /// <inheritdoc/>
+    protected override void OnEndOfFile() => Complete();
+
+    private void OnTopLevelKey(ref Utf8JsonReader reader) =>
+        _key = reader.ValueTextEquals("architectures"u8) ? Key.Architectures
+            : reader.ValueTextEquals("model_type"u8) ? Key.ModelType
+            : reader.ValueTextEquals("_class_name"u8) ? Key.ClassName
+            : reader.ValueTextEquals("auto_map"u8) ? Key.AutoMap : Key.Other;
+
+    private void OnStringValue(ref Utf8JsonReader reader, long at)
+    {
+        if (_key == Key.ModelType && reader.CurrentDepth == 1) _modelType = SanitiseName(ReadText(ref reader, at));
+        else if (_key is Key.Architectures or Key.ClassName && _architecture.Length == 0)
+            _architecture = SanitiseName(ReadText(ref reader, at));
+    }
+
+    /// <summary>Reads "quantization_config". The first value of each field wins, at any depth.</summary>
+    private void ReadQuantisation(ref Utf8JsonReader reader, long at)
+    {
+        if (reader.TokenType == JsonTokenType.PropertyName)
+        {
+            var name = ReadText(ref reader, at);
+            _field = name.Length <= 32 ? Encoding.UTF8.GetString(name) : "";
+            if (_field == "quantization_config" && reader.CurrentDepth is 1 or 2 && _quantisationDepth == 0)
+                _quantisationDepth = reader.CurrentDepth;
+            return;
+        }
+        if (reader.TokenType == JsonTokenType.EndObject && reader.CurrentDepth == _quantisationDepth)
+            _quantisationDepth = 0;
+        var current = Quantisation;
+        if (reader.CurrentDepth is 1 or 2 && _field == "expert_dtype" && reader.TokenType == JsonTokenType.String)
+            Quantisation = current with { ExpertDtype = SanitiseName(ReadText(ref reader, at)) };
+        if (_quantisationDepth == 0) return;
+        if (reader.TokenType == JsonTokenType.True && _field is "load_in_4bit" or "_load_in_4bit")
+            Quantisation = current with { IsIn4Bit = reader.TokenType == JsonTokenType.True || current.IsIn4Bit };
+        else if (reader.TokenType == JsonTokenType.Number && _field is "bits" or "num_bits" && current.Bits == 0)
+            Quantisation = current with { Bits = reader.TryGetInt32(out var bits) ? Math.Clamp(bits, 0, 64) : 0 };
+        else if (reader.TokenType == JsonTokenType.String && _field == "quant_method" && current.Method.Length == 0)
+            Quantisation = current with { Method = SanitiseName(ReadText(ref reader, at)).ToLowerInvariant() };
+        else if (reader.TokenType == JsonTokenType.String && _field == "format" && current.Format.Length == 0)
+            Quantisation = current with { Format = SanitiseName(ReadText(ref reader, at)).ToLowerInvariant() };
+    }
+
+    private static string SanitiseName(ReadOnlySpan<byte> text) => ModelWeightMetadata.SanitiseArchitecture(text);
+}

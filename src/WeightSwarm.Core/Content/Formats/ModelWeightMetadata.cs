@@ -1,0 +1,80 @@
+using WeightSwarm.Core.Common.Names;
+
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>Immutable metadata about a model's weights, small enough to include in its catalogue entry.</summary>
+public sealed record ModelWeightMetadata
+{
+    /// <summary>Maximum number of dtypes listed; the rest are summed as <see cref="OtherDtypes"/>.</summary>
+    public const int MaxDtypes = 8;
+    /// <summary>Maximum length of the architecture name, in printable ASCII characters.</summary>
+    public const int MaxArchitectureLength = 64;
+    /// <summary>Maximum number of missing files listed by name.</summary>
+    public const int MaxMissing = 8;
+    /// <summary>Maximum combined size of the missing files' names, in UTF-8 bytes.</summary>
+    public const int MaxMissingBytes = 1024;
+    /// <summary>The dtype name for everything that does not fit in <see cref="Dtypes"/>.</summary>
+    public const string OtherDtypes = "other";
+
+    /// <summary>
+    /// Total tensor elements, excluding alternative formats of the same weights; 0 if no header gives them.
+    /// </summary>
+    public long Parameters { get; init; }
+    /// <summary>Parameter counts per dtype, largest first.</summary>
+    public ImmutableArray<TensorDtypeCount> Dtypes { get; init; } = [];
+    /// <summary>The architecture, such as LlamaForCausalLM; empty if unknown.</summary>
+    public string Architecture { get; init; } = "";
+    /// <summary>Number of weight files present.</summary>
+    public int ShardsPresent { get; init; }
+    /// <summary>Number of weight files implied by names and indexes; never less than the number present.</summary>
+    public int ShardsExpected { get; init; }
+    /// <summary>
+    /// Paths of missing weight files, where the other files' names reveal them. Limited to <see cref="MaxMissing"/>
+    /// paths and <see cref="MaxMissingBytes"/> in total.
+    /// </summary>
+    public ImmutableArray<string> Missing { get; init; } = [];
+    /// <summary>Number of weight files that were malformed when the model was added.</summary>
+    public int BrokenFiles { get; init; }
+    /// <summary>Labels from <see cref="ModelSafetyLabels"/>. Newer versions may add others.</summary>
+    public ImmutableArray<string> Hazards { get; init; } = [];
+    /// <summary>Other models that this one requires or was derived from.</summary>
+    public RelatedModels Related { get; init; } = RelatedModels.None;
+
+    /// <summary>
+    /// Returns as many of the paths as fit in <see cref="Missing"/>, in order, skipping invalid ones.
+    /// </summary>
+    internal static ImmutableArray<string> LimitMissing(IEnumerable<string> paths)
+    {
+        var left = MaxMissingBytes;
+        return
+        [
+            .. paths.Where(path => ModelPath.Validate(path) is null).Take(MaxMissing)
+                .TakeWhile(path => (left -= Encoding.UTF8.GetByteCount(path)) >= 0),
+        ];
+    }
+
+    /// <summary>Truncates an untrusted name and replaces anything that is not printable ASCII.</summary>
+    internal static string SanitiseArchitecture(ReadOnlySpan<byte> text)
+    {
+        var end = Math.Min(text.Length, MaxArchitectureLength);
+        return string.Create(end, text[..end], (to, from) =>
+        {
+            for (var i = 0; i < to.Length; i++) to[i] = from[i] is > 0x20 and < 0x7F ? (char)from[i] : '?';
+        });
+    }
+}
+
+/// <summary>Safety labels that users should see before loading a model.</summary>
+public static class ModelSafetyLabels
+{
+    /// <summary>Nothing in the model runs code when it is loaded.</summary>
+    public const string SafeFormatsOnly = "safe-formats-only";
+    /// <summary>The model contains pickles, which can run code unless loaded with <c>weights_only</c>.</summary>
+    public const string ContainsPickle = "contains-pickle";
+    /// <summary>A pickle imports more than tensors need, or cannot be analysed. It should not be loaded.</summary>
+    public const string DangerousPickle = "dangerous-pickle";
+    /// <summary>The model contains scripts or programs.</summary>
+    public const string ContainsCode = "contains-code";
+    /// <summary>The model contains unrecognised files, which may or may not be safe to load.</summary>
+    public const string Unknown = "unknown";
+}

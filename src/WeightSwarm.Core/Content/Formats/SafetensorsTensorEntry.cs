@@ -1,0 +1,103 @@
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>One tensor entry of a safetensors header, while it is being parsed.</summary>
+internal struct SafetensorsTensorEntry
+{
+    private int _offsets;
+
+    public SafetensorsTensorEntry()
+    {
+    }
+
+    /// <summary>The abbreviated name, for error messages.</summary>
+    public string Name { get; init; } = "";
+    public string FullName { get; init; } = "";
+    /// <summary>Hash of the full name.</summary>
+    public ulong Hash { get; init; }
+    /// <summary>File offset of the name.</summary>
+    public long NameOffset { get; init; }
+    public string Dtype { get; set; } = "";
+    /// <summary>Bit mask of the entry's JSON fields that have been parsed so far.</summary>
+    public int SeenFields { get; set; }
+    /// <summary>Product of the dimensions.</summary>
+    public long Elements { get; private set; } = 1;
+    /// <summary>Start offset in the data section.</summary>
+    public long Start { get; private set; }
+    /// <summary>Exclusive end offset in the data section.</summary>
+    public long End { get; private set; }
+
+    /// <summary>
+    /// Adds a dimension to the tensor's shape; returns false if the element count would overflow 63 bits.
+    /// </summary>
+    public bool TryAddDimension(long length)
+    {
+        var product = (UInt128)(ulong)Elements * (ulong)length;
+        if (product > long.MaxValue) return false;
+        Elements = (long)product;
+        return true;
+    }
+
+    /// <summary>Adds the tensor's start or end offset; returns false if both are already set.</summary>
+    public bool TryAddOffset(long offset)
+    {
+        if (_offsets == 0) Start = offset;
+        else End = offset;
+        return ++_offsets <= 2;
+    }
+
+    /// <summary>Returns an error if the entry is incomplete or inconsistent, otherwise null.</summary>
+    public readonly string? Validate()
+    {
+        if (Dtype.Length == 0 || _offsets != 2 || System.Numerics.BitOperations.PopCount((uint)SeenFields) != 3)
+            return $"'{Name}' is missing its dtype, its shape or one of its two data_offsets";
+        if (End < Start) return $"'{Name}' ends at data offset {End}, before its start at {Start}";
+        var bits = SafetensorsDtype.GetBits(Dtype);
+        var expectedBits = (UInt128)(ulong)Elements * (uint)bits;
+        return bits == 0 || expectedBits == (UInt128)(ulong)(End - Start) * 8
+            ? null
+            : $"'{Name}' has {Elements} elements of {Dtype}, which does not match its {End - Start} bytes";
+    }
+}
+
+/// <summary>The byte ranges of a file's tensors. Uses 32 bytes of memory per tensor.</summary>
+internal sealed class TensorRangeValidator
+{
+    private readonly List<TensorRange> _ranges = [];
+
+    private readonly record struct TensorRange(long Start, long End, ulong Name, long NameOffset);
+
+    /// <summary>Exclusive end of the last tensor in the data section.</summary>
+    public long End { get; private set; }
+
+    public void Add(in SafetensorsTensorEntry tensor)
+    {
+        _ranges.Add(new TensorRange(tensor.Start, tensor.End, tensor.Hash, tensor.NameOffset));
+        End = Math.Max(End, tensor.End);
+    }
+
+    /// <summary>Checks that names are unique and the data is covered exactly once. Returns an error or null.</summary>
+    public string? Validate(out long at)
+    {
+        at = 0;
+        _ranges.Sort((a, b) => a.Name != b.Name ? a.Name.CompareTo(b.Name) : a.NameOffset.CompareTo(b.NameOffset));
+        for (var i = 1; i < _ranges.Count; i++)
+        {
+            if (_ranges[i].Name != _ranges[i - 1].Name) continue;
+            at = _ranges[i].NameOffset;
+            return $"the tensor named here has the same name as the one at {_ranges[i - 1].NameOffset}";
+        }
+        _ranges.Sort((a, b) => a.Start != b.Start ? a.Start.CompareTo(b.Start)
+            : a.End != b.End ? a.End.CompareTo(b.End) : a.NameOffset.CompareTo(b.NameOffset));
+        long covered = 0;
+        foreach (var range in _ranges)
+        {
+            at = range.NameOffset;
+            if (range.Start > covered)
+                return $"no tensor covers data bytes {covered} to {range.Start}; the one named here follows the gap";
+            if (range.Start < covered)
+                return $"the tensor named here starts at data offset {range.Start}, inside one that ends at {covered}";
+            covered = range.End;
+        }
+        return null;
+    }
+}

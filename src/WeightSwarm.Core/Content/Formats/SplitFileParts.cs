@@ -1,0 +1,35 @@
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>The immutable set of parts of one file that was split by size.</summary>
+/// <param name="OriginalPath">Path of the original file.</param>
+/// <param name="Parts">Paths of the parts present, in order.</param>
+/// <param name="Missing">Paths of the missing parts, as far as the other names reveal them.</param>
+/// <param name="NextPath">Path of the part that would follow the last one; null if the names give the total.</param>
+public sealed record SplitFileParts(
+    string OriginalPath, ImmutableArray<string> Parts, ImmutableArray<string> Missing, string? NextPath)
+{
+    private const int MaxParts = 10_000;
+
+    /// <summary>Groups the split-file parts among a model's paths.</summary>
+    public static ImmutableArray<SplitFileParts> FromParts(IEnumerable<string> paths) =>
+    [
+        .. paths.Select(path => (Path: path, Name: SplitPartName.Parse(path))).Where(part => part.Name is not null)
+            .GroupBy(part => part.Name!.SetKey, StringComparer.Ordinal)
+            .Select(set => FromParts([.. set.Select(part => (part.Path, part.Name!))])),
+    ];
+
+    private static SplitFileParts FromParts(List<(string Path, SplitPartName Name)> parts)
+    {
+        parts.Sort((a, b) => a.Name.Number.CompareTo(b.Name.Number));
+        var name = parts[0].Name;
+        // Letters start at a. Numbers start at 1, or at 0 if that part exists.
+        var first = name.HasLetters || name.Number == 0 ? 0 : 1;
+        var last = name.Total > 0 ? name.Total - 1 + first : parts[^1].Name.Number;
+        var numbers = new SortedSet<int>(parts.Select(part => part.Name.Number));
+        var missing = Enumerable.Range(first, Math.Clamp(last - first + 1, 0, MaxParts))
+            .Where(number => !numbers.Contains(number)).Select(name.GetSiblingPath);
+        return new SplitFileParts(
+            name.OriginalPath, [.. parts.Select(part => part.Path)], [.. missing],
+            name.Total > 0 ? null : name.GetSiblingPath(last + 1));
+    }
+}

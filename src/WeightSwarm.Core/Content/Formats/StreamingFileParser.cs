@@ -1,0 +1,116 @@
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>
+/// A push parser that receives a file in chunks of any size and buffers only unparsed bytes. The caller reads at
+/// <see cref="Offset"/>, which may jump ahead because the parser skips what it does not need. Any input ends in a
+/// result or a <see cref="Error"/>, never an exception.
+/// </summary>
+/// <param name="file">Relative path, for error messages.</param>
+/// <param name="maxItemBytes">Maximum size of one item in bytes. Memory use can reach twice this.</param>
+/// <param name="start">File offset at which parsing starts.</param>
+public abstract class StreamingFileParser(string file, int maxItemBytes, long start = 0)
+{
+    private byte[] _buffer = [];
+    private int _bufferedCount;
+    private int _retryAt;
+    private long _skip;
+
+    /// <summary>The parse error, or null.</summary>
+    public FormatError? Error { get; private set; }
+    /// <summary>Whether parsing has completed or failed, so no more input is needed.</summary>
+    public bool IsDone { get; private set; }
+    /// <summary>File offset of the next byte to feed.</summary>
+    public long Offset => Position + _bufferedCount;
+
+    /// <summary>File offset of the window passed to <see cref="Consume"/>.</summary>
+    protected long Position { get; private set; } = start;
+
+    /// <summary>Supplies the bytes at <see cref="Offset"/>. Does nothing once parsing is done.</summary>
+    public void Feed(ReadOnlySpan<byte> bytes)
+    {
+        if (IsDone || bytes.IsEmpty) return;
+        if (_bufferedCount == 0)
+        {
+            var totalConsumed = Run(bytes, isLast: false);
+            if (!IsDone) Append(bytes[totalConsumed..]);
+            return;
+        }
+        Append(bytes);
+        // Retry an incomplete item only when the buffer has doubled, to avoid quadratic work.
+        if (_bufferedCount >= _retryAt || _bufferedCount > maxItemBytes) RunBuffered(isLast: false);
+    }
+
+    /// <summary>Signals that the file ends at <see cref="Offset"/>.</summary>
+    public void End()
+    {
+        if (!IsDone) RunBuffered(isLast: true);
+        if (!IsDone) OnEndOfFile();
+        IsDone = true;
+        _buffer = [];
+    }
+
+    /// <summary>Parses from the start of the window. Returns the bytes consumed, or 0 if more are needed.</summary>
+    protected abstract int Consume(ReadOnlySpan<byte> window, bool isLast);
+
+    /// <summary>Called if the file ends before <see cref="Complete"/>. Fails by default.</summary>
+    protected virtual void OnEndOfFile() => Fail(Offset, "the file ends within its header");
+
+    /// <summary>
+    /// Skips the given number of bytes beyond those that the current <see cref="Consume"/> call consumes. They need not
+    /// have been fed yet.
+    /// </summary>
+    protected void Skip(long bytes) => _skip = bytes;
+
+    /// <summary>Marks parsing as complete.</summary>
+    protected void Complete() => IsDone = true;
+
+    /// <summary>Stops parsing with an error.</summary>
+    protected void Fail(long offset, string message)
+    {
+        if (IsDone) return;
+        Error = new FormatError(file, offset, message);
+        IsDone = true;
+    }
+
+    private void RunBuffered(bool isLast)
+    {
+        var totalConsumed = Run(_buffer.AsSpan(0, _bufferedCount), isLast);
+        if (IsDone) return;
+        _buffer.AsSpan(totalConsumed, _bufferedCount - totalConsumed).CopyTo(_buffer);
+        _bufferedCount -= totalConsumed;
+        OnBufferChanged();
+    }
+
+    private int Run(ReadOnlySpan<byte> window, bool isLast)
+    {
+        var totalConsumed = 0;
+        while (!IsDone)
+        {
+            var consumed = Consume(window[totalConsumed..], isLast);
+            totalConsumed += consumed;
+            Position += consumed;
+            if (consumed == 0 && _skip == 0) break;
+            var seen = (int)Math.Min(_skip, window.Length - totalConsumed);
+            totalConsumed += seen;
+            Position += _skip;
+            _skip = 0;
+        }
+        return totalConsumed;
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.IsEmpty) return;
+        if (_bufferedCount + bytes.Length > _buffer.Length)
+            Array.Resize(ref _buffer, Math.Max(_bufferedCount + bytes.Length, 2 * _buffer.Length));
+        bytes.CopyTo(_buffer.AsSpan(_bufferedCount));
+        _bufferedCount += bytes.Length;
+        if (_retryAt == 0) OnBufferChanged();
+    }
+
+    private void OnBufferChanged()
+    {
+        _retryAt = _bufferedCount == 0 ? 0 : 2 * _bufferedCount;
+        if (_bufferedCount > maxItemBytes) Fail(Position, $"one value is longer than {maxItemBytes} bytes");
+    }
+}

@@ -1,0 +1,49 @@
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>
+/// Selects the files whose tensors make up a model when the same weights are present more than once: in another
+/// precision, quantisation or program's format.
+/// </summary>
+internal static class WeightFileSelector
+{
+    /// <summary>
+    /// Returns the files to count, preferring safetensors to GGUF. The largest set in each folder (model*,
+    /// consolidated*, *.fp16.*) counts. Folders are components of one model, except those conventionally used for
+    /// alternative formats. Only one GGUF set counts, since each is a quantisation of the entire model.
+    /// </summary>
+    public static IEnumerable<FileInspectionResult> SelectCountedFiles(IReadOnlyList<FileInspectionResult> files)
+    {
+        var safetensors = files.Where(f => f.Kind == ModelFileKind.Safetensors).ToList();
+        var indexOf = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var index in files)
+            foreach (var shard in index.Shards)
+                indexOf[shard.File] = index.Path;
+        var main = safetensors.Where(f => !IsAlternativeFormatFolder(f.Folder)).ToList();
+        if (main.Count > 0) safetensors = main;
+        // A pipeline's components are in folders; a top-level file is a single-file version of the same model.
+        if (files.Any(f => f.Path == "model_index.json") && safetensors.Exists(f => f.Folder.Length > 0))
+            safetensors.RemoveAll(f => f.Folder.Length == 0);
+        if (safetensors.Count > 0) return safetensors.GroupBy(f => f.Folder)
+                .SelectMany(
+                    folder => SelectLargestSet(folder, f => indexOf.GetValueOrDefault(f.Path) ?? GetSetKey(f.Path)));
+        return SelectLargestSet(
+            files.Where(f => f.Kind == ModelFileKind.Gguf), f => ShardFileName.Parse(f.Path)?.SetKey ?? f.Path);
+    }
+
+    /// <summary>Whether the folder is conventionally used for alternative formats of the weights.</summary>
+    /// <param name="folder">Relative path with a trailing '/'.</param>
+    public static bool IsAlternativeFormatFolder(string folder) =>
+        folder.Split('/')[0] is "original" or "metal" or "onnx" or "openvino";
+
+    private static IEnumerable<FileInspectionResult> SelectLargestSet(
+        IEnumerable<FileInspectionResult> files, Func<FileInspectionResult, string> getSetKey) =>
+        files.GroupBy(getSetKey).OrderByDescending(set => TensorTotals.Sum(set.Select(f => f.Tensors)).Parameters)
+            .ThenByDescending(set => TensorTotals.Sum(set.Select(f => f.Tensors)).Bytes)
+            .ThenBy(set => set.Key, StringComparer.Ordinal)
+            .FirstOrDefault() ?? Enumerable.Empty<FileInspectionResult>();
+
+    // consolidated.00 and consolidated.01 form one set; model and model.fp16 are two, as are fp16 and fp32.
+    private static string GetSetKey(string path) =>
+        ShardFileName.Parse(path)?.SetKey ?? string.Join('.', path.Split('.').Select(part =>
+            int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out _) ? "*" : part));
+}

@@ -1,0 +1,7 @@
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>The dates that a catalogue entry keeps when it is re-signed. Times are Unix milliseconds.</summary>
+/// <param name="AddedMs">When the model was first catalogued.</param>
+/// <param name="AddedSeq">The entry's position in its curator's budget; lower values come first.</param>
+/// <param name="ChangedMs">When the entry's current content was first signed.</param>
+public readonly record struct CatalogueEntryDates(long AddedMs, ulong AddedSeq, long ChangedMs);

@@ -1,0 +1,98 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Torrents;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>The way in which a catalogue entry matched a search.</summary>
+public enum CatalogueMatchKind
+{
+    /// <summary>Matched by model name or info-hash.</summary>
+    Name,
+    /// <summary>Matched by commit or other revision name.</summary>
+    Revision,
+    /// <summary>Matched by model name, although a different revision was requested.</summary>
+    OtherRevision,
+    /// <summary>Matched by the model's source or download URL.</summary>
+    Source,
+    /// <summary>The model name contains every word of the query.</summary>
+    Words,
+    /// <summary>The model is derived from the requested model, or requires it.</summary>
+    Relative,
+}
+
+/// <summary>
+/// Searches the catalogue from partial knowledge: a former name, a commit or a dead URL. Unlike
+/// <see cref="ModelReferenceResolver"/>, which resolves a command's argument to one entry, it returns every entry that
+/// may help, including withdrawn ones.
+/// </summary>
+public static class CatalogueFuzzySearch
+{
+    // git shows seven characters of a commit.
+    private const int MinCommitLength = 7;
+
+    private static readonly char[] _separators = ['/', '-', '_', '.', ' ', ':', '@'];
+
+    /// <summary>Returns the catalogue entries that match in the most specific way; empty if none match.</summary>
+    /// <param name="text">A name, a commit, an info-hash, a magnet link or an address.</param>
+    /// <param name="entries">The catalogue.</param>
+    /// <param name="by">How they matched.</param>
+    public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, out CatalogueMatchKind by)
+    {
+        text = ExtractInfoHash(text.Trim());
+        foreach (var reason in Enum.GetValues<CatalogueMatchKind>())
+        {
+            by = reason;
+            if (Find(text, entries, reason) is { IsEmpty: false } found) return found;
+        }
+        by = default;
+        return [];
+    }
+
+    /// <summary>Returns a magnet link's info-hash, or any other text unchanged.</summary>
+    private static string ExtractInfoHash(string text)
+    {
+        const string Multihash = "1220";
+        if (MagnetLink.Parse(text) is not { } link) return text;
+        var hash = link.Hashes[^1].Split(':')[^1];
+        return hash.Length > 64 ? hash[Multihash.Length..] : hash;
+    }
+
+    private static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, CatalogueMatchKind by)
+    {
+        var address = ModelReference.Parse(text);
+        return by switch
+        {
+            CatalogueMatchKind.Name => ModelReferenceResolver.Find(text, entries),
+            CatalogueMatchKind.Revision =>
+                [.. entries.Where(entry => IsCommit(text, entry) || IsCommit(address.Revision, entry))],
+            CatalogueMatchKind.OtherRevision =>
+                address.Revision.Length > 0 ? ModelReferenceResolver.Find(address.Name, entries) : [],
+            CatalogueMatchKind.Source => [.. entries.Where(entry => HasSource(entry, address.Name))],
+            CatalogueMatchKind.Words => FindByWords(SplitWords(address.Name), entries),
+            _ => [.. entries.Where(entry => IsRelated(entry.Facts?.Related, address.Name))],
+        };
+    }
+
+    private static bool IsCommit(string text, Entry entry) =>
+        text.Length >= MinCommitLength && entry.Revision.StartsWith(text, StringComparison.OrdinalIgnoreCase);
+
+    private static bool HasSource(Entry entry, string name) =>
+        name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name));
+
+    /// <summary>Whether a URL refers to exactly this model name, not just one that starts with it.</summary>
+    private static bool RefersTo(string address, string name) =>
+        ModelReference.Parse(address).Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+
+    private static ImmutableArray<Entry> FindByWords(string[] words, IReadOnlyCollection<Entry> entries) =>
+        words.Length == 0 ? [] : [.. entries.Where(entry =>
+        {
+            var own = SplitWords(entry.Model);
+            return words.All(word => own.Contains(word, StringComparer.OrdinalIgnoreCase));
+        })];
+
+    private static string[] SplitWords(string name) => name.Split(_separators, StringSplitOptions.RemoveEmptyEntries);
+
+    private static bool IsRelated(RelatedModels? related, string name) => related is not null &&
+        related.MadeFrom.Concat(related.Needed.Select(needed => needed.Model))
+            .Contains(name, StringComparer.OrdinalIgnoreCase);
+}

@@ -1,0 +1,62 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>A catalogue entry together with its author and the dates on which it was added and changed.</summary>
+/// <param name="Author">The curator or the founder.</param>
+/// <param name="Entry">The entry.</param>
+/// <param name="Dates">When it was added and last changed, by the author's clock.</param>
+public sealed record AuthoredCatalogueEntry(NodeId Author, Entry Entry, CatalogueEntryDates Dates)
+{
+    /// <summary>
+    /// Whether this is a removed curator's withdrawal of a model, re-signed by the founder. Unlike the founder's own
+    /// withdrawals, it does not override other curators' entries.
+    /// </summary>
+    public bool IsInherited { get; init; }
+}
+
+/// <summary>
+/// A curator's usage of its storage budget, the limit on the total size of the models that it may add.
+/// </summary>
+/// <param name="Entries">Active entries within the budget.</param>
+/// <param name="Bytes">Their total size.</param>
+/// <param name="OverBudget">Active entries over the budget, which are not replicated.</param>
+public sealed record CuratorBudgetUsage(int Entries, long Bytes, int OverBudget);
+
+/// <summary>
+/// Determines which catalogue entries fit in their curator's storage budget, taking them in the order they were added.
+/// Nodes with the same records reach the same result, and a stolen key cannot demand more storage than its owner could.
+/// </summary>
+public sealed class CuratorBudgetLedger
+{
+    private readonly SortedSet<(NodeId Author, Hash256 Model)> _overBudget = [];
+    private readonly SortedDictionary<NodeId, CuratorBudgetUsage> _accounts = [];
+
+    /// <summary>The storage budget usage of each curator that has an active catalogue entry.</summary>
+    public IReadOnlyDictionary<NodeId, CuratorBudgetUsage> Accounts => _accounts;
+
+    /// <summary>Whether an active catalogue entry fits in its author's storage budget.</summary>
+    public bool IsWithinBudget(AuthoredCatalogueEntry entry) =>
+        !_overBudget.Contains((entry.Author, entry.Entry.ModelId));
+
+    /// <summary>Checks all catalogue entries against the curators' storage budgets in the charter.</summary>
+    public static CuratorBudgetLedger Compute(Charter? charter, IEnumerable<AuthoredCatalogueEntry> entries)
+    {
+        var curation = new CuratorBudgetLedger();
+        foreach (var author in entries.Where(e => e.Entry.Active).GroupBy(e => e.Author))
+        {
+            var budget = charter?.FindCurator(author.Key)?.BudgetBytes ?? 0;
+            var (count, bytes, over) = (0, 0L, 0);
+            foreach (var entry in author.OrderBy(e => e.Dates.AddedSeq).ThenBy(e => e.Entry.ModelId))
+            {
+                var fits = budget == 0 || entry.Entry.Bytes <= budget - bytes;
+                if (fits) (count, bytes) = (count + 1, bytes + entry.Entry.Bytes);
+                else if (curation._overBudget.Add((author.Key, entry.Entry.ModelId))) over++;
+            }
+            curation._accounts[author.Key] = new CuratorBudgetUsage(count, bytes, over);
+        }
+        return curation;
+    }
+}

@@ -1,0 +1,20 @@
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>
+/// The immutable result of one node's check of whether a model is still available at its download URL.
+/// </summary>
+/// <param name="State">The model's state at the origin.</param>
+/// <param name="Detail">The new name, the new licence, or a file that was replaced; may be empty.</param>
+/// <param name="SinceMs">When this state was first observed, in Unix milliseconds.</param>
+/// <param name="CheckedMs">When it was last observed; not before <paramref name="SinceMs"/>.</param>
+public sealed record DownloadOriginCheckResult(DownloadOriginState State, string Detail, long SinceMs, long CheckedMs)
+{
+    /// <summary>Maximum length of the detail, in characters.</summary>
+    public const int MaxDetailLength = 256;
+
+    /// <summary>
+    /// Untrusted detail about the result, shown to node owners. Empty unless it is a single word of safe characters.
+    /// </summary>
+    public string Detail { get; } = Detail.Length <= MaxDetailLength
+        && Detail.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '+' or '/') ? Detail : "";
+}

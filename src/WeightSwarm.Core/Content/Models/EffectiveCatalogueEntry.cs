@@ -1,0 +1,30 @@
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>The catalogue entry that applies to a model for which several curators may have published one.</summary>
+/// <param name="Entry">The founder's entry, or else that of the smallest key with the highest requested copy
+/// count.</param>
+/// <param name="Author">The author of that entry.</param>
+/// <param name="ChangedMs">Time of the latest change to any of the entries, in Unix milliseconds.</param>
+/// <param name="AddedMs">Time the model was first catalogued, in Unix milliseconds.</param>
+internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long ChangedMs, long AddedMs)
+{
+    /// <summary>
+    /// Selects the catalogue entry that applies to a model, or returns null if none is active and within budget. The
+    /// founder's entry or withdrawal overrides all others; a curator can withdraw only its own entry.
+    /// </summary>
+    public static EffectiveCatalogueEntry? Select(
+        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorBudgetLedger curation)
+    {
+        var founderEntry = entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited);
+        if (founderEntry is { Entry.Active: false }) return null;
+        var active = entries.Where(e => e.Entry.Active && curation.IsWithinBudget(e)).ToImmutableArray();
+        if (active.IsEmpty) return null;
+        var (changed, added) = (entries.Max(e => e.Dates.ChangedMs), active.Min(e => e.Dates.AddedMs));
+        if (founderEntry is not null) return new EffectiveCatalogueEntry(founderEntry.Entry, founder, changed, added);
+        // 0 means the policy's copy count, which no curator can lower either.
+        var copies = active.Any(e => e.Entry.Copies == 0) ? 0 : active.Max(e => e.Entry.Copies);
+        return new EffectiveCatalogueEntry(active[0].Entry with { Copies = copies }, active[0].Author, changed, added);
+    }
+}

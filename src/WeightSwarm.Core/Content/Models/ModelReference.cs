@@ -1,0 +1,94 @@
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>
+/// A user's reference to a model: ORG/MODEL or MODEL, optionally with @REVISION; a page or repository address such as
+/// https://huggingface.co/ORG/MODEL/tree/main or git@hf.co:ORG/MODEL; or a cache folder name, models--ORG--MODEL.
+/// </summary>
+/// <param name="Name">ORG/MODEL or one of its parts, as written.</param>
+/// <param name="Revision">The revision, or empty if none is given.</param>
+public sealed record ModelReference(string Name, string Revision)
+{
+    private static readonly string[] _schemes = ["hf://", "hf:"];
+    private static readonly string[] _hosts = ["huggingface.co/", "www.huggingface.co/", "hf.co/"];
+    // URL segments that are followed by a revision and optionally a file.
+    private static readonly string[] _pages = ["tree", "blob", "resolve", "raw", "blame", "edit", "commit", "commits"];
+
+    /// <summary>The file or folder in the repository that a URL points at, decoded; empty if there is none.</summary>
+    public string Path { get; init; } = "";
+
+    /// <summary>Whether a repository file is at or below the given <see cref="Path"/>.</summary>
+    public static bool Selects(string path, string file) =>
+        path.Length == 0 || file == path || file.StartsWith(path + "/", StringComparison.Ordinal);
+
+    /// <summary>Parses any text. Text that is not an address is treated as a name.</summary>
+    public static ModelReference Parse(string text)
+    {
+        text = text.Trim();
+        var path = GetRemotePath(text);
+        if (path is null) return SplitRevision(ParseCacheFolder(text.Trim('/')));
+        var end = path.AsSpan().IndexOfAny('?', '#');
+        var parts = (end < 0 ? path : path[..end]).Split('/', StringSplitOptions.RemoveEmptyEntries);
+        if (parts is ["api", "models", _, ..]) parts = parts[1..];
+        if (parts is ["models", _, ..]) parts = parts[1..];
+        if (parts.Length < 2) return SplitRevision(string.Join('/', parts));
+        var name = SplitRevision($"{parts[0]}/{StripGitSuffix(parts[1])}");
+        var rest = parts[2..];
+        if (rest.Length > 1 && _pages.Contains(rest[0]))
+        {
+            // Pull requests and conversions are refs/pr/N and refs/convert/NAME, escaped or not.
+            var pathAt = rest is [_, "refs", "pr" or "convert", _, ..] ? 4 : 2;
+            name = name with { Revision = Decode(rest[1..pathAt]), Path = Decode(rest[pathAt..]) };
+        }
+        // hf://ORG/MODEL[@REVISION]/PATH has no page name.
+        else if (text.StartsWith("hf:", StringComparison.OrdinalIgnoreCase)) name = name with { Path = Decode(rest) };
+        return end >= 0 && FindFileInQuery(path[end..]) is { } shown ? name with { Path = shown } : name;
+    }
+
+    private static string Decode(string[] segments) => Uri.UnescapeDataString(string.Join('/', segments));
+
+    // Hugging Face opens its viewer for one GGUF or safetensors file with this parameter.
+    private static string? FindFileInQuery(string query)
+    {
+        const string Key = "show_file_info=";
+        return query.Split('#')[0].Split('?', '&').Where(pair => pair.StartsWith(Key, StringComparison.Ordinal))
+            .Select(pair => Uri.UnescapeDataString(pair[Key.Length..].Replace('+', ' '))).FirstOrDefault();
+    }
+
+    // Model names never contain "--".
+    private static string ParseCacheFolder(string text)
+    {
+        const string Prefix = "models--";
+        if (text.StartsWith(Prefix, StringComparison.Ordinal)) text = text[Prefix.Length..];
+        var at = text.Contains('/', StringComparison.Ordinal) ? -1 : text.IndexOf("--", StringComparison.Ordinal);
+        return at > 0 ? $"{text[..at]}/{text[(at + 2)..]}" : text;
+    }
+
+    /// <summary>Returns the part after the host, or null if the text is not a remote address.</summary>
+    private static string? GetRemotePath(string text)
+    {
+        foreach (var scheme in _schemes)
+            if (text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
+                return text[scheme.Length..];
+        foreach (var host in _hosts)
+            if (text.StartsWith(host, StringComparison.OrdinalIgnoreCase))
+                return text[host.Length..];
+        // A local path does not identify a repository.
+        if (text.StartsWith("file:", StringComparison.OrdinalIgnoreCase)) return null;
+        var rest = text.IndexOf("://", StringComparison.Ordinal) is var at and > 0 ? text[(at + 3)..] : null;
+        if (rest is not null) return rest[(rest.IndexOf('/', StringComparison.Ordinal) + 1)..];
+        // git's scp-like form: user@host:path
+        var (user, colon) = (text.IndexOf('@', StringComparison.Ordinal), text.IndexOf(':', StringComparison.Ordinal));
+        return user > 0 && colon > user && text.IndexOf('/', StringComparison.Ordinal) > colon
+            ? text[(colon + 1)..]
+            : null;
+    }
+
+    private static ModelReference SplitRevision(string name)
+    {
+        var at = name.IndexOf('@', StringComparison.Ordinal);
+        return at < 0 ? new ModelReference(name, "") : new ModelReference(name[..at], name[(at + 1)..]);
+    }
+
+    private static string StripGitSuffix(string part) =>
+        part.EndsWith(".git", StringComparison.OrdinalIgnoreCase) ? part[..^4] : part;
+}

@@ -1,0 +1,126 @@
+using WeightSwarm.Core.Content.Torrents;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>
+/// The range of one file's 16 KiB Merkle leaves that lies within a slice. Leaves are never split, since slices and
+/// files start on piece boundaries.
+/// </summary>
+/// <param name="File">Index of the file in torrent order.</param>
+/// <param name="FirstLeaf">Index within the file of its first leaf in the slice.</param>
+/// <param name="Leaves">Number of the file's leaves in the slice.</param>
+public readonly record struct MerkleLeafRange(int File, long FirstLeaf, long Leaves);
+
+/// <summary>Identifies a 16 KiB Merkle leaf by its file and its index within that file.</summary>
+/// <param name="File">Index of the file in torrent order.</param>
+/// <param name="Leaf">Index of the leaf within the file.</param>
+public readonly record struct MerkleLeafPosition(int File, long Leaf);
+
+/// <summary>
+/// An immutable map from a model's slices to their 16 KiB Merkle leaves, on which both sides of an audit must agree.
+/// Built from the manifest or .torrent and the catalogue entry's piece length and pieces per slice.
+/// </summary>
+public sealed class SliceMerkleLeafMap
+{
+    private readonly ImmutableArray<MetainfoFile> _files;
+    private readonly int _piecesPerSlice;
+    private readonly int _pieces;
+
+    private SliceMerkleLeafMap(ImmutableArray<MetainfoFile> files, long pieceLength, int piecesPerSlice)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(piecesPerSlice, 1);
+        _files = files;
+        _piecesPerSlice = piecesPerSlice;
+        _pieces = files.IsEmpty ? 0 : files[^1].FirstPiece + files[^1].Pieces;
+        PieceLength = pieceLength;
+    }
+
+    /// <summary>Builds the map from a manifest, which must belong to the entry.</summary>
+    public static SliceMerkleLeafMap Create(Manifest manifest, Entry entry)
+    {
+        var files = TorrentFileLayout.PlaceFiles(
+            manifest.Files.Select(f => (f.Path, f.Bytes, f.PiecesRoot)), entry.PieceLength, out _);
+        return new SliceMerkleLeafMap(files, entry.PieceLength, entry.PiecesPerSlice);
+    }
+
+    /// <summary>Builds the map from a .torrent.</summary>
+    public static SliceMerkleLeafMap Create(Metainfo metainfo, int piecesPerSlice) =>
+        new(metainfo.Files, metainfo.PieceLength, piecesPerSlice);
+
+    /// <summary>The piece length in bytes.</summary>
+    public long PieceLength { get; }
+
+    /// <summary>Number of slices.</summary>
+    public int Slices => (_pieces - 1) / _piecesPerSlice + 1;
+
+    /// <summary>Returns a file by its index.</summary>
+    public MetainfoFile GetFile(int index) => _files[index];
+
+    /// <summary>Returns a slice's Merkle leaves, one range per file. Empty if the slice does not exist.</summary>
+    public ImmutableArray<MerkleLeafRange> GetRuns(int slice)
+    {
+        if (slice < 0 || slice >= Slices) return [];
+        var (from, to) = ((long)slice * _piecesPerSlice, Math.Min(_pieces, (slice + 1L) * _piecesPerSlice));
+        var runs = ImmutableArray.CreateBuilder<MerkleLeafRange>();
+        for (var index = FindFileAtPiece((int)from); index < _files.Length && _files[index].FirstPiece < to; index++)
+        {
+            var file = _files[index];
+            var first = Math.Max(0, from - file.FirstPiece) * LeavesPerPiece;
+            var end = Math.Min(MerkleTree.CountLeaves(file.Bytes), (to - file.FirstPiece) * LeavesPerPiece);
+            if (end > first) runs.Add(new MerkleLeafRange(index, first, end - first));
+        }
+        return runs.DrainToImmutable();
+    }
+
+    /// <summary>
+    /// Returns the Merkle leaves in the given portions of a slice, one range per piece. Ignores portions that do not
+    /// exist.
+    /// </summary>
+    public ImmutableArray<MerkleLeafRange> GetRuns(int slice, SliceProgressMap parts)
+    {
+        if (slice < 0 || slice >= Slices) return [];
+        var (first, end) = (slice * _piecesPerSlice, (int)Math.Min(_pieces, (slice + 1L) * _piecesPerSlice));
+        var perPart = SliceProgressMap.GetPiecesPerPart(end - first);
+        return [.. Enumerable.Range(first, end - first)
+            .Where(piece => parts.Contains((piece - first) / perPart)).Select(GetPieceRun)];
+    }
+
+    /// <summary>Returns the number of 16 KiB Merkle leaves in a slice.</summary>
+    public long CountLeaves(int slice) => GetRuns(slice).Sum(run => run.Leaves);
+
+    /// <summary>Returns the index of the torrent piece that contains a Merkle leaf.</summary>
+    public int GetPieceIndex(MerkleLeafPosition position) =>
+        _files[position.File].FirstPiece + (int)(position.Leaf / LeavesPerPiece);
+
+    /// <summary>Returns a leaf's size in bytes: 16 KiB, or less at the end of a file.</summary>
+    public int GetLeafBytes(MerkleLeafPosition position) =>
+        (int)Math.Min(Torrents.PieceLength.LeafBytes,
+            _files[position.File].Bytes - position.Leaf * Torrents.PieceLength.LeafBytes);
+
+    /// <summary>Returns the height of a file's Merkle tree: the number of hashes between a leaf and the root.</summary>
+    public int GetTreeHeight(int file) => _files[file].Pieces > 1
+        ? MerkleTree.GetPieceHeight(PieceLength) + MerkleTree.GetHeight(_files[file].Pieces)
+        : MerkleTree.GetHeight(MerkleTree.CountLeaves(_files[file].Bytes));
+
+    private long LeavesPerPiece => PieceLength / Torrents.PieceLength.LeafBytes;
+
+    private MerkleLeafRange GetPieceRun(int piece)
+    {
+        var index = FindFileAtPiece(piece);
+        var first = (piece - _files[index].FirstPiece) * LeavesPerPiece;
+        return new MerkleLeafRange(
+            index, first, Math.Min(LeavesPerPiece, MerkleTree.CountLeaves(_files[index].Bytes) - first));
+    }
+
+    private int FindFileAtPiece(int piece)
+    {
+        int low = 0, high = _files.Length;
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            if (_files[middle].FirstPiece + _files[middle].Pieces <= piece) low = middle + 1;
+            else high = middle;
+        }
+        return low;
+    }
+}

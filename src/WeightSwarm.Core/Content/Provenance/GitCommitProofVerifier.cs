@@ -1,0 +1,75 @@
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Content.Provenance;
+
+/// <summary>A model file matched to its entry in a commit.</summary>
+/// <param name="File">The manifest's file.</param>
+/// <param name="Id">The file's git object id in the commit.</param>
+/// <param name="IsPointer">Whether the commit holds an LFS pointer with the manifest's SHA-256 and size. Otherwise the
+/// id is a hash of the content, and can be checked only where the content is available.</param>
+public sealed record CommitFileMatch(ManifestFile File, string Id, bool IsPointer);
+
+/// <summary>
+/// A git commit that is proven to contain a model's files: every hash from the commit to the files was recomputed.
+/// </summary>
+/// <param name="Id">The commit's id, 40 hexadecimal digits.</param>
+/// <param name="Commit">The parsed commit.</param>
+/// <param name="Files">All files of the model, in the manifest's order.</param>
+public sealed record VerifiedCommit(string Id, GitCommit Commit, ImmutableArray<CommitFileMatch> Files);
+
+/// <summary>Verifies a commit proof, from the commit down to each file of a model.</summary>
+public static class GitCommitProofVerifier
+{
+    /// <summary>
+    /// Returns the commit hash in a revision name, without any '+' suffix for a file subset; null if there is none.
+    /// </summary>
+    public static string? GetCommitId(string revision)
+    {
+        var commit = revision.Split('+')[0];
+        return ModelName.IsCommit(commit) ? commit : null;
+    }
+
+    /// <summary>
+    /// Verifies that a model's files belong to a git commit. Returns the verified commit, or null and an error message.
+    /// </summary>
+    /// <param name="proof">The untrusted proof.</param>
+    /// <param name="revision">The model's revision, which must name the commit.</param>
+    /// <param name="manifest">The model's manifest.</param>
+    public static (VerifiedCommit? Chain, string Problem) Verify(
+        GitCommitProof proof, string revision, Manifest manifest)
+    {
+        var id = GitObject.ComputeId("commit", proof.Commit.Span);
+        if (GetCommitId(revision) != id) return (null, $"it is for the commit {id}, but the revision is {revision}");
+        if (GitCommit.Parse(proof.Commit.Span) is not { } commit) return (null, $"{id} is not a commit");
+        var trees = IndexById("tree", proof.Trees);
+        var links = IndexById("blob", proof.Links);
+        var walk = new GitTreeWalker(tree => FindObject(trees, tree), link => FindObject(links, link));
+        var files = ImmutableArray.CreateBuilder<CommitFileMatch>(manifest.Files.Length);
+        foreach (var file in manifest.Files)
+        {
+            var (item, problem) = walk.Find(commit.Tree, file.Path);
+            if (item is null) return (null, $"'{file.Path}' {problem}");
+            var isPointer = GitObject.ComputeId("blob", GitObject.CreateLfsPointer(file.Sha256, file.Bytes)) == item.Id;
+            if (!isPointer && file.Bytes > GitObject.MaxBlobBytes)
+                return (null, $"'{file.Path}' differs from the file in the commit");
+            files.Add(new CommitFileMatch(file, item.Id, isPointer));
+        }
+        return (new VerifiedCommit(id, commit, files.MoveToImmutable()), "");
+    }
+
+    private static SortedDictionary<string, ReadOnlyMemory<byte>> IndexById(
+        string type, ImmutableArray<ReadOnlyMemory<byte>> objects)
+    {
+        var byId = new SortedDictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
+        foreach (var bytes in objects) byId[GitObject.ComputeId(type, bytes.Span)] = bytes;
+        return byId;
+    }
+
+    private static ReadOnlyMemory<byte>? FindObject(SortedDictionary<string, ReadOnlyMemory<byte>> objects, string id)
+    {
+        // In a conditional expression, null would be converted to an empty ReadOnlyMemory.
+        if (objects.TryGetValue(id, out var bytes)) return bytes;
+        return null;
+    }
+}

@@ -1,0 +1,86 @@
+namespace WeightSwarm.Core.Content.Torrents;
+
+/// <summary>A file in a third-party torrent.</summary>
+/// <param name="Path">Path relative to the torrent's folder, with '/' separators.</param>
+/// <param name="Bytes">The file's size.</param>
+public sealed record ThirdPartyTorrentFile(string Path, long Bytes);
+
+/// <summary>
+/// An immutable summary of a third-party .torrent: v1, v2 or hybrid. The project's own torrents are parsed by the
+/// stricter <see cref="Torrents.Metainfo"/>.
+/// </summary>
+/// <param name="Name">The name of its folder, or of its only file.</param>
+/// <param name="Files">The files, without padding files.</param>
+/// <param name="Trackers">Tracker URLs.</param>
+public sealed record ThirdPartyTorrent(
+    string Name, ImmutableArray<ThirdPartyTorrentFile> Files, ImmutableArray<string> Trackers)
+{
+    /// <summary>Parser limits for third-party torrents.</summary>
+    public static BencodeLimits Limits { get; } = new(100, 10_000_000);
+
+    /// <summary>Parses a complete .torrent.</summary>
+    /// <returns>Null with a reason if it is malformed or a file would be outside its folder.</returns>
+    public static ThirdPartyTorrent? Parse(ReadOnlyMemory<byte> bytes, out string reason)
+    {
+        var document = BencodeDocument.Parse(bytes, Limits, out reason);
+        if (document is null) return null;
+        reason = "it has no list of files";
+        if (!document.Root.TryGet("info"u8, out var info)) return null;
+        // Engines prefer the key that declares its encoding.
+        if (!info.TryGet("name.utf-8"u8, out var nameNode) && !info.TryGet("name"u8, out nameNode)) return null;
+        var name = ReadSegment(nameNode);
+        var v1Files = new List<ThirdPartyTorrentFile>();
+        var v2Files = new List<ThirdPartyTorrentFile>();
+        if (info.TryGet("files"u8, out var list)) v1Files.AddRange(list.Items.Where(IsNotPadding).Select(ReadFile));
+        else if (info.TryGet("length"u8, out _)) v1Files.Add(new ThirdPartyTorrentFile(name, ReadLength(info)));
+        if (info.TryGet("file tree"u8, out var tree)) AddTree(v2Files, tree, "");
+        // An engine may use either list, so check both.
+        if (v1Files.Concat(v2Files).Select(file => file.Path).Append(name).FirstOrDefault(IsOutside) is { } path)
+        {
+            reason = $"its file '{path}' would be outside its folder";
+            return null;
+        }
+        var files = v2Files.Count > 0 ? v2Files : v1Files;
+        if (files.Count == 0 || files.Any(file => file.Bytes < 0)) return null;
+        reason = "";
+        return new ThirdPartyTorrent(name, [.. files], ReadTrackers(document.Root));
+    }
+
+    private static bool IsOutside(string path) =>
+        path.Contains('\0', StringComparison.Ordinal) || path.Split('/').Any(part => part is "" or "." or "..");
+
+    private static bool IsNotPadding(BencodeNode file) =>
+        !(file.TryGet("attr"u8, out var attributes) && attributes.Span.Contains((byte)'p'));
+
+    private static ThirdPartyTorrentFile ReadFile(BencodeNode file) => new(
+        file.TryGet("path.utf-8"u8, out var path) || file.TryGet("path"u8, out path)
+            ? string.Join('/', path.Items.Select(ReadSegment)) : "",
+        ReadLength(file));
+
+    private static void AddTree(List<ThirdPartyTorrentFile> files, BencodeNode tree, string prefix)
+    {
+        foreach (var (key, node) in tree.Pairs)
+            if (key.IsEmpty) files.Add(new ThirdPartyTorrentFile(prefix.TrimEnd('/'), ReadLength(node)));
+            else AddTree(files, node, prefix + ReadSegment(key.Span) + "/");
+    }
+
+    private static long ReadLength(BencodeNode node) =>
+        node.TryGet("length"u8, out var length) && length.TryGetInteger(out var bytes) ? bytes : -1;
+
+    private static ImmutableArray<string> ReadTrackers(BencodeNode root)
+    {
+        var urls = new List<string>();
+        if (root.TryGet("announce"u8, out var one)) urls.Add(ReadText(one));
+        if (root.TryGet("announce-list"u8, out var tiers))
+            urls.AddRange(tiers.Items.SelectMany(tier => tier.Items).Select(ReadText));
+        return [.. urls.Where(url => url.Length > 0).Distinct(StringComparer.Ordinal)];
+    }
+
+    private static string ReadText(BencodeNode node) => Encoding.UTF8.GetString(node.Span);
+
+    private static string ReadSegment(BencodeNode node) => ReadSegment(node.Span);
+
+    // A segment containing '/' is mapped to "..", so that the path is rejected.
+    private static string ReadSegment(ReadOnlySpan<byte> bytes) =>
+        bytes.Contains((byte)'/') ? ".." : Encoding.UTF8.GetString(bytes);
+}

@@ -1,0 +1,40 @@
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Content.Torrents;
+
+/// <summary>
+/// Lays out files in pieces and in the padded v1 data. Every file starts a new piece (BEP 52, BEP 47).
+/// </summary>
+internal static class TorrentFileLayout
+{
+    /// <summary>Assigns offsets and pieces to files in the given order, leaving their padding at 0.</summary>
+    public static ImmutableArray<MetainfoFile> PlaceFiles(
+        IEnumerable<(string Path, long Bytes, Hash256 Root)> files, long pieceLength, out long pieces)
+    {
+        pieces = 0;
+        var placed = ImmutableArray.CreateBuilder<MetainfoFile>();
+        foreach (var (path, bytes, root) in files)
+        {
+            var count = PieceLength.CountPieces(bytes, pieceLength);
+            // The caller rejects a torrent over the limit; clamping only prevents overflow until then.
+            var first = Math.Min(pieces, Metainfo.MaxPieces);
+            count = Math.Min(count, Metainfo.MaxPieces + 1);
+            placed.Add(new MetainfoFile(path, bytes, root, first * pieceLength, 0, (int)first, (int)count));
+            pieces += count;
+        }
+        return placed.DrainToImmutable();
+    }
+
+    /// <summary>
+    /// Adds padding after every file, including the last, unless the torrent has a single file. This follows BEP 52 and
+    /// libtorrent since 2.0.8.
+    /// </summary>
+    public static ImmutableArray<MetainfoFile> AddPadding(
+        ImmutableArray<MetainfoFile> files, long pieceLength, bool hasMultipleFiles) =>
+        hasMultipleFiles ? [.. files.Select(file => file with { PadBytes = file.Pieces * pieceLength - file.Bytes })]
+            : files;
+
+    /// <summary>Removes the padding after the last file.</summary>
+    public static ImmutableArray<MetainfoFile> RemoveTailPadding(ImmutableArray<MetainfoFile> files) =>
+        files.SetItem(files.Length - 1, files[^1] with { PadBytes = 0 });
+}

@@ -1,0 +1,57 @@
+namespace WeightSwarm.Core.Content.Torrents;
+
+/// <summary>Compares a hybrid's v1 file list, including padding files (BEP 47), with its v2 file tree.</summary>
+internal static class V1FileListValidator
+{
+    /// <summary>
+    /// Returns an error, or null if the v1 file list matches the v2 files. Padding after the last file is optional,
+    /// because libtorrent up to 2.0.7 omitted it.
+    /// </summary>
+    public static string? Validate(BencodeNode list, ImmutableArray<MetainfoFile> files, out bool tailPadded)
+    {
+        tailPadded = true;
+        if (list.Kind != BencodeKind.List) return "its v1 files are not a list";
+        using var entries = list.Items.GetEnumerator();
+        for (var i = 0; i < files.Length; i++)
+        {
+            if (!entries.MoveNext()) return $"its v1 files end before '{files[i].Path}' of the file tree";
+            if (!IsFile(entries.Current, files[i]))
+                return $"its v1 files differ from the file tree at '{files[i].Path}'";
+            if (files[i].PadBytes == 0) continue;
+            var hasNext = entries.MoveNext();
+            if (hasNext && IsPad(entries.Current, files[i].PadBytes)) continue;
+            tailPadded = hasNext || i < files.Length - 1;
+            if (!tailPadded) continue;
+            return $"its v1 files are missing {files[i].PadBytes} bytes of padding after '{files[i].Path}'";
+        }
+        return entries.MoveNext() ? "it has more v1 files than its file tree" : null;
+    }
+
+    private static bool IsFile(BencodeNode entry, MetainfoFile file) =>
+        entry.Pairs.Count() == 2 && HasLength(entry, file.Bytes) && HasPath(entry, file.Path);
+
+    private static bool IsPad(BencodeNode entry, long bytes) =>
+        entry.Pairs.Count() == 3 && HasLength(entry, bytes)
+        && HasPath(entry, ".pad/" + bytes.ToString(CultureInfo.InvariantCulture))
+        && entry.TryGet("attr"u8, out var attr) && attr.TryGetString(out var flags) && flags.Span.SequenceEqual("p"u8);
+
+    private static bool HasLength(BencodeNode entry, long bytes) =>
+        entry.TryGet("length"u8, out var node) && node.TryGetInteger(out var length) && length == bytes;
+
+    private static bool HasPath(BencodeNode entry, string path)
+    {
+        if (!entry.TryGet("path"u8, out var node)) return false;
+        ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(path);
+        foreach (var item in node.Items)
+        {
+            if (!item.TryGetString(out var segment) || segment.IsEmpty || segment.Span.Contains((byte)'/'))
+                return false;
+            if (!rest.StartsWith(segment.Span)) return false;
+            rest = rest[segment.Length..];
+            if (rest.IsEmpty) rest = "/"u8;
+            if (rest[0] != '/') return false;
+            rest = rest[1..];
+        }
+        return rest.IsEmpty && node.Items.Any();
+    }
+}

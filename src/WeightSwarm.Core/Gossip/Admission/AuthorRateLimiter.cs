@@ -1,0 +1,53 @@
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Admission;
+
+/// <summary>
+/// Rate-limits records per author and kind. Only accepted records are charged, so forgeries cannot exhaust the budget
+/// of an author or of new nodes. Charters (network rules) and catalogue entries are not limited; the charter controls
+/// who may publish them.
+/// </summary>
+internal sealed class AuthorRateLimiter
+{
+    private const int MaxBuckets = 1 << 16;
+
+    private readonly FlatMap<(NodeId Author, RecordKind Kind), TokenBucket> _spent = new(salt: 0);
+    private TokenBucket _unknownAuthors;
+
+    /// <summary>
+    /// Whether a record, not yet validated, is within its author's rate limit. Records over the limit are dropped and
+    /// arrive later through reconciliation. <paramref name="known"/> is true if the author has a node record.
+    /// </summary>
+    public bool Allows(Record record, bool known, AdmissionLimits limits, long nowMs)
+    {
+        if (IsCatalogue(record.Kind)) return true;
+        if (!known && !_unknownAuthors.Has(limits.UnknownAuthors, 1, nowMs)) return false;
+        return !_spent.TryGetValue((record.Author, record.Kind), out var bucket) ||
+            bucket.Has(GetRate(record.Kind, limits), 1, nowMs);
+    }
+
+    /// <summary>Charges an accepted record to its author.</summary>
+    public void Charge(Record record, bool known, AdmissionLimits limits, long nowMs)
+    {
+        if (IsCatalogue(record.Kind)) return;
+        if (!known) _unknownAuthors.TryTake(limits.UnknownAuthors, 1, nowMs);
+        var key = (record.Author, record.Kind);
+        if (_spent.Count >= MaxBuckets && !_spent.TryGetValue(key, out _)) Sweep(limits, nowMs);
+        _spent.GetOrAddRef(key).TryTake(GetRate(record.Kind, limits), 1, nowMs);
+    }
+
+    private void Sweep(AdmissionLimits limits, long nowMs)
+    {
+        _spent.RemoveWhere((key, bucket) => bucket.IsFull(GetRate(key.Kind, limits), nowMs));
+        // All buckets are in use and there is no cheap way to rank them. Clearing them errs on the lenient side.
+        if (_spent.Count >= MaxBuckets) _spent.RemoveWhere((_, _) => true);
+    }
+
+    private static TokenBucketRate GetRate(RecordKind kind, AdmissionLimits limits) =>
+        kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent or RecordKind.Observation
+            or RecordKind.AuditReport ? limits.WideKind : limits.NarrowKind;
+
+    private static bool IsCatalogue(RecordKind kind) => kind is RecordKind.Charter or RecordKind.Entry;
+}

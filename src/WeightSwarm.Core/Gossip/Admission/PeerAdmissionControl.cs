@@ -1,0 +1,150 @@
+using System.Buffers.Binary;
+using System.Net;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Admission;
+
+/// <summary>
+/// Admission control: which streams are accepted, how much each may send, and how many records each author may publish.
+/// Every frame is size-checked and charged to a rate limit before it is processed. Violations lower a peer's score; as
+/// it falls, the peer loses its overlay links, is then ignored, and is finally banned.
+/// </summary>
+internal sealed class PeerAdmissionControl(
+    RecordSet records, GossipSessionTable sessions, IMembershipQueries members, CoreOutbox outbox,
+    ReadOnlyMemory<byte> secret)
+{
+    private const int MaxStreamsPerPeer = 4;
+
+    /// <summary>
+    /// At this many open streams, a new incoming stream must evict another. Monitoring nodes are exempt.
+    /// </summary>
+    private const int MaxStreams = 80;
+
+    private readonly PeerScoreTracker _scores = new();
+    private readonly BanList _bans = new();
+    private readonly AuthorRateLimiter _authors = new();
+    private readonly ulong _evictionSecret =
+        SplitMix64.Mix(BinaryPrimitives.ReadUInt64BigEndian(secret.Span) ^ 0x65766963745F7631);
+    private AdmissionLimits _limits = AdmissionLimits.Create(Timings.Real);
+    private Timings _limitsTimings = Timings.Real;
+
+    /// <summary>Violation counts for all peers since startup.</summary>
+    public IReadOnlyDictionary<ProtocolViolation, long> Violations => _scores.Violations;
+
+    public IEnumerable<PeerBan> GetActiveBans(Instant now) => _bans.GetActive(now.MonotonicMs);
+
+    public int GetScore(NodeId peer, Instant now) => _scores.GetPoints(peer, now.MonotonicMs);
+
+    /// <summary>Returns the peers with a negative score.</summary>
+    public IEnumerable<(NodeId Peer, int Points)> GetNegativeScores(Instant now) =>
+        _scores.GetNegativeScores(now.MonotonicMs);
+
+    /// <summary>Restores the bans and scores of the previous run.</summary>
+    public void Restore(IReadOnlyList<PeerBan> bans, IReadOnlyList<(NodeId Peer, int Points)> scores, Instant now)
+    {
+        foreach (var ban in bans)
+        {
+            _bans.Put(ban, now.MonotonicMs);
+            if (ban.UntilMs > now.MonotonicMs) outbox.Add(new CoreOutput.Ban(ban));
+        }
+        foreach (var (peer, points) in scores) _scores.Restore(peer, points, now.MonotonicMs);
+    }
+
+    /// <summary>Returns the reason to reject a stream, or null to accept it.</summary>
+    public string? GetRejectionReason(NodeId peer, IPAddress remote, Instant now)
+    {
+        if (_bans.Find(peer, now.MonotonicMs) is { } ban)
+            return $"banned for another {(ban.UntilMs - now.MonotonicMs) / 1000 + 1} s: {ban.Reason}";
+        if (_bans.IsBanned(remote, now.MonotonicMs)) return "banned: others at this address misbehaved";
+        return sessions.CountStreams(peer) >= MaxStreamsPerPeer ? $"more than {MaxStreamsPerPeer} streams from one node"
+            : null;
+    }
+
+    /// <summary>Whether an address, or the peer at it if known, must not be dialled.</summary>
+    public bool IsBlocked(NodeId? peer, IPAddress address, Instant now) =>
+        peer is { } known && IsBanned(known, now) || _bans.IsBanned(address, now.MonotonicMs);
+
+    public bool IsBanned(NodeId peer, Instant now) => _bans.Find(peer, now.MonotonicMs) is not null;
+
+    /// <summary>Whether an incoming stream can be accepted without evicting another.</summary>
+    public bool HasCapacityFor(NodeId peer) => sessions.Count < MaxStreams || members.HasMonitoringLink(peer);
+
+    /// <summary>Selects a stream to evict; null if all are protected.</summary>
+    public Session? SelectForEviction()
+    {
+        var candidates = sessions.All.Where(s => !s.Outbound && !s.Active && !members.HasMonitoringLink(s.Peer))
+            .Select(s => new StreamEvictionCandidate(
+            s.Id, AddressGroup.GetWideRange(s.Remote.Address), s.OpenedMs, s.RttMs, s.LastDeliveryMs)).ToList();
+        return StreamEvictionPolicy.Choose(candidates, _evictionSecret) is { } one ? sessions.Find(one) : null;
+    }
+
+    /// <summary>
+    /// Checks a frame's size, charges it to the sender's rate limit and returns whether it may be processed.
+    /// <paramref name="violation"/> is the violation, if any; frames dropped from an ignored peer have none.
+    /// </summary>
+    public bool TryAdmit(Session session, V1.Frame frame, Instant now, out ProtocolViolationReport? violation)
+    {
+        var (bytes, max) = (frame.CalculateSize(), SessionRateLimiter.GetMaxBytes(frame.KindCase));
+        violation = bytes > max
+            ? new ProtocolViolationReport(
+                ProtocolViolation.Oversized, $"a {frame.KindCase} frame of {bytes} bytes is over the limit of {max}")
+            : !session.Budget.TryCharge(frame, bytes, session.Active, GetLimits(), now.MonotonicMs)
+            ? new ProtocolViolationReport(
+                ProtocolViolation.OverBudget, $"exceeded the rate limit for {frame.KindCase} frames") : null;
+        if (violation is not null) return false;
+        return frame.KindCase is not (V1.Frame.KindOneofCase.Push or V1.Frame.KindOneofCase.IHave) ||
+            _scores.GetStatus(session.Peer, now.MonotonicMs) < PeerRestrictionLevel.Ignored;
+    }
+
+    /// <summary>Whether a record is within its author's rate limit.</summary>
+    public bool Allows(Record record, Instant now) =>
+        _authors.Allows(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
+
+    /// <summary>
+    /// Raises the score of the peer that first delivered a record, and counts the record against its author's rate
+    /// limit.
+    /// </summary>
+    public void Credit(Session session, Record record, Instant now)
+    {
+        _authors.Charge(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
+        _scores.RecordDelivery(session.Peer, now.MonotonicMs);
+        session.LastDeliveryMs = now.MonotonicMs;
+    }
+
+    /// <summary>Whether a peer's score allows it to be a neighbour.</summary>
+    public bool MayLink(NodeId peer, Instant now) =>
+        _scores.GetStatus(peer, now.MonotonicMs) < PeerRestrictionLevel.Unlinked;
+
+    /// <summary>Lowers a peer's score for a violation.</summary>
+    /// <returns>The resulting ban, if the score fell far enough.</returns>
+    public PeerBan? Penalise(NodeId peer, IPAddress remote, ProtocolViolationReport violation, Instant now)
+    {
+        if (_scores.RecordViolation(peer, violation.Violation, now.MonotonicMs) < PeerRestrictionLevel.Banned)
+            return null;
+        var ban = _bans.Add(peer, remote, $"{violation.Detail} ({violation.Violation})", now.MonotonicMs);
+        _scores.ResetAfterBan(peer, now.MonotonicMs);
+        outbox.Add(new CoreOutput.Ban(ban));
+        return ban;
+    }
+
+    /// <summary>
+    /// Counts a record that a peer announced but did not deliver, and returns a violation if there are too many. Some
+    /// are tolerated, because a record may have been replaced in the meantime.
+    /// </summary>
+    public ProtocolViolationReport? CheckBrokenPromise(Session session, Instant now) =>
+        session.Budget.TryChargeBrokenPromise(GetLimits(), now.MonotonicMs) ? null
+        : new ProtocolViolationReport(ProtocolViolation.BrokenPromise, "announces records that it does not have");
+
+    private AdmissionLimits GetLimits()
+    {
+        var timings = records.Timings;
+        if (!ReferenceEquals(_limitsTimings, timings))
+            (_limitsTimings, _limits) = (timings, AdmissionLimits.Create(timings));
+        return _limits;
+    }
+}

@@ -1,0 +1,16 @@
+namespace WeightSwarm.Core.Gossip.Admission;
+
+/// <summary>
+/// How a peer is treated, based on its score. Each level includes the restrictions of the earlier ones.
+/// </summary>
+public enum PeerRestrictionLevel
+{
+    /// <summary>No restrictions.</summary>
+    Normal,
+    /// <summary>The peer cannot be a neighbour in the overlay.</summary>
+    Unlinked,
+    /// <summary>The peer's pushes and announcements are dropped unread.</summary>
+    Ignored,
+    /// <summary>The peer's streams are temporarily rejected.</summary>
+    Banned,
+}

@@ -1,0 +1,78 @@
+using WeightSwarm.Core.Protocol.Reconciliation;
+
+namespace WeightSwarm.Core.Gossip.Admission;
+
+/// <summary>
+/// The rate limits of one stream. Every frame is charged by size before it is processed, so padding costs as much as
+/// content. Requested records are free, up to the amount requested.
+/// </summary>
+internal sealed class SessionRateLimiter
+{
+    private const int ShortIdBytes = 8, IdBytes = 32, ControlBytes = 256;
+
+    private TokenBucket _records, _recordBytes, _announced, _requested, _contents, _control, _promises;
+    private TokenBucket _reconciled, _reconciledBuckets;
+    private long _recordAllowance, _byteAllowance;
+
+    /// <summary>Returns the maximum size of a kind of frame, in bytes.</summary>
+    public static int GetMaxBytes(V1.Frame.KindOneofCase kind) =>
+        kind is V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer
+            ? AdmissionLimits.BulkFrameBytes : AdmissionLimits.FrameBytes;
+
+    /// <summary>
+    /// Lets the peer send, free of rate limits, the records that this node requested by id, plus one lease renewal
+    /// each.
+    /// </summary>
+    public void AllowRequested(int records) => SetAllowance(_recordAllowance + 2L * records);
+
+    /// <summary>
+    /// Lets the peer answer a reconciliation message with records and lease renewals, free of rate limits.
+    /// </summary>
+    public void AllowReconciliation() => SetAllowance(Math.Max(_recordAllowance, 2 * ReconcileLimits.MaxPushPerStep));
+
+    /// <summary>
+    /// Counts a frame against the stream's rate limits; returns false if it must be dropped. <paramref name="linked"/>
+    /// is true if the peer is an overlay neighbour.
+    /// </summary>
+    public bool TryCharge(V1.Frame frame, int bytes, bool linked, AdmissionLimits limits, long nowMs) =>
+        frame.KindCase switch
+        {
+            V1.Frame.KindOneofCase.Push => TryChargePush(frame.Push.Envelopes.Count, bytes, linked, limits, nowMs),
+            V1.Frame.KindOneofCase.IHave or V1.Frame.KindOneofCase.Prune =>
+                _announced.TryTake(limits.Announced, ToTokens(bytes, ShortIdBytes), nowMs),
+            V1.Frame.KindOneofCase.Graft => _requested.TryTake(limits.Requested, ToTokens(bytes, ShortIdBytes), nowMs),
+            V1.Frame.KindOneofCase.Want => _requested.TryTake(limits.Requested, ToTokens(bytes, IdBytes), nowMs),
+            V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope > 1 =>
+                _reconciledBuckets.TryTake(limits.ReconciledBuckets, 1, nowMs),
+            V1.Frame.KindOneofCase.Reconcile => _reconciled.TryTake(limits.Reconciled, 1, nowMs),
+            V1.Frame.KindOneofCase.ContentGet or V1.Frame.KindOneofCase.Challenge or V1.Frame.KindOneofCase.Call =>
+                _contents.TryTake(limits.Contents, ToTokens(bytes, ControlBytes), nowMs),
+            // Only the requester knows whether these were requested.
+            V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer => true,
+            _ => _control.TryTake(limits.Control, ToTokens(bytes, ControlBytes), nowMs),
+        };
+
+    /// <summary>
+    /// Counts a record that the peer announced but did not deliver; returns false if there were too many.
+    /// </summary>
+    public bool TryChargeBrokenPromise(AdmissionLimits limits, long nowMs) =>
+        _promises.TryTake(limits.Promises, 1, nowMs);
+
+    private bool TryChargePush(int records, int bytes, bool linked, AdmissionLimits limits, long nowMs)
+    {
+        var (freeRecords, freeBytes) = (Math.Min(records, _recordAllowance), Math.Min(bytes, _byteAllowance));
+        _recordAllowance -= freeRecords;
+        _byteAllowance -= freeBytes;
+        var rate = linked ? limits.Records : limits.NonNeighbourRecords;
+        return _records.TryTake(rate, records - freeRecords, nowMs) &&
+            _recordBytes.TryTake(limits.RecordBytes, bytes - freeBytes, nowMs);
+    }
+
+    private void SetAllowance(long records)
+    {
+        _recordAllowance = Math.Min(records, AdmissionLimits.MaxOutstanding);
+        _byteAllowance = _recordAllowance * AdmissionLimits.BytesPerRequestedRecord;
+    }
+
+    private static long ToTokens(int bytes, int unit) => 1 + bytes / unit;
+}

@@ -1,0 +1,44 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Buckets;
+
+/// <summary>
+/// Tracks which catalogue shards (buckets) this node and other nodes subscribe to. Other nodes list theirs in their
+/// node records.
+/// </summary>
+internal sealed class BucketSubscriptionTracker(OwnBucketSubscriptions own, SwarmViewBuilder views)
+{
+    public OwnBucketSubscriptions Own => own;
+
+    /// <summary>
+    /// Whether any node subscribes to only part of the catalogue, so that records must be filtered by shard.
+    /// </summary>
+    public bool IsNeeded => own.IsSharded || views.Members.ShardedCount > 0;
+
+    public int GetBucket(Record record) => Bucket.Compute(record, own.Rules.Bits);
+
+    /// <summary>
+    /// Whether a node wants the records of a catalogue shard. Unknown nodes, and those that list none, want all.
+    /// </summary>
+    public bool Wants(NodeId node, int bucket) =>
+        bucket == Bucket.None || views.Members.FindBody(node) is not { Buckets.Count: > 0 } body ||
+        body.Buckets.Contains((uint)bucket);
+
+    /// <summary>Whether a node is known to subscribe to a catalogue shard (bucket).</summary>
+    public bool IsSubscribed(NodeId node, int bucket) =>
+        views.Members.FindBody(node) is not null && Wants(node, bucket);
+
+    /// <summary>Returns the subscribers of each given catalogue shard (bucket), ordered by node id.</summary>
+    public SortedDictionary<int, List<NodeId>> GetSubscribers(IEnumerable<int> buckets)
+    {
+        var found = new SortedDictionary<int, List<NodeId>>();
+        foreach (var bucket in buckets) found[bucket] = [];
+        foreach (var (node, body) in views.Members.Nodes)
+            foreach (var bucket in body.Buckets)
+                if (found.TryGetValue((int)bucket, out var list))
+                    list.Add(node);
+        return found;
+    }
+}

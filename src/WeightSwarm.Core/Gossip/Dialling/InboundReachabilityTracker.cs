@@ -1,0 +1,96 @@
+using System.Net;
+using System.Net.Sockets;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Core.Gossip.Dialling;
+
+/// <summary>This node's reachability over one address family, IPv4 or IPv6.</summary>
+/// <param name="ObservedAddress">Its address as last reported by a peer; null before any report.</param>
+/// <param name="Reached">Whether a peer has dialled it successfully.</param>
+/// <param name="Unreached">Whether a peer has failed to dial it.</param>
+internal readonly record struct AddressFamilyReachability(IPAddress? ObservedAddress, bool Reached, bool Unreached)
+{
+    /// <summary>Whether peers have tried to dial this node and all have failed.</summary>
+    public bool IsBehindNat => Unreached && !Reached;
+}
+
+/// <summary>
+/// Determines whether this node can be dialled, and at which address peers see it. Each peer that it dials attempts one
+/// dial-back per stream and reports the result, as in libp2p's AutoNAT. One success outweighs any number of failures,
+/// so a lying peer cannot override an honest one. IPv4 and IPv6 are evaluated separately, because a node behind NAT for
+/// IPv4 may be reachable over IPv6.
+/// </summary>
+internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, CoreOutbox outbox)
+{
+    private long _portSinceMs = long.MinValue;
+
+    public AddressFamilyReachability IPv4 { get; private set; }
+
+    public AddressFamilyReachability IPv6 { get; private set; }
+
+    /// <summary>Whether peers have tried to dial this node and all have failed, in both address families.</summary>
+    public bool IsBehindNat => (IPv4.Unreached || IPv6.Unreached) && !IPv4.Reached && !IPv6.Reached;
+
+    /// <summary>Returns the reachability for the family of an address.</summary>
+    public AddressFamilyReachability GetForFamily(IPAddress address) => IsIPv6(address) ? IPv6 : IPv4;
+
+    /// <summary>Records the address at which a peer sees this node. A new address discards earlier results.</summary>
+    public void OnAddressObserved(IPAddress address)
+    {
+        if (!IsOnLan(address) && !address.Equals(GetForFamily(address).ObservedAddress))
+            Set(address, new AddressFamilyReachability(address, false, false));
+    }
+
+    /// <summary>
+    /// Handles a change of the external IPv4 port. Discards earlier results and any from streams already open.
+    /// </summary>
+    public void OnPortChanged(Instant now) =>
+        (_portSinceMs, IPv4) = (now.MonotonicMs, IPv4 with { Reached = false, Unreached = false });
+
+    /// <summary>
+    /// Handles a handshake. An incoming stream shows that this node is reachable, and triggers a dial-back.
+    /// </summary>
+    public void OnHandshakeCompleted(Session session, V1.Hello hello)
+    {
+        // There is no NAT on loopback.
+        var remote = session.Remote.Address;
+        if (session.Outbound || IPAddress.IsLoopback(remote)) return;
+        if (!IsOnLan(remote)) Set(remote, GetForFamily(remote) with { Reached = true });
+        if (hello.GossipPort is 0 or > 65535) return;
+        outbox.Add(new CoreOutput.DialBack(session.Id, session.Peer, new IPEndPoint(remote, (int)hello.GossipPort)));
+    }
+
+    /// <summary>Reports the result of a dial-back to the peer.</summary>
+    public void OnDialBackEnded(CoreInput.DialBackEnded input)
+    {
+        if (sessions.Find(input.Session) is null) return;
+        outbox.Send(input.Session, new V1.Frame { Reached = new V1.Reached { Dialled = input.Succeeded } });
+    }
+
+    /// <summary>Handles a peer's report of its dial-back to this node.</summary>
+    public void OnReached(Session session, V1.Reached reached)
+    {
+        var isOld = !IsIPv6(session.Remote.Address) && session.OpenedMs < _portSinceMs;
+        if (!session.Outbound || isOld || IsOnLan(session.Remote.Address)) return;
+        var (address, state) = (session.Remote.Address, GetForFamily(session.Remote.Address));
+        Set(address, reached.Dialled ? state with { Reached = true } : state with { Unreached = true });
+    }
+
+    private void Set(IPAddress address, AddressFamilyReachability state)
+    {
+        if (IsIPv6(address)) IPv6 = state;
+        else IPv4 = state;
+    }
+
+    /// <summary>
+    /// Whether an address is private while this node has a public one. Dial-back results from such a LAN peer do not
+    /// show whether the node is reachable from the internet.
+    /// </summary>
+    private bool IsOnLan(IPAddress address) =>
+        GetForFamily(address).ObservedAddress is { } seen && AddressGroup.GetHost(seen) is not null
+        && AddressGroup.GetHost(address) is null;
+
+    private static bool IsIPv6(IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6;
+}

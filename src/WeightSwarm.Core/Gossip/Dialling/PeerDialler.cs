@@ -1,0 +1,161 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Dialling;
+
+/// <summary>
+/// Chooses which peers to dial: first the nodes that monitor this node, then potential neighbours. All incoming links
+/// might belong to one attacker, so at least two links go to trusted nodes that this node chose itself. In order of
+/// preference, these are the previous run's longest-lived neighbours (anchors), other peers reached in that run, and
+/// any node not on probation. Where possible, no two neighbours share an IPv4 /16 or IPv6 /32.
+/// </summary>
+internal sealed class PeerDialler(
+    GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission, Overlay overlay,
+    IMembershipQueries members, RecordSet records, SplitMix64 random)
+{
+    private const int MaxDials = 4;
+
+    /// <summary>
+    /// Caches the last check that found all monitoring nodes connected: their list and the number of closed streams.
+    /// </summary>
+    private (IReadOnlyList<NodeId>? Monitors, int Closed) _linked;
+
+    public void Update(Instant now)
+    {
+        var freeSlots = MaxDials - addresses.PendingDials;
+        if (freeSlots > 0 && LacksMonitors())
+            foreach (var peer in members.OwnMonitors)
+                if (freeSlots > 0 && sessions.FindByPeer(peer) is null && Dial(peer, now))
+                    freeSlots--;
+        if (!overlay.WantsNeighbours) return;
+        for (; freeSlots > 0 && Choose(now) is { } address; freeSlots--) addresses.Dial(address);
+    }
+
+    /// <summary>Whether another dial can be started.</summary>
+    public bool HasFreeSlot => addresses.PendingDials < MaxDials;
+
+    /// <summary>Dials a node at its first eligible address; returns false if there is none.</summary>
+    public bool Dial(NodeId peer, Instant now)
+    {
+        var known = addresses.GetAddresses(peer);
+        if (known.Any(a => a.Dialling) || known.FirstOrDefault(a => MayDial(a, now)) is not { } address) return false;
+        addresses.Dial(address);
+        return true;
+    }
+
+    /// <summary>Returns the monotonic time of the next possible dial.</summary>
+    public long GetNextDueMs(Instant now)
+    {
+        // All dial slots are busy, and their results will wake the core.
+        if (!HasFreeSlot) return long.MaxValue;
+        var due = long.MaxValue;
+        var wantsAny = overlay.WantsAnyNeighbours;
+        if (wantsAny || overlay.LacksOwnChoice)
+            foreach (var address in addresses.All)
+                if (wantsAny || GetTrust(address) != PeerTrustLevel.None)
+                    due = Math.Min(due, GetDueMs(address, now));
+        if (!LacksMonitors()) return due;
+        foreach (var peer in members.OwnMonitors)
+            if (sessions.FindByPeer(peer) is null)
+                foreach (var address in addresses.GetAddresses(peer))
+                    due = Math.Min(due, GetDueMs(address, now));
+        return due;
+    }
+
+    private long GetDueMs(PeerAddress address, Instant now) =>
+        address.Dialling || IsConnected(address) ? long.MaxValue
+        : IsBlocked(address, now) ? now.MonotonicMs + records.Timings.ProbeMs : address.NotBeforeMs;
+
+    /// <summary>Whether any of the nodes that monitor this node is not connected.</summary>
+    private bool LacksMonitors()
+    {
+        var monitors = members.OwnMonitors;
+        if (ReferenceEquals(monitors, _linked.Monitors) && sessions.ClosedCount == _linked.Closed) return false;
+        if (monitors.Any(m => sessions.FindByPeer(m) is null)) return true;
+        _linked = (monitors, sessions.ClosedCount);
+        return false;
+    }
+
+    /// <summary>Chooses the next address to dial for a neighbour; null if there is none.</summary>
+    private PeerAddress? Choose(Instant now)
+    {
+        // Do not consume random numbers when no address is eligible, so that an extra tick has no effect.
+        if (!Array.Exists(addresses.All, a => IsEligible(a, now))) return null;
+        if (overlay.WantsAnyNeighbours && ChooseBesideDeadPeers(now) is { } other) return other;
+        var networks = GetLinkedRanges();
+        if (overlay.LacksOwnChoice && ChooseTrusted(networks, now) is { } trusted) return trusted;
+        if (!overlay.WantsAnyNeighbours) return null;
+        return addresses.Draw(a => IsEligible(a, now) && !SharesRange(a, networks))
+            ?? addresses.Draw(a => IsEligible(a, now))
+            ?? ChooseOutsideBook(now);
+    }
+
+    /// <summary>
+    /// Chooses an address that was left out of the address book by a slot collision, since it may be the only one that
+    /// works. Untrusted addresses are tried only while there is no connection, to limit eclipse attacks.
+    /// </summary>
+    private PeerAddress? ChooseOutsideBook(Instant now) => addresses.All
+        .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsEligible(a, now))
+        .MinBy(a => a.NotBeforeMs);
+
+    /// <summary>
+    /// Chooses a new address for the last free dial slot when peers remembered from earlier runs keep failing. After
+    /// years offline most of those are dead, and would otherwise crowd out addresses from invites or the DHT.
+    /// </summary>
+    private PeerAddress? ChooseBesideDeadPeers(Instant now)
+    {
+        if (addresses.PendingDials < MaxDials - 1) return null;
+        var earlier = Array.FindAll(addresses.All, a => a.Trust >= PeerTrustLevel.Reached);
+        if (earlier.Count(a => a.Dialling) < MaxDials - 1 || earlier.Count(a => a.Failures > 0) < MaxDials) return null;
+        return addresses.All.Where(a => a.Trust < PeerTrustLevel.Reached && IsEligible(a, now))
+            .MinBy(a => (a.NotBeforeMs, -a.KnownMs));
+    }
+
+    private PeerAddress? ChooseTrusted(SortedSet<AddressGroup> networks, Instant now)
+    {
+        List<PeerAddress> best = [];
+        var highest = (PeerTrustLevel.None, false);
+        foreach (var address in addresses.All)
+        {
+            var trust = GetTrust(address);
+            if (trust == PeerTrustLevel.None || !IsEligible(address, now)) continue;
+            var rank = (trust, !SharesRange(address, networks));
+            if (rank.CompareTo(highest) > 0) (highest, best) = (rank, []);
+            if (rank == highest) best.Add(address);
+        }
+        return best.Count == 0 ? null : best[(int)random.NextBelow(best.Count)];
+    }
+
+    /// <summary>
+    /// Returns the trust level of an address. A node on probation has none, unless it is a saved anchor peer.
+    /// </summary>
+    private PeerTrustLevel GetTrust(PeerAddress address) =>
+        address.Trust == PeerTrustLevel.Anchor ? PeerTrustLevel.Anchor
+        : address.Peer is not { } peer || members.IsOnProbation(peer) ? PeerTrustLevel.None
+        : address.Trust > PeerTrustLevel.Known ? address.Trust : PeerTrustLevel.Known;
+
+    private bool IsEligible(PeerAddress address, Instant now) => !address.Dialling && MayDial(address, now);
+
+    private bool MayDial(PeerAddress address, Instant now) =>
+        address.NotBeforeMs <= now.MonotonicMs && !IsConnected(address) && !IsBlocked(address, now);
+
+    private bool IsConnected(PeerAddress address) => address.Peer is { } peer && sessions.CountStreams(peer) > 0;
+
+    private bool IsBlocked(PeerAddress address, Instant now) =>
+        admission.IsBlocked(address.Peer, address.EndPoint.Address, now);
+
+    private static bool SharesRange(PeerAddress address, SortedSet<AddressGroup> networks) =>
+        AddressGroup.GetWideRange(address.EndPoint.Address) is { } wide && networks.Contains(wide);
+
+    private SortedSet<AddressGroup> GetLinkedRanges()
+    {
+        SortedSet<AddressGroup> networks = [];
+        foreach (var session in sessions.All)
+            if (session.WeWantLink && AddressGroup.GetWideRange(session.Remote.Address) is { } wide)
+                networks.Add(wide);
+        return networks;
+    }
+}

@@ -1,0 +1,402 @@
+using System.Net;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Gossip.Buckets;
+using WeightSwarm.Core.Gossip.Dialling;
+using WeightSwarm.Core.Gossip.Exchange;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>
+/// Coordinates a node's gossip components, each of which keeps its own state. Components never call back: they return
+/// their results (a violation, streams to close, a new record), and this class acts on them. It does no I/O: outputs go
+/// to the outbox, time is an argument, and randomness comes from the seed.
+/// </summary>
+internal sealed class GossipCoordinator
+{
+    /// <summary>Maximum duration of a dial: 10 s to connect and another 10 s for the handshake.</summary>
+    private const long MaxDialMs = 20_000;
+
+    private readonly GossipDependencies _dependencies;
+    private readonly CoreOutbox _outbox;
+    private readonly RecordSet _records;
+    private readonly GossipSessionTable _sessions = new();
+    private readonly HeartbeatPinger _probes;
+    private readonly IdleStreamFinder _idle;
+    private readonly Broadcast _broadcast;
+    private readonly Overlay _overlay;
+    private readonly AnchorPeerTracker _anchors;
+    private readonly PeerDialler _dialler;
+    private readonly RecordSender _sender;
+    private readonly AntiEntropy _antiEntropy;
+    private readonly BucketRecordReconciler _bucketReconciliation;
+    private readonly BucketPeerLinkManager _bucketLinks;
+    private readonly GossipSchedule _schedule;
+
+    public GossipCoordinator(GossipDependencies dependencies)
+    {
+        var (self, records, outbox, random, secret, members, _, clocks, timeout) = dependencies;
+        (_dependencies, _outbox, _records) = (dependencies, outbox, records);
+        Handshake = new Handshake(self, records, outbox);
+        Admission = new PeerAdmissionControl(records, _sessions, members, outbox, secret);
+        Addresses = new PeerAddressDirectory(self, records, members, outbox, random, secret);
+        Reachability = new InboundReachabilityTracker(_sessions, outbox);
+        _probes = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
+        _idle = new IdleStreamFinder(_sessions, records, members);
+        _sender = new RecordSender(records, outbox);
+        _broadcast = new Broadcast(_sessions, records, dependencies.Buckets, _sender, outbox);
+        _overlay = new Overlay(
+            _sessions, _broadcast, Admission, members, dependencies.Buckets, records, outbox, random);
+        _anchors = new AnchorPeerTracker(_sessions, _overlay, outbox);
+        _dialler = new PeerDialler(_sessions, Addresses, Admission, _overlay, members, records, random);
+        var exchange = new ReconciliationExchange(records, _sender, outbox, secret, dependencies.TrustsPeers);
+        _antiEntropy = new AntiEntropy(records, _sessions, exchange);
+        _bucketReconciliation = new BucketRecordReconciler(records, _sessions, dependencies.Buckets, exchange);
+        _bucketLinks = new BucketPeerLinkManager(
+            self, records, _sessions, dependencies.Buckets, _overlay, Addresses, _dialler, random);
+        _schedule = new GossipSchedule(
+            _sessions, records, _probes, _idle, _antiEntropy, _bucketReconciliation, _overlay,
+            _dialler, Addresses);
+    }
+
+    public Handshake Handshake { get; }
+    /// <summary>Admission control, which holds the peer scores and bans.</summary>
+    public PeerAdmissionControl Admission { get; }
+    public PeerAddressDirectory Addresses { get; }
+    public InboundReachabilityTracker Reachability { get; }
+
+    /// <summary>The peers that have completed the handshake.</summary>
+    public IEnumerable<ConnectedPeerInfo> Peers =>
+        _sessions.All.Where(s => s.IsEstablished)
+            .Select(s => new ConnectedPeerInfo(s.Peer, s.Remote, s.Active, s.RttMs));
+
+    public int SessionCount => _sessions.Count;
+
+    /// <summary>Whether a stream to the peer has completed the handshake.</summary>
+    public bool HasSessionWith(NodeId peer) => _sessions.FindByPeer(peer) is not null;
+
+    /// <summary>Whether an early reconciliation is scheduled with any peer.</summary>
+    public bool HasEarlyReconciliation => Array.Exists(_sessions.All, static s => s.ReconcileState.RepeatScheduled);
+
+    /// <summary>
+    /// Monotonic time at which <see cref="UpdateBroadcast"/> is due; <see cref="long.MaxValue"/> for never.
+    /// </summary>
+    public long NextBroadcastMs => _broadcast.NextDueMs;
+
+    /// <inheritdoc cref="GossipSchedule.GetNextDueMs"/>
+    public long GetNextDueMs(Instant now, bool onlyPostponed = false) => _schedule.GetNextDueMs(now, onlyPostponed);
+
+    /// <summary>Handles a new incoming or outgoing stream.</summary>
+    public void OnOpened(CoreInput.SessionOpened input, Instant now)
+    {
+        if (input.Outbound) Addresses.OnConnected(input.Remote, input.Peer);
+        if (input.Outbound && input.Peer == _dependencies.Self) Addresses.MarkOwn(input.Remote);
+        if (GetRejectionReason(input, now) is { } reason)
+        {
+            if (input.Outbound) Addresses.OnDialFailed(input.Remote, now);
+            _outbox.Close(input.Session, reason);
+            return;
+        }
+        Handshake.Start(_sessions.Add(input, now), input.PeerAcceptsProof);
+    }
+
+    /// <summary>Handles a stream closed by either side.</summary>
+    public void OnClosed(SessionId id)
+    {
+        if (_sessions.Find(id) is not { } session) return;
+        if (_sessions.Remove(session)) _dependencies.Clocks.Forget(session.Peer);
+        if (session.Outbound) Addresses.OnClosed(session);
+        if (session.Active && session.Tree.Eager) _broadcast.Reroute();
+    }
+
+    /// <summary>
+    /// Handles a frame and lazily yields its new records; nothing happens until the result is enumerated. The caller
+    /// must apply each record before taking the next, whose acceptance may depend on it.
+    /// </summary>
+    public IEnumerable<NewlyAcceptedRecord> OnFrame(SessionId id, V1.Frame frame, Instant now)
+    {
+        if (_sessions.Find(id) is not { } session || !Admit(session, frame, now)) yield break;
+        session.LastHeardMs = now.MonotonicMs;
+        if (session.Liveness is { } pulse) _dependencies.Liveness.OnFrame(pulse, now.MonotonicMs);
+        if (frame.KindCase == V1.Frame.KindOneofCase.Push)
+            foreach (var record in HandlePush(session, frame.Push, now))
+                yield return record;
+        else if (Handle(session, frame, now) is { } violation) Penalise(session, violation, now);
+        _broadcast.SendAnnouncements(now);
+    }
+
+    /// <summary>Runs the periodic work that is due.</summary>
+    public void Tick(Instant now)
+    {
+        var soon = _schedule.GetHorizon(now);
+        foreach (var silent in _probes.Update(now, soon)) Drop(silent, "silent");
+        _overlay.Update(now);
+        _dialler.Update(now);
+        _anchors.Update();
+        foreach (var idle in _idle.Find(now)) Drop(idle, "idle");
+        UpdateBroadcast(now);
+        _antiEntropy.Update(now, soon);
+        ReconcileWithRandomPeer(now);
+        _bucketReconciliation.ForgetScopes(now);
+    }
+
+    /// <summary>Runs the broadcast work that is due at <see cref="NextBroadcastMs"/>.</summary>
+    public void UpdateBroadcast(Instant now)
+    {
+        _broadcast.SendAnnouncements(now);
+        foreach (var id in _broadcast.GraftMissing(now))
+            if (_sessions.Find(id) is { } session && Admission.CheckBrokenPromise(session, now) is { } violation)
+                Penalise(session, violation, now);
+    }
+
+    /// <summary>
+    /// Reconciles the subscribed catalogue shards (buckets) and maintains links to their other subscribers.
+    /// </summary>
+    /// <returns>Whether links are still missing.</returns>
+    public bool UpdateBuckets(Instant now)
+    {
+        if (!_records.IsSharded) return false;
+        _bucketReconciliation.Update(now);
+        return _bucketLinks.Update(now);
+    }
+
+    /// <summary>Drops all per-shard links after the node has left sharded mode.</summary>
+    public void UnlinkBuckets() => _bucketLinks.UnlinkAll();
+
+    /// <summary>Broadcasts one of this node's own records.</summary>
+    public void Publish(Record record, Instant now) => _broadcast.Forward(record, from: null, now);
+
+    /// <summary>
+    /// Reconciles after the charter (network rules) changes, to get records that were rejected under the old charter or
+    /// before there was one.
+    /// </summary>
+    public void OnCharterChanged(Instant now) => _antiEntropy.ReconcileWithAll(now);
+
+    /// <summary>Pings all peers after a clock change, to compare clocks without waiting up to a probe period.</summary>
+    public void OnClockSet(Instant now) => _probes.PingAll(now);
+
+    /// <summary>
+    /// Reconciles after a clock correction, to resend records that either side rejected because of their timestamps.
+    /// </summary>
+    public void OnClockCorrected(Instant now)
+    {
+        // Include non-neighbours, because a wrong clock causes overlay links to be dropped.
+        foreach (var session in _sessions.All)
+            if (session.IsEstablished)
+                session.ReconcileState.RepeatSoon(_records.Timings, now);
+    }
+
+    /// <summary>Whether a reconciliation with a connected peer had completed by the given monotonic time.</summary>
+    public bool HasReconciledBy(long monotonicMs) =>
+        Array.Exists(_sessions.All, s => s.ReconcileState.FirstCompletedMs <= monotonicMs);
+
+    /// <summary>Restarts reconciliation after the node's subscriptions to catalogue shards change.</summary>
+    public void OnScopeChanged(Instant now)
+    {
+        foreach (var session in _sessions.All) session.ReconcileState.Reset();
+        _antiEntropy.ReconcileWithAll(now);
+    }
+
+    /// <summary>Handles a protocol violation that the I/O layer detected on an open or just-closed stream.</summary>
+    public void OnViolation(CoreInput.ViolationDetected input, Instant now)
+    {
+        var violation = new ProtocolViolationReport(input.Violation, input.Detail);
+        if (_sessions.Find(input.Session) is { } session) Penalise(session, violation, now);
+        else Penalise(input.Peer, input.Remote, violation, now);
+    }
+
+    private string? GetRejectionReason(CoreInput.SessionOpened input, Instant now)
+    {
+        if (input.Peer == _dependencies.Self) return "this is my own address";
+        if (Admission.GetRejectionReason(input.Peer, input.Remote.Address, now) is { } reason) return reason;
+        if (input.Outbound || Admission.HasCapacityFor(input.Peer)) return null;
+        if (Admission.SelectForEviction() is not { } evicted) return "too many streams";
+        Drop(evicted, "evicted in favour of another stream");
+        return null;
+    }
+
+    private bool Admit(Session session, V1.Frame frame, Instant now)
+    {
+        ProtocolViolationReport? violation =
+            new ProtocolViolationReport(ProtocolViolation.OutOfTurn, "the first frame must be a hello");
+        var isInTurn = session.IsEstablished ||
+            frame.KindCase is V1.Frame.KindOneofCase.Hello or V1.Frame.KindOneofCase.Close
+                or V1.Frame.KindOneofCase.Membership;
+        if (isInTurn && Admission.TryAdmit(session, frame, now, out violation)) return true;
+        if (violation is { } known) Penalise(session, known, now);
+        return false;
+    }
+
+    private ProtocolViolationReport? Handle(Session session, V1.Frame frame, Instant now)
+    {
+        switch (frame.KindCase)
+        {
+            case V1.Frame.KindOneofCase.Hello: return OnHello(session, frame.Hello, now);
+            case V1.Frame.KindOneofCase.Membership: return OnMembership(session, frame.Membership);
+            case V1.Frame.KindOneofCase.Neighbour: _overlay.OnNeighbour(session, frame.Neighbour, now); break;
+            case V1.Frame.KindOneofCase.IHave: return _broadcast.OnIHave(session, frame.IHave, now);
+            case V1.Frame.KindOneofCase.Graft: return _broadcast.OnGraft(session, frame.Graft, now);
+            case V1.Frame.KindOneofCase.Prune: _broadcast.OnPrune(session); break;
+            case V1.Frame.KindOneofCase.Ping: _probes.OnPing(session, frame.Ping, now); break;
+            case V1.Frame.KindOneofCase.Pong: _probes.OnPong(session, frame.Pong, now); break;
+            case V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope == _antiEntropy.MainScope:
+                return _antiEntropy.OnReconcile(session, frame.Reconcile, now);
+            case V1.Frame.KindOneofCase.Reconcile:
+                return _bucketReconciliation.OnReconcile(session, frame.Reconcile, now);
+            case V1.Frame.KindOneofCase.Want: return _sender.OnWant(session, frame.Want, now);
+            case V1.Frame.KindOneofCase.ContentGet:
+            case V1.Frame.KindOneofCase.ContentPart:
+            case V1.Frame.KindOneofCase.Challenge:
+            case V1.Frame.KindOneofCase.Call:
+            case V1.Frame.KindOneofCase.Answer:
+                session.UsedMs = now.MonotonicMs;
+                _outbox.Add(new CoreOutput.Content(session.Id, frame));
+                break;
+            case V1.Frame.KindOneofCase.Reached: Reachability.OnReached(session, frame.Reached); break;
+            case V1.Frame.KindOneofCase.Close: Drop(session, "the peer closed"); break;
+            // Ignore frame kinds from later versions.
+            case V1.Frame.KindOneofCase.None: break;
+        }
+        return null;
+    }
+
+    private ProtocolViolationReport? OnMembership(Session session, V1.Membership membership)
+    {
+        if (session.Outbound || session.IsEstablished || session.ProofReceived)
+            return new ProtocolViolationReport(
+                ProtocolViolation.OutOfTurn, "a membership proof that is not the dialler's first frame");
+        session.ProofReceived = true;
+        if (Handshake.IsValid(session, membership)) Handshake.SendHello(session);
+        else Drop(session, "another network");
+        return null;
+    }
+
+    private ProtocolViolationReport? OnHello(Session session, V1.Hello hello, Instant now)
+    {
+        if (!Handshake.IsOwnNetwork(hello))
+        {
+            Addresses.Forget(session.Remote);
+            Drop(session, "another network");
+            return null;
+        }
+        if (session.IsEstablished) return new ProtocolViolationReport(ProtocolViolation.OutOfTurn, "a second hello");
+        if (hello.Protocol < 1)
+        {
+            Drop(session, $"protocol {hello.Protocol} is not supported");
+            return null;
+        }
+        Handshake.SendHello(session);
+        if (!ResolveDuplicateStream(session)) return null;
+        session.KeepsCatalogue = hello.KeepsCatalogue;
+        _sessions.MarkEstablished(session);
+        if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);
+        session.Liveness = _dependencies.Liveness.GetPulse(session.Peer);
+        _dependencies.Liveness.OnFrame(session.Liveness, now.MonotonicMs);
+        if (hello.ObservedIp.Length is 4 or 16) Reachability.OnAddressObserved(new IPAddress(hello.ObservedIp.Span));
+        Reachability.OnHandshakeCompleted(session, hello);
+        _overlay.RequestIfWanted(session, now);
+        _bucketLinks.OnHandshakeCompleted(session, now);
+        // Only the dialler initiates; one session covers both directions.
+        if (session.Outbound) _antiEntropy.ReconcileInTurn(session, now);
+        return null;
+    }
+
+    /// <summary>
+    /// Closes one of two streams to the same peer, and returns whether the new one survives. After simultaneous dials,
+    /// both sides keep the stream opened by the smaller id. If the streams have the same direction, or one is older
+    /// than a dial can take, the newer wins: the peer has restarted, or a second node is using its key and must be
+    /// detected.
+    /// </summary>
+    private bool ResolveDuplicateStream(Session session)
+    {
+        if (_sessions.FindByPeer(session.Peer) is not { } other) return true;
+        var isSimultaneous = session.Outbound != other.Outbound && session.OpenedMs - other.OpenedMs < MaxDialMs;
+        var keepOutbound = _dependencies.Self.CompareTo(session.Peer) < 0;
+        var loser = !isSimultaneous || session.Outbound == keepOutbound ? other : session;
+        Drop(loser, "a second stream between the same two nodes");
+        return loser != session;
+    }
+
+    private IEnumerable<NewlyAcceptedRecord> HandlePush(Session session, V1.Push push, Instant now)
+    {
+        if (ProtocolViolationReport.CheckLength("push", push.Envelopes.Count, Broadcast.MaxIds) is { } tooLong)
+        {
+            Penalise(session, tooLong, now);
+            yield break;
+        }
+        foreach (var envelope in push.Envelopes)
+        {
+            var pushed = PushedRecordResult.Process(envelope.Memory, session, _records, Admission, now);
+            if (pushed.Record is { } record)
+            {
+                _broadcast.OnRecordArrived(record);
+                if (pushed.IsNew)
+                {
+                    if (session.Active) _broadcast.MakeEager(session);
+                    yield return new NewlyAcceptedRecord(record, session.Remote.Address);
+                    if (_broadcast.IsOldRecord(record, now)) _antiEntropy.OnOldRecord(session, now);
+                    // Records from nodes over their address range's limit are not broadcast, only reconciled.
+                    if (_dependencies.Members.IsAdmitted(record.Author)) _broadcast.Forward(record, session.Id, now);
+                }
+                // Duplicates are expected during reconciliation, since another peer may have delivered them first.
+                else if (pushed.IsDuplicate && session.Active && !session.ReconcileState.IsOpen)
+                    _broadcast.Prune(session, now);
+            }
+            if (pushed.Report is { } violation) Penalise(session, violation, now);
+            if (pushed.Equivocates) PenaliseAuthor(pushed.Record!, now);
+            // Skip the rest of the frame if a record caused the stream to close.
+            if (_sessions.Find(session.Id) is null) yield break;
+        }
+    }
+
+    /// <summary>Reconciles with a random member, over an existing stream or a new one.</summary>
+    private void ReconcileWithRandomPeer(Instant now)
+    {
+        if (_antiEntropy.RandomPeerDueMs > now.MonotonicMs || !Addresses.HasPeers) return;
+        _overlay.Rotate(now);
+        var peer = Addresses.DrawPeer();
+        if (_sessions.FindByPeer(peer) is { } open) _antiEntropy.ReconcileInTurn(open, now);
+        // A new stream starts with a reconciliation.
+        else if (!_dialler.Dial(peer, now)) return;
+        _antiEntropy.OnRandomPeerReconciled(now);
+    }
+
+    private void Drop(Session session, string reason)
+    {
+        OnClosed(session.Id);
+        _outbox.Close(session.Id, reason);
+    }
+
+    private void Penalise(Session session, ProtocolViolationReport violation, Instant now)
+    {
+        if (Penalise(session.Peer, session.Remote.Address, violation, now)) return;
+        if (PeerScore.IsInvalid(violation.Violation)) Drop(session, violation.Detail);
+        else if (session.Active && !Admission.MayLink(session.Peer, now)) _overlay.Unlink(session);
+    }
+
+    /// <summary>Lowers a peer's score for a protocol violation; returns whether the peer is now banned.</summary>
+    private bool Penalise(NodeId peer, IPAddress remote, ProtocolViolationReport violation, Instant now)
+    {
+        if (Admission.IsBanned(peer, now)) return true;
+        if (Admission.Penalise(peer, remote, violation, now) is not { } ban) return false;
+        foreach (var session in _sessions.All.Where(s => s.Peer == peer).ToList())
+            Drop(session, $"banned for {(ban.UntilMs - now.MonotonicMs) / 1000} s: {ban.Reason}");
+        return true;
+    }
+
+    /// <summary>
+    /// Penalises an author that signed two records with one sequence number. The forwarder is not at fault.
+    /// </summary>
+    private void PenaliseAuthor(Record record, Instant now)
+    {
+        // A node does not ban itself because a clone uses its key.
+        if (record.Author == _dependencies.Self) return;
+        var violation = new ProtocolViolationReport(
+            ProtocolViolation.Equivocation, $"two {record.Kind} records with sequence number {record.Seq}");
+        if (_sessions.FindByPeer(record.Author) is { } session) Penalise(session, violation, now);
+        else Penalise(record.Author, IPAddress.None, violation, now);
+    }
+}

@@ -1,0 +1,82 @@
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>All open streams, including those still in the handshake, indexed by id and by peer.</summary>
+internal sealed class GossipSessionTable
+{
+    private readonly SortedDictionary<SessionId, Session> _inOrder = [];
+    private readonly FlatMap<SessionId, Session> _byId = new(salt: 0);
+    private readonly FlatMap<NodeId, Session> _established = new(salt: 0);
+    private readonly SortedDictionary<NodeId, int> _streamsTo = [];
+    private readonly OverlayLinkCounter _links = new();
+    private Session[]? _all;
+
+    /// <summary>All streams, ordered by id. Cached until one opens or closes.</summary>
+    public Session[] All => _all ??= [.. _inOrder.Values];
+
+    public int Count => _inOrder.Count;
+
+    /// <summary>Number of streams closed since startup.</summary>
+    public int ClosedCount { get; private set; }
+
+    /// <summary>Number of active overlay links.</summary>
+    public int Links => _links.Refresh(All).Active;
+
+    /// <summary>
+    /// Number of overlay links, pending or accepted, that this node has requested for its six neighbours.
+    /// </summary>
+    public int RequestedLinks => _links.Refresh(All).Requested;
+
+    public Session? Find(SessionId id) => _byId.Find(id);
+
+    /// <summary>Finds the established stream to a peer; null if there is none.</summary>
+    public Session? FindByPeer(NodeId peer) => _established.Find(peer);
+
+    /// <summary>Counts the streams to a peer, including those still in the handshake.</summary>
+    public int CountStreams(NodeId peer) => _streamsTo.GetValueOrDefault(peer);
+
+    public int CountWhere(Predicate<Session> predicate)
+    {
+        var count = 0;
+        foreach (var session in All)
+            if (predicate(session))
+                count++;
+        return count;
+    }
+
+    public Session Add(CoreInput.SessionOpened opened, Instant now)
+    {
+        var session = new Session(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _links, now);
+        _inOrder.Add(session.Id, session);
+        _byId.GetOrAddRef(session.Id) = session;
+        _all = null;
+        _streamsTo[session.Peer] = CountStreams(session.Peer) + 1;
+        return session;
+    }
+
+    /// <summary>Marks a stream as the established one for its peer.</summary>
+    public void MarkEstablished(Session session)
+    {
+        session.IsEstablished = true;
+        _established.GetOrAddRef(session.Peer) = session;
+    }
+
+    /// <summary>Removes a stream.</summary>
+    /// <returns>Whether it was the established stream for its peer.</returns>
+    public bool Remove(Session session)
+    {
+        _inOrder.Remove(session.Id);
+        _byId.Remove(session.Id);
+        _all = null;
+        _links.Invalidate();
+        ClosedCount++;
+        if (--_streamsTo[session.Peer] == 0) _streamsTo.Remove(session.Peer);
+        if (FindByPeer(session.Peer) != session) return false;
+        _established.Remove(session.Peer);
+        return true;
+    }
+}

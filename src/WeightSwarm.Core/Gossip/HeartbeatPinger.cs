@@ -1,0 +1,90 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>
+/// Sends heartbeat pings on every stream, so that both ends can confirm liveness and compare clocks. Finds the streams
+/// that have timed out.
+/// </summary>
+internal sealed class HeartbeatPinger(
+    GossipSessionTable sessions, RecordSet records, SilenceTimeout timeout, ClockMonitor clocks, CoreOutbox outbox,
+    SplitMix64 random)
+{
+    private const long HelloTimeoutMs = 10_000;
+
+    /// <summary>
+    /// Sends the pings that are due by <paramref name="soon"/>, and returns the streams that have timed out.
+    /// </summary>
+    public IReadOnlyList<Session> Update(Instant now, Instant soon)
+    {
+        List<Session>? silent = null;
+        foreach (var session in sessions.All)
+        {
+            if (now.MonotonicMs - session.LastHeardMs > GetTimeoutMs(session)) (silent ??= []).Add(session);
+            if (session.IsEstablished && GetPingDueMs(session) <= soon.MonotonicMs) Ping(session, now);
+        }
+        return silent ?? [];
+    }
+
+    /// <summary>Pings every connected peer, whether or not that is due.</summary>
+    public void PingAll(Instant now)
+    {
+        foreach (var session in sessions.All)
+            if (session.IsEstablished)
+                Ping(session, now);
+    }
+
+    /// <summary>
+    /// Returns the monotonic time of a stream's next ping. One ping and pong confirm liveness to both ends, so
+    /// receiving a ping resets the timer, and each stream carries one exchange per period.
+    /// </summary>
+    public long GetPingDueMs(Session session) => session.Pings.LastMs == long.MinValue
+        ? long.MinValue
+        : Math.Max(session.Pings.LastMs, session.Pings.LastFromPeerMs) + records.Timings.ProbeMs;
+
+    /// <summary>
+    /// Returns the monotonic time at which a silent stream times out, which is sooner before the handshake.
+    /// </summary>
+    public long GetSilenceDeadlineMs(Session session) => session.LastHeardMs + GetTimeoutMs(session) + 1;
+
+    public void OnPing(Session session, V1.Ping ping, Instant now)
+    {
+        session.Pings.LastFromPeerMs = now.MonotonicMs;
+        RecordPeerClock(session, ping.UnixMs, now);
+        outbox.Send(session.Id, new V1.Frame
+        {
+            Pong = new V1.Pong { Nonce = ping.Nonce, UnixMs = (ulong)now.UnixMs },
+        });
+    }
+
+    public void OnPong(Session session, V1.Pong pong, Instant now)
+    {
+        if (pong.Nonce != session.Pings.Nonce) return;
+        session.RttMs = now.MonotonicMs - session.Pings.LastMs;
+        RecordPeerClock(session, pong.UnixMs, now);
+    }
+
+    private void Ping(Session session, Instant now)
+    {
+        session.Pings.LastMs = now.MonotonicMs;
+        session.Pings.Nonce = random.Next();
+        outbox.Send(session.Id, new V1.Frame
+        {
+            Ping = new V1.Ping { Nonce = session.Pings.Nonce, UnixMs = (ulong)now.UnixMs },
+        });
+    }
+
+    private void RecordPeerClock(Session session, ulong unixMs, Instant now)
+    {
+        if (unixMs > 0) clocks.OnPeerClock(session.Peer, (long)Math.Min(unixMs, 1UL << 53), now);
+    }
+
+    private long GetTimeoutMs(Session session)
+    {
+        var silenceMs = timeout.GetSilenceMs(records.Timings);
+        return session.IsEstablished ? silenceMs : Math.Min(silenceMs, HelloTimeoutMs);
+    }
+}

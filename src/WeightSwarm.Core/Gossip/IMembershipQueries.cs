@@ -1,0 +1,25 @@
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>The membership queries that gossip needs.</summary>
+internal interface IMembershipQueries
+{
+    /// <summary>The nodes that monitor this node's liveness. This node keeps a stream open to each.</summary>
+    IReadOnlyList<NodeId> OwnMonitors { get; }
+
+    /// <summary>Whether the node has a known node record.</summary>
+    bool IsMember(NodeId node);
+
+    /// <summary>
+    /// Whether a node is within the limit on nodes per IP address range. Only such nodes are counted and dialled, and
+    /// have their records broadcast.
+    /// </summary>
+    bool IsAdmitted(NodeId node);
+
+    /// <summary>Whether a node is on probation, because it has not been known long enough to be trusted.</summary>
+    bool IsOnProbation(NodeId node);
+
+    /// <summary>Whether this node monitors the peer's liveness, or the peer monitors this node's.</summary>
+    bool HasMonitoringLink(NodeId peer);
+}

@@ -1,0 +1,28 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>Finds streams that this node opened for reconciliation and no longer uses.</summary>
+internal sealed class IdleStreamFinder(GossipSessionTable sessions, RecordSet records, IMembershipQueries members)
+{
+    /// <summary>Returns the idle streams that should be closed.</summary>
+    public IReadOnlyList<Session> Find(Instant now)
+    {
+        List<Session>? idle = null;
+        foreach (var session in sessions.All)
+            if (session.IsEstablished && GetDueMs(session, now) <= now.MonotonicMs)
+                (idle ??= []).Add(session);
+        return idle ?? [];
+    }
+
+    /// <summary>Returns the monotonic time at which an unused stream is closed. Monitoring counts as use.</summary>
+    public long GetDueMs(Session session, Instant now)
+    {
+        if (!session.Outbound || session.WeWantLink) return long.MaxValue;
+        var timeoutMs = records.Timings.ReconcileFarMs;
+        if (session.UsedMs + timeoutMs < now.MonotonicMs && members.HasMonitoringLink(session.Peer))
+            session.UsedMs = now.MonotonicMs;
+        return session.UsedMs + timeoutMs + 1;
+    }
+}

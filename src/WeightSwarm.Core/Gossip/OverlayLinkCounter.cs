@@ -1,0 +1,39 @@
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>Caches the number of overlay links, and recounts only after a link changes.</summary>
+internal sealed class OverlayLinkCounter
+{
+    private bool _isStale;
+
+    /// <summary>Number of overlay links that both ends have agreed to.</summary>
+    public int Active { get; private set; }
+
+    /// <summary>
+    /// Number of overlay links, pending or accepted, that this node has requested for its six neighbours.
+    /// </summary>
+    public int Requested { get; private set; }
+
+    /// <summary>Invalidates the cached link counts after a stream closes.</summary>
+    public void Invalidate() => _isStale = true;
+
+    /// <summary>Invalidates the cached link counts if one of a stream's link flags has changed.</summary>
+    /// <returns>The flag's new value.</returns>
+    public bool Track(bool before, bool after)
+    {
+        _isStale |= before != after;
+        return after;
+    }
+
+    /// <summary>Recounts if necessary and returns this instance.</summary>
+    public OverlayLinkCounter Refresh(Session[] all)
+    {
+        if (!_isStale) return this;
+        (_isStale, Active, Requested) = (false, 0, 0);
+        foreach (var session in all)
+        {
+            if (session.Active) Active++;
+            if (session.WeWantLink && !session.ForBucket) Requested++;
+        }
+        return this;
+    }
+}

@@ -1,0 +1,57 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Publishing;
+
+/// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
+internal sealed class OwnRecordPublisher(
+    RecordSigner author, RecordSet records, SwarmViewUpdater views, GossipCoordinator gossip, ClockMonitor clocks,
+    CoreOutbox outbox, CoreTime time)
+{
+    private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
+
+    /// <summary>
+    /// Publishes and returns a new record, replacing any with the same kind and subject. Its lease is extended if
+    /// necessary, so that it does not expire before the record that it replaces.
+    /// </summary>
+    public Record Publish(RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs)
+    {
+        var record = author.Create(
+            kind, subject, body, Math.Max(ttlMs, GetRemainingLeaseMs(kind, subject)), time.Now, TrustsClock);
+        Publish(record);
+        return record;
+    }
+
+    /// <summary>Publishes a record that is already signed.</summary>
+    public void Publish(Record record)
+    {
+        if (records.OfferLocal(record, time.Now) is not (RecordAcceptance.Accepted or RecordAcceptance.Equivocation))
+            return;
+        outbox.Add(new CoreOutput.Persist(record));
+        views.OnAccepted(record, time.Now);
+        gossip.Publish(record, time.Now);
+    }
+
+    /// <summary>Republishes an earlier record's content with the current time.</summary>
+    public void Republish(Record record) => Publish(author.Reissue(record, time.Now, TrustsClock));
+
+    /// <summary>
+    /// Advances this node's sequence number past one of its own records that came back from the network and is newer
+    /// than any stored locally.
+    /// </summary>
+    public void JumpAbove(Record record) => author.JumpAbove(record);
+
+    /// <summary>Finds this node's live record of a kind and subject; null if there is none.</summary>
+    public Record? Find(RecordKind kind, ReadOnlySpan<byte> subject) =>
+        records.Find(RecordKey.Create(author.Id, kind, subject));
+
+    /// <summary>
+    /// Returns the remaining lease of the record being replaced. If its replacement expired first, a node that still
+    /// had the old record could reintroduce it to nodes that had dropped both.
+    /// </summary>
+    private long GetRemainingLeaseMs(RecordKind kind, ReadOnlySpan<byte> subject) => Find(kind, subject) is { } old
+        ? Math.Min(old.IssuedMs + old.TtlMs + 999 - time.Now.UnixMs, records.Timings.LeaseTtlMs) : 0;
+}

@@ -1,0 +1,41 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Publishing;
+
+/// <summary>Keeps the network view in sync with the record set.</summary>
+internal sealed class SwarmViewUpdater(
+    RecordSet records, SwarmViewBuilder views, LivenessState liveness, CoreOutbox outbox)
+{
+    /// <summary>Applies an accepted record to the network view, and removes any records that it invalidates.</summary>
+    public void OnAccepted(Record record, Instant now)
+    {
+        views.OnAccepted(record, now);
+        if (record.Kind == RecordKind.Charter) OnRemoved(records.DropUnauthorised(), now);
+        OnRemoved(records.DropOldProposals(record), now);
+    }
+
+    /// <summary>Removes expired records.</summary>
+    public void Expire(Instant now) => OnRemoved(records.Expire(now), now);
+
+    /// <summary>Removes the records outside the given catalogue shards (buckets).</summary>
+    public void Restrict(ShardedRecordFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
+
+    /// <summary>Updates the network view after a record is removed from the record set.</summary>
+    public void OnRemoved(Record record, Instant now)
+    {
+        views.OnExpired(record, now);
+        if (record.Kind == RecordKind.Observation)
+            liveness.RemoveObservation(record.Author, new NodeId(RecordBodies.GetModel(record)));
+        outbox.Add(new CoreOutput.Forget(record));
+    }
+
+    private void OnRemoved(IEnumerable<Record> removed, Instant now)
+    {
+        foreach (var record in removed) OnRemoved(record, now);
+    }
+}

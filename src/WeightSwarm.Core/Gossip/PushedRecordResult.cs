@@ -1,0 +1,54 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>The result of processing one record that a peer pushed.</summary>
+/// <param name="Record">The record; null if it could not be decoded.</param>
+/// <param name="Verdict">The acceptance verdict; null if the record was not offered to the set.</param>
+/// <param name="Report">The peer's violation, if any.</param>
+/// <param name="Equivocates">Whether its author signed a different record with the same sequence number.</param>
+internal readonly record struct PushedRecordResult(
+    Record? Record, RecordAcceptance? Verdict, ProtocolViolationReport? Report = null, bool Equivocates = false)
+{
+    /// <summary>Whether the pushed record was new and has been added to the local record set.</summary>
+    public bool IsNew => Verdict is RecordAcceptance.Accepted or RecordAcceptance.Equivocation;
+
+    /// <summary>Whether the pushed record was already in the local record set.</summary>
+    public bool IsDuplicate => Verdict == RecordAcceptance.Duplicate;
+
+    /// <summary>
+    /// Decodes a pushed record and, if its author is within the rate limit, tries to add it to the record set.
+    /// </summary>
+    public static PushedRecordResult Process(
+        ReadOnlyMemory<byte> envelope, Session from, RecordSet records, PeerAdmissionControl admission, Instant now)
+    {
+        if (records.Read(envelope) is not { } record)
+            return new PushedRecordResult(
+                null, null, CreateRejection(ProtocolViolation.Malformed, RecordAcceptance.Malformed));
+        if (!admission.Allows(record, now))
+            // A forwarding peer's token bucket differs from ours, so only the author is penalised.
+            return new PushedRecordResult(record, null, record.Author != from.Peer ? null
+                : new ProtocolViolationReport(
+                    ProtocolViolation.OverBudget, $"exceeded the per-author rate limit for {record.Kind} records"));
+        var equivocators = records.Equivocators.Count;
+        var verdict = records.Offer(record, now);
+        var equivocates = verdict == RecordAcceptance.Equivocation || records.Equivocators.Count > equivocators;
+        var pushed = new PushedRecordResult(record, verdict, ToViolation(verdict), equivocates);
+        if (pushed.IsNew) admission.Credit(from, record, now);
+        return pushed;
+    }
+
+    private static ProtocolViolationReport? ToViolation(RecordAcceptance verdict) => verdict switch
+    {
+        RecordAcceptance.Malformed => CreateRejection(ProtocolViolation.Malformed, verdict),
+        RecordAcceptance.BadSignature => CreateRejection(ProtocolViolation.BadSignature, verdict),
+        RecordAcceptance.Future => new ProtocolViolationReport(ProtocolViolation.Future, "a record from the future"),
+        _ => null,
+    };
+
+    private static ProtocolViolationReport CreateRejection(ProtocolViolation violation, RecordAcceptance verdict) =>
+        new(violation, $"a record was rejected: {verdict}");
+}

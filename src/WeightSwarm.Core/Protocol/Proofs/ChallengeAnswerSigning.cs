@@ -1,0 +1,103 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Protocol.Proofs;
+
+/// <summary>The fields common to all kinds of challenge.</summary>
+internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int Slice)
+{
+    /// <summary>Encodes the fields common to all challenges; the caller adds the kind-specific ones.</summary>
+    public V1.Challenge ToMessage() => new()
+    {
+        Nonce = ByteString.CopyFrom(Nonce.ToArray()),
+        Model = ByteString.CopyFrom(Model.ToArray()),
+        Slice = (uint)Slice,
+    };
+
+    /// <summary>Decodes the common fields; null if they are out of limits.</summary>
+    public static ChallengeHeader? Read(V1.Challenge message) =>
+        Nonce.TryRead(message.Nonce.Span, out var nonce) && Hash256.TryRead(message.Model.Span, out var model) &&
+        message.Slice < SliceLayout.MaxSlices
+            ? new ChallengeHeader(nonce, model, (int)message.Slice)
+            : null;
+}
+
+/// <summary>
+/// Signs and authenticates answers to every kind of challenge. The signature covers the kind's domain string, the
+/// network, the challenge's common fields, the answer's state and any kind-specific data.
+/// </summary>
+internal static class ChallengeAnswerSigning
+{
+    /// <summary>Creates an answer without kind-specific data or a signature.</summary>
+    public static V1.Answer CreateUnsigned(ISigner signer, ChallengeHeader head, V1.AnswerState state) => new()
+    {
+        Nonce = ByteString.CopyFrom(head.Nonce.ToArray()),
+        State = state,
+        Author = ByteString.CopyFrom(signer.PublicKey),
+    };
+
+    /// <summary>
+    /// Returns null if the holder signed this answer for this challenge; otherwise describes the mismatch.
+    /// </summary>
+    public static string? FindFault(
+        V1.Answer answer, NodeId holder, ChallengeHeader head, ISignatureVerifier verifier, byte[] signed) =>
+        !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "it answers a different challenge"
+        : NodeId.FromPublicKey(answer.Author.Span) != holder ? "it is signed by another node"
+        : !verifier.Verify(answer.Author.Span, signed, answer.Signature.Span) ? "its signature is invalid"
+        : null;
+
+    /// <summary>Returns the bytes to sign. Integers are little-endian.</summary>
+    public static byte[] GetSignedBytes(
+        ReadOnlySpan<byte> domain, NetworkId network, ChallengeHeader head, V1.AnswerState state,
+        ReadOnlySpan<byte> added)
+    {
+        var size = domain.Length + 2 * Hash256.Size + Nonce.Size + 2 * sizeof(uint) + added.Length;
+        var bytes = new byte[size];
+        var rest = bytes.AsSpan();
+        domain.CopyTo(rest);
+        rest = rest[domain.Length..];
+        network.Hash.CopyTo(rest);
+        head.Nonce.ToArray().CopyTo(rest[Hash256.Size..]);
+        rest = rest[(Hash256.Size + Nonce.Size)..];
+        head.Model.CopyTo(rest);
+        rest = rest[Hash256.Size..];
+        BinaryPrimitives.WriteUInt32LittleEndian(rest, (uint)head.Slice);
+        BinaryPrimitives.WriteUInt32LittleEndian(rest[4..], (uint)state);
+        added.CopyTo(rest[8..]);
+        return bytes;
+    }
+
+    /// <summary>Returns the concatenated hashes of the blocks, for signing.</summary>
+    public static byte[] HashBlocks(IReadOnlyList<V1.LeafProof> proofs)
+    {
+        var hashes = new byte[proofs.Count * Hash256.Size];
+        for (var i = 0; i < proofs.Count; i++)
+            Hash256.Compute(proofs[i].Block.Span).CopyTo(hashes.AsSpan(i * Hash256.Size));
+        return hashes;
+    }
+
+    public static V1.LeafProof ToMessage(MerkleLeafProof proof)
+    {
+        var uncles = new byte[proof.Uncles.Length * Hash256.Size];
+        for (var i = 0; i < proof.Uncles.Length; i++) proof.Uncles[i].CopyTo(uncles.AsSpan(i * Hash256.Size));
+        return new V1.LeafProof
+        {
+            Block = ByteString.CopyFrom(proof.Block.Span),
+            Uncles = UnsafeByteOperations.UnsafeWrap(uncles),
+        };
+    }
+
+    public static MerkleLeafProof FromMessage(V1.LeafProof proof)
+    {
+        // If the length is not a multiple of 32, use an uncle count that no file has, so the check fails.
+        var aligned = proof.Uncles.Length % Hash256.Size == 0;
+        var uncles = new Hash256[aligned ? proof.Uncles.Length / Hash256.Size : 64];
+        for (var i = 0; aligned && i < uncles.Length; i++)
+            uncles[i] = new Hash256(proof.Uncles.Span.Slice(i * Hash256.Size, Hash256.Size));
+        return new MerkleLeafProof(proof.Block.Memory, ImmutableCollectionsMarshal.AsImmutableArray(uncles));
+    }
+}

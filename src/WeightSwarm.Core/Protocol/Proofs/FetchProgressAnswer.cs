@@ -1,0 +1,95 @@
+using System.Buffers.Binary;
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Protocol.Proofs;
+
+/// <summary>
+/// A validated challenge to a node that claims to be fetching a slice. The nonce selects one Merkle leaf from
+/// <paramref name="Parts"/>, a non-empty set of parts that the node reports as downloaded but has not yet proven.
+/// </summary>
+public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, SliceProgressMap Parts)
+{
+    internal ChallengeHeader Head => new(Nonce, Model, Slice);
+
+    /// <summary>Encodes the challenge. Older nodes see a challenge for zero leaves and do not answer.</summary>
+    public V1.Challenge ToMessage()
+    {
+        var message = Head.ToMessage();
+        message.Parts = ByteString.CopyFrom(Parts.ToArray());
+        return message;
+    }
+
+    /// <summary>Decodes a challenge; null if it is out of limits or of another kind.</summary>
+    public static FetchProgressChallenge? Read(V1.Challenge message) =>
+        ChallengeHeader.Read(message) is { } head && message is { Leaves: 0, Spans: 0 } &&
+        message.Parts.Length is >= 1 and <= SliceProgressMap.MaxBytes &&
+        SliceProgressMap.FromBitmap(message.Parts.Span) is { IsEmpty: false } parts
+            ? new FetchProgressChallenge(head.Nonce, head.Model, head.Slice, parts)
+            : null;
+
+    /// <summary>
+    /// Returns the Merkle leaf that the challenge asks for; null if the challenged parts of the slice have no leaves.
+    /// </summary>
+    public MerkleLeafPosition? SelectLeaf(SliceMerkleLeafMap layout) =>
+        ChallengeLeafSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
+}
+
+/// <summary>Creates and checks signed answers to challenges that test a fetch's reported download progress.</summary>
+public static class FetchProgressAnswer
+{
+    private static ReadOnlySpan<byte> Domain => "weightswarm/progress/1\0"u8;
+
+    /// <summary>Creates a signed answer. The state may be Held only if a proof is given.</summary>
+    public static V1.Answer Create(
+        ISigner signer, NetworkId network, FetchProgressChallenge challenge, V1.AnswerState state,
+        MerkleLeafProof? proof)
+    {
+        var answer = ChallengeAnswerSigning.CreateUnsigned(signer, challenge.Head, state);
+        if (proof is not null) answer.Proofs.Add(ChallengeAnswerSigning.ToMessage(proof));
+        answer.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(answer, network, challenge)));
+        return answer;
+    }
+
+    /// <summary>
+    /// Checks a fetching node's answer using only the manifest, without the file data. Never throws, even on malformed
+    /// input.
+    /// </summary>
+    public static ChallengeVerdict Check(
+        V1.Answer answer, NodeId claimant, NetworkId network, ISignatureVerifier verifier,
+        FetchProgressChallenge challenge, SliceMerkleLeafMap layout)
+    {
+        var signed = GetSignedBytes(answer, network, challenge);
+        if (ChallengeAnswerSigning.FindFault(answer, claimant, challenge.Head, verifier, signed) is { } mismatch)
+            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, mismatch);
+        return answer.State switch
+        {
+            V1.AnswerState.NotHeld or V1.AnswerState.Trash => new ChallengeVerdict(ChallengeOutcome.NotHeld, 0, ""),
+            V1.AnswerState.Held => Check(answer, challenge, layout),
+            _ => new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "it is busy"),
+        };
+    }
+
+    private static ChallengeVerdict Check(V1.Answer answer, FetchProgressChallenge challenge, SliceMerkleLeafMap layout)
+    {
+        // A challenge for parts that the slice lacks proves nothing and is not the claimant's fault.
+        if (challenge.SelectLeaf(layout) is not { } leaf)
+            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "the slice has no such parts");
+        var fault = PossessionProof.FindFault(
+            layout, [leaf], [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);
+        return fault is null
+            ? new ChallengeVerdict(ChallengeOutcome.Proven, 0, "")
+            : new ChallengeVerdict(ChallengeOutcome.Failed, 0, fault);
+    }
+
+    private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, FetchProgressChallenge challenge)
+    {
+        var parts = challenge.Parts.ToArray();
+        var length = new byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(length, (uint)parts.Length);
+        return ChallengeAnswerSigning.GetSignedBytes(Domain, network, challenge.Head, answer.State,
+            [.. length, .. parts, .. ChallengeAnswerSigning.HashBlocks(answer.Proofs)]);
+    }
+}

@@ -1,0 +1,92 @@
+using System.Buffers.Binary;
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Protocol.Proofs;
+
+/// <summary>
+/// A validated possession challenge for 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> leaves, selected by the
+/// nonce.
+/// </summary>
+public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, int Leaves)
+{
+    internal ChallengeHeader Head => new(Nonce, Model, Slice);
+
+    /// <summary>Encodes the challenge.</summary>
+    public V1.Challenge ToMessage()
+    {
+        var message = Head.ToMessage();
+        message.Leaves = (uint)Leaves;
+        return message;
+    }
+
+    /// <summary>Decodes a challenge; null if it is out of limits.</summary>
+    public static PossessionChallenge? Read(V1.Challenge message) =>
+        ChallengeHeader.Read(message) is { } head && message.Leaves is >= 1 and <= ChallengeLeafSelector.MaxLeaves
+            ? new PossessionChallenge(head.Nonce, head.Model, head.Slice, (int)message.Leaves)
+            : null;
+}
+
+/// <summary>The result of checking a holder's answer to a challenge.</summary>
+/// <param name="Outcome">The verdict.</param>
+/// <param name="TicketMs">The ticket of the holder's pending release intent for the slice; 0 for none.</param>
+/// <param name="Fault">Description of the fault; empty if there is none.</param>
+public sealed record ChallengeVerdict(ChallengeOutcome Outcome, long TicketMs, string Fault);
+
+/// <summary>Creates and checks signed answers to possession challenges.</summary>
+public static class PossessionChallengeAnswer
+{
+    private static ReadOnlySpan<byte> Domain => "weightswarm/answer/1\0"u8;
+
+    /// <summary>Creates a signed answer.</summary>
+    public static V1.Answer Create(
+        ISigner signer, NetworkId network, PossessionChallenge challenge, V1.AnswerState state,
+        IReadOnlyList<MerkleLeafProof> proofs, long ticketMs)
+    {
+        var answer = ChallengeAnswerSigning.CreateUnsigned(signer, challenge.Head, state);
+        answer.TicketMs = (ulong)ticketMs;
+        answer.Proofs.AddRange(proofs.Select(ChallengeAnswerSigning.ToMessage));
+        answer.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(answer, network, challenge)));
+        return answer;
+    }
+
+    /// <summary>
+    /// Checks a holder's answer using only the manifest, without the file data. Never throws, even on malformed input.
+    /// </summary>
+    public static ChallengeVerdict Check(
+        V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, PossessionChallenge challenge,
+        SliceMerkleLeafMap layout)
+    {
+        var signed = GetSignedBytes(answer, network, challenge);
+        if (ChallengeAnswerSigning.FindFault(answer, holder, challenge.Head, verifier, signed) is { } mismatch)
+            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, mismatch);
+        var ticket = (long)Math.Min(answer.TicketMs, 1UL << 53);
+        switch (answer.State)
+        {
+            case V1.AnswerState.NotHeld:
+            case V1.AnswerState.Trash:
+                return new ChallengeVerdict(ChallengeOutcome.NotHeld, ticket, "");
+            case V1.AnswerState.Held:
+                var drawn = ChallengeLeafSelector.Select(
+                    layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves);
+                var fault = PossessionProof.FindFault(
+                    layout, drawn, [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);
+                return fault is null
+                    ? new ChallengeVerdict(ChallengeOutcome.Proven, ticket, "")
+                    : new ChallengeVerdict(ChallengeOutcome.Failed, ticket, fault);
+            default:
+                return new ChallengeVerdict(ChallengeOutcome.Unknown, ticket, "it is busy");
+        }
+    }
+
+    private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, PossessionChallenge challenge)
+    {
+        var ticket = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(ticket, answer.TicketMs);
+        return ChallengeAnswerSigning.GetSignedBytes(
+            Domain, network, challenge.Head, answer.State,
+            [.. ticket, .. ChallengeAnswerSigning.HashBlocks(answer.Proofs)]);
+    }
+}

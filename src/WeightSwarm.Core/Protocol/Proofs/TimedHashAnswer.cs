@@ -1,0 +1,100 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Protocol.Proofs;
+
+/// <summary>
+/// A validated timed challenge for 1 to <see cref="TimedHashSpanSelector.MaxSpans"/> spans. The nonce selects the spans
+/// and is hashed before them.
+/// </summary>
+public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, int Spans)
+{
+    internal ChallengeHeader Head => new(Nonce, Model, Slice);
+
+    /// <summary>Encodes the challenge. Older nodes see a challenge for zero leaves and do not answer.</summary>
+    public V1.Challenge ToMessage()
+    {
+        var message = Head.ToMessage();
+        message.Spans = (uint)Spans;
+        return message;
+    }
+
+    /// <summary>Decodes a challenge; null if it is out of limits or of another kind.</summary>
+    public static TimedHashChallenge? Read(V1.Challenge message) =>
+        ChallengeHeader.Read(message) is { } head && message.Leaves == 0
+        && message.Spans is >= 1 and <= TimedHashSpanSelector.MaxSpans
+            ? new TimedHashChallenge(head.Nonce, head.Model, head.Slice, (int)message.Spans)
+            : null;
+}
+
+/// <summary>The outcome of a timed challenge.</summary>
+public enum TimedHashOutcome
+{
+    /// <summary>No answer or an inconclusive one, for example from a version without timed challenges.</summary>
+    Unknown,
+    /// <summary>The correct hash arrived in time, so the data is local to the holder.</summary>
+    InTime,
+    /// <summary>The correct hash arrived too late for a local read.</summary>
+    Slow,
+    /// <summary>The holder reports that it does not have the slice.</summary>
+    NotHeld,
+    /// <summary>
+    /// The holder's hash differs from this node's. A Merkle proof challenge then determines which node has wrong data.
+    /// </summary>
+    Different,
+}
+
+/// <summary>
+/// Creates and checks signed answers to timed hash challenges, which test whether a holder stores a slice locally.
+/// </summary>
+public static class TimedHashAnswer
+{
+    // Read speed of an ordinary hard disk. Provers are allowed three times as long.
+    private const long DiskBytesPerSecond = 150_000_000;
+    private const int Allowance = 3, RoundTripMs = 1000;
+
+    private static ReadOnlySpan<byte> Domain => "weightswarm/timed/1\0"u8;
+
+    /// <summary>
+    /// Returns the time limit in milliseconds for hashing the given size, from sending the challenge to receiving the
+    /// answer.
+    /// </summary>
+    public static long GetTimeLimitMs(long bytes) => RoundTripMs + Allowance * 1000 * bytes / DiskBytesPerSecond;
+
+    /// <summary>
+    /// Creates a signed answer. The state may be Held only with a hash: the SHA-256 of the nonce and the spans.
+    /// </summary>
+    public static V1.Answer Create(
+        ISigner signer, NetworkId network, TimedHashChallenge challenge, V1.AnswerState state, Hash256? hash)
+    {
+        var answer = ChallengeAnswerSigning.CreateUnsigned(signer, challenge.Head, state);
+        answer.Hash = hash is { } value ? ByteString.CopyFrom(value.ToArray()) : ByteString.Empty;
+        answer.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(answer, network, challenge)));
+        return answer;
+    }
+
+    /// <summary>
+    /// Checks an answer against the hash of the challenger's own spans. <paramref name="isLate"/> means that it took
+    /// longer than <see cref="GetTimeLimitMs"/>. Never throws, even on malformed input.
+    /// </summary>
+    public static TimedHashOutcome Check(
+        V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, TimedHashChallenge challenge,
+        Hash256 expected, bool isLate)
+    {
+        var signed = GetSignedBytes(answer, network, challenge);
+        if (ChallengeAnswerSigning.FindFault(answer, holder, challenge.Head, verifier, signed) is not null)
+            return TimedHashOutcome.Unknown;
+        return answer.State switch
+        {
+            V1.AnswerState.NotHeld or V1.AnswerState.Trash => TimedHashOutcome.NotHeld,
+            V1.AnswerState.Held when !Hash256.TryRead(answer.Hash.Span, out var hash) || hash != expected =>
+                TimedHashOutcome.Different,
+            V1.AnswerState.Held => isLate ? TimedHashOutcome.Slow : TimedHashOutcome.InTime,
+            _ => TimedHashOutcome.Unknown,
+        };
+    }
+
+    private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, TimedHashChallenge challenge) =>
+        ChallengeAnswerSigning.GetSignedBytes(Domain, network, challenge.Head, answer.State, answer.Hash.Span);
+}

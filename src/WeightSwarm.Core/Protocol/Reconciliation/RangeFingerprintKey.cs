@@ -1,0 +1,72 @@
+using System.Security.Cryptography;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Protocol.Reconciliation;
+
+/// <summary>
+/// The key for a session's fingerprints. The fingerprint of a set of ids combines their count with the product of (z +
+/// low + y * high) modulo 2^127 - 1, where low and high are the halves of each id (Lipton, Fingerprinting sets, 1989).
+/// </summary>
+/// <remarks>
+/// Sums of hashes cached in the tree would be insecure: a key that lasts a day is known to all of that day's peers, who
+/// could search for ids that make two sets collide (Wagner, A generalized birthday problem, 2002). Here y and z come
+/// from a salt that the initiator picks for one session and reveals to one peer, after the records exist. Different
+/// sets give different polynomials in y and z, because factorisation is unique. They therefore agree at a random point
+/// with probability at most n / 2^127 (Schwartz-Zippel), however the ids were chosen. The 12 bytes sent collide with
+/// probability 2^-96, and the next session uses a new salt. The cost is one scan of the range per session, at a few
+/// nanoseconds per item; a salted SHA-256 would take hundreds.
+/// </remarks>
+public sealed class RangeFingerprintKey
+{
+    /// <summary>Length of a salt in bytes.</summary>
+    public const int SaltSize = 16;
+
+    private RangeFingerprintKey(Hash256 seed) => (Y, Z) = (Mersenne127.Reduce(seed.High), Mersenne127.Reduce(seed.Low));
+
+    private RangeFingerprintKey(UInt128 salt) => (Y, IsTrusting) = (salt, true);
+
+    internal UInt128 Y { get; }
+
+    internal UInt128 Z { get; }
+
+    /// <summary>
+    /// Whether fingerprints use the id sums cached in the record index. This is fast, but crafted ids can defeat it, so
+    /// it is only for nodes that all run in one process.
+    /// </summary>
+    internal bool IsTrusting { get; }
+
+    /// <summary>Derives a fast but insecure key, for nodes that trust each other.</summary>
+    /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
+    public static RangeFingerprintKey CreateTrusting(ReadOnlySpan<byte> salt)
+    {
+        CheckSize(salt);
+        return new RangeFingerprintKey(System.Buffers.Binary.BinaryPrimitives.ReadUInt128LittleEndian(salt));
+    }
+
+    /// <summary>Derives the key from a salt.</summary>
+    /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
+    public static RangeFingerprintKey From(ReadOnlySpan<byte> salt)
+    {
+        CheckSize(salt);
+        return new RangeFingerprintKey(Hash256.Compute([.. "weightswarm/reconcile/1\0"u8, .. salt]));
+    }
+
+    /// <summary>Derives a salt that is unique to the session number and unpredictable without the secret.</summary>
+    /// <param name="secret">At least 32 private random bytes, obtained from the operating system at startup.</param>
+    /// <param name="session">A number that is never reused with this secret.</param>
+    /// <exception cref="ArgumentException">The secret is shorter than 32 bytes.</exception>
+    public static byte[] DeriveSalt(ReadOnlySpan<byte> secret, ulong session)
+    {
+        if (secret.Length < 32)
+            throw new ArgumentException($"the secret must have at least 32 bytes, not {secret.Length}", nameof(secret));
+        Span<byte> number = stackalloc byte[sizeof(ulong)];
+        System.Buffers.Binary.BinaryPrimitives.WriteUInt64LittleEndian(number, session);
+        return HMACSHA256.HashData(secret, number)[..SaltSize];
+    }
+
+    private static void CheckSize(ReadOnlySpan<byte> salt)
+    {
+        if (salt.Length != SaltSize)
+            throw new ArgumentException($"the salt must have 16 bytes, not {salt.Length}", nameof(salt));
+    }
+}

@@ -1,0 +1,59 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Core.Protocol.Reconciliation;
+
+/// <summary>
+/// Collects the ranges of a reconciliation message in order, marks gaps between them as skipped, and tracks the
+/// remaining space.
+/// </summary>
+internal sealed class ReconcileMessageWriter
+{
+    /// <summary>
+    /// Maximum encoded size in bytes of a range without ids: 3 for tag and length, 6 for days, 34 for the id and 14 for
+    /// the fingerprint, rounded up.
+    /// </summary>
+    private const int RangeBytes = 64;
+
+    private const int HeaderBytes = 64;
+    private readonly List<V1.Range> _ranges = [];
+    private ReconcileRangeBound _at = ReconcileRangeBound.Start;
+    private int _bytes = HeaderBytes;
+
+    public bool IsEmpty => _ranges.Count == 0;
+
+    /// <summary>Whether the given number of ranges, including skips, and bytes of ids are certain to fit.</summary>
+    public bool HasSpace(int ranges, int idBytes = 0) =>
+        _ranges.Count + ranges <= ReconcileLimits.MaxRanges
+        && _bytes + (ranges * RangeBytes) + idBytes <= ReconcileLimits.MaxMessageBytes;
+
+    public void WriteFingerprint(ReconcileRangeBound lower, ReconcileRangeBound upper, RangeFingerprint fingerprint) =>
+        Write(lower, upper, new V1.Range { Fingerprint = UnsafeByteOperations.UnsafeWrap(fingerprint.ToArray()) });
+
+    /// <summary>Writes a range as a list of its record ids, 32 bytes each, in ascending order.</summary>
+    public void WriteIds(ReconcileRangeBound lower, ReconcileRangeBound upper, byte[] ids) =>
+        Write(lower, upper, new V1.Range { Ids = UnsafeByteOperations.UnsafeWrap(ids) });
+
+    public void MoveTo(Reconcile message) => message.Ranges.AddRange(_ranges);
+
+    private void Write(ReconcileRangeBound lower, ReconcileRangeBound upper, V1.Range range)
+    {
+        if (lower.CompareTo(_at) > 0) Append(lower, new V1.Range { Skip = true });
+        Append(upper, range);
+    }
+
+    private void Append(ReconcileRangeBound upper, V1.Range range)
+    {
+        if (!upper.IsEnd)
+        {
+            Span<byte> id = stackalloc byte[Hash256.Size];
+            upper.Key.Id.CopyTo(id);
+            range.UntilDays = upper.Key.Day - _at.Key.Day;
+            range.UntilId = ByteString.CopyFrom(id.TrimEnd((byte)0));
+        }
+        _at = upper;
+        _ranges.Add(range);
+        _bytes += range.CalculateSize() + 4;
+    }
+}

@@ -1,0 +1,134 @@
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Protocol.Reconciliation;
+
+/// <summary>
+/// Processes one reconciliation message: compares the peer's ranges with the local record index and builds the reply.
+/// </summary>
+/// <remarks>
+/// A range that differs is expanded: listed if it has few local items, otherwise split. When the reply is nearly full,
+/// each remaining range is echoed with the local fingerprint, so that the peer expands it. If even those do not fit,
+/// one fingerprint covers them all. The first few expansions take priority, so every round makes progress.
+/// </remarks>
+internal sealed class ReconcileRangeComparer(RecordIndex index, RangeFingerprintKey key)
+{
+    private const int PriorityExpansions = 8;
+    private readonly ReconcileMessageWriter _writer = new();
+    private int _expansions;
+    private bool _full;
+
+    public ReconcileMessageWriter Writer => _writer;
+
+    public List<Hash256> ToPush { get; } = [];
+
+    public List<Hash256> ToWant { get; } = [];
+
+    public long ItemsRead { get; private set; }
+
+    /// <summary>
+    /// Writes the initiator's first message: the whole index as 16 ranges, or as one if the sets are probably equal.
+    /// </summary>
+    public void Open(bool asOne)
+    {
+        if (asOne) _writer.WriteFingerprint(
+            ReconcileRangeBound.Start, ReconcileRangeBound.End, ComputeFingerprint(0, index.Count));
+        else Expand(ReconcileRangeBound.Start, ReconcileRangeBound.End, 0, index.Count);
+    }
+
+    public void Compare(List<ReceivedReconcileRange> ranges)
+    {
+        for (int i = 0; i < ranges.Count; i++)
+        {
+            ReceivedReconcileRange range = ranges[i];
+            long from = index.Rank(range.Lower), to = index.Rank(range.Upper);
+            if (range.Wire.BodyCase == V1.Range.BodyOneofCase.Ids) CompareIds(ranges, i, from, to);
+            else if (!_full) CompareFingerprint(ranges, i, from, to);
+        }
+    }
+
+    private void CompareIds(List<ReceivedReconcileRange> ranges, int i, long from, long to)
+    {
+        ReceivedReconcileRange range = ranges[i];
+        var comparison = new RecordIdListComparison(RecordIdListComparison.ReadIds(range.Wire.Ids.Span), ToPush);
+        index.Visit(from, to, ref comparison);
+        ItemsRead += to - from;
+        comparison.AddMissing(ToWant);
+        if (comparison.FirstOverflow < 0 || _full) return;
+        long left = from + comparison.FirstOverflow;
+        ReconcileRangeBound lower = left == from
+            ? range.Lower : ReconcileRangeBound.Between(index.GetAt(left - 1), index.GetAt(left));
+        Echo(lower, ranges, i, left, to);
+    }
+
+    private void CompareFingerprint(List<ReceivedReconcileRange> ranges, int i, long from, long to)
+    {
+        ReceivedReconcileRange range = ranges[i];
+        RangeFingerprint ours = ComputeFingerprint(from, to);
+        if (RangeFingerprint.TryRead(range.Wire.Fingerprint.Span, out RangeFingerprint theirs) && theirs == ours)
+            return;
+        int echoes = ranges[^1].Position - range.Position;
+        if (CanExpand(to - from, echoes) || (_expansions < PriorityExpansions && CanExpand(to - from, echoes: 0)))
+        {
+            Expand(range.Lower, range.Upper, from, to);
+            return;
+        }
+        Echo(range.Lower, ranges, i, from, to);
+    }
+
+    /// <summary>
+    /// Whether the reply has space to split or list a range of this many items and still return a fingerprint for each
+    /// remaining range.
+    /// </summary>
+    private bool CanExpand(long count, int echoes) => count < ReconcileLimits.ListBelow
+        ? _writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)
+        : _writer.HasSpace(1 + ReconcileLimits.SplitInto + echoes + 2);
+
+    /// <summary>
+    /// Replies with the local fingerprint of a range, extended over all remaining ranges if the reply is full.
+    /// </summary>
+    private void Echo(ReconcileRangeBound lower, List<ReceivedReconcileRange> ranges, int i, long from, long to)
+    {
+        ReconcileRangeBound upper = ranges[i].Upper;
+        if (!_writer.HasSpace(2 + 2))
+        {
+            _full = true;
+            upper = ranges[^1].Upper;
+            to = index.Rank(upper);
+        }
+        _writer.WriteFingerprint(lower, upper, ComputeFingerprint(from, to));
+    }
+
+    private void Expand(ReconcileRangeBound lower, ReconcileRangeBound upper, long from, long to)
+    {
+        _expansions++;
+        if (to - from < ReconcileLimits.ListBelow) List(lower, upper, from, to);
+        else Split(lower, upper, from, to);
+    }
+
+    private void List(ReconcileRangeBound lower, ReconcileRangeBound upper, long from, long to)
+    {
+        var ids = new RecordIdCollector(new List<Hash256>((int)(to - from)));
+        index.Visit(from, to, ref ids);
+        ItemsRead += to - from;
+        _writer.WriteIds(lower, upper, ids.ToBytes());
+    }
+
+    private void Split(ReconcileRangeBound lower, ReconcileRangeBound upper, long from, long to)
+    {
+        long start = from;
+        for (int part = 1; part <= ReconcileLimits.SplitInto; part++)
+        {
+            long end = from + (part * (to - from) / ReconcileLimits.SplitInto);
+            ReconcileRangeBound bound = end == to
+                ? upper : ReconcileRangeBound.Between(index.GetAt(end - 1), index.GetAt(end));
+            _writer.WriteFingerprint(lower, bound, ComputeFingerprint(start, end));
+            (lower, start) = (bound, end);
+        }
+    }
+
+    private RangeFingerprint ComputeFingerprint(long from, long to)
+    {
+        ItemsRead += to - from;
+        return index.ComputeFingerprint(from, to, key);
+    }
+}

@@ -1,0 +1,61 @@
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Protocol.Reconciliation;
+
+/// <summary>Compares a peer's sorted ids in a range with the local items in that range.</summary>
+internal struct RecordIdListComparison(Hash256[] theirs, List<Hash256> toPush) : IIndexRangeVisitor
+{
+    private readonly bool[] _found = new bool[theirs.Length];
+    private long _seen;
+
+    /// <summary>
+    /// Offset of the first local item that did not fit in the list of records to send; -1 if all fit.
+    /// </summary>
+    public long FirstOverflow { get; private set; } = -1;
+
+    public void Visit(ReadOnlySpan<RecordIndexItem> run)
+    {
+        foreach (ref readonly RecordIndexItem item in run)
+        {
+            int at = theirs.Length == 0 ? -1 : Array.BinarySearch(theirs, item.Id);
+            if (at >= 0) _found[at] = true;
+            else if (toPush.Count < ReconcileLimits.MaxPushPerStep) toPush.Add(item.Id);
+            else if (FirstOverflow < 0) FirstOverflow = _seen;
+            _seen++;
+        }
+    }
+
+    /// <summary>Appends the peer's ids that are missing locally.</summary>
+    public readonly void AddMissing(List<Hash256> toWant)
+    {
+        for (int i = 0; i < theirs.Length; i++)
+        {
+            if (!_found[i]) toWant.Add(theirs[i]);
+        }
+    }
+
+    public static Hash256[] ReadIds(ReadOnlySpan<byte> bytes)
+    {
+        var ids = new Hash256[bytes.Length / Hash256.Size];
+        for (int i = 0; i < ids.Length; i++) ids[i] = new Hash256(bytes.Slice(i * Hash256.Size, Hash256.Size));
+        return ids;
+    }
+}
+
+/// <summary>Collects the record ids in a short range of the index.</summary>
+internal readonly struct RecordIdCollector(List<Hash256> ids) : IIndexRangeVisitor
+{
+    public void Visit(ReadOnlySpan<RecordIndexItem> run)
+    {
+        foreach (ref readonly RecordIndexItem item in run) ids.Add(item.Id);
+    }
+
+    /// <summary>The ids, ascending, 32 bytes each.</summary>
+    public readonly byte[] ToBytes()
+    {
+        ids.Sort();
+        var bytes = new byte[ids.Count * Hash256.Size];
+        for (int i = 0; i < ids.Count; i++) ids[i].CopyTo(bytes.AsSpan(i * Hash256.Size));
+        return bytes;
+    }
+}

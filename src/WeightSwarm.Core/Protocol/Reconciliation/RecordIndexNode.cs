@@ -1,0 +1,48 @@
+namespace WeightSwarm.Core.Protocol.Reconciliation;
+
+/// <summary>Visits the items of a range in order, one contiguous run at a time.</summary>
+internal interface IIndexRangeVisitor
+{
+    void Visit(ReadOnlySpan<RecordIndexItem> run);
+}
+
+/// <summary>
+/// A node of the B+ tree behind <see cref="RecordIndex"/>. Each node counts the items in its subtree.
+/// </summary>
+internal abstract class RecordIndexNode
+{
+    /// <summary>Number of items in this subtree.</summary>
+    public abstract long Count { get; }
+
+    /// <summary>The sum of the ids of this subtree, modulo 2^128.</summary>
+    public abstract UInt128 Sum { get; }
+
+    /// <summary>The first item of this subtree, which must not be empty.</summary>
+    public abstract RecordIndexItem First { get; }
+
+    /// <summary>Whether this node is small enough to be merged with a sibling.</summary>
+    public abstract bool IsSparse { get; }
+
+    /// <summary>Adds an item; returns the new right half when this node had to be split.</summary>
+    public abstract RecordIndexNode? Add(in RecordIndexItem item, out bool added);
+
+    public abstract bool Remove(in RecordIndexItem item);
+
+    /// <summary>The number of items before the key.</summary>
+    public abstract long Rank(in RecordIndexItem key);
+
+    public abstract RecordIndexItem GetAt(long rank);
+
+    /// <summary>Visits the items with ranks in [from, to).</summary>
+    public abstract void Visit<TVisitor>(long from, long to, ref TVisitor visitor)
+        where TVisitor : struct, IIndexRangeVisitor;
+
+    /// <summary>Sums the ids with ranks in [from, to), modulo 2^128.</summary>
+    public abstract UInt128 SumRange(long from, long to);
+
+    /// <summary>Returns the 128-bit value that an item's id contributes to a subtree's sum.</summary>
+    protected static UInt128 GetTerm(in RecordIndexItem item) => item.Id.High;
+
+    /// <summary>Absorbs the right sibling's contents; returns false if they do not fit.</summary>
+    public abstract bool TryMerge(RecordIndexNode right);
+}

@@ -1,0 +1,104 @@
+using Google.Protobuf;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Core.Protocol.Reconciliation;
+
+/// <summary>
+/// Range-based set reconciliation with one peer (Meyer, 2023), modelled on negentropy. Stateless as a responder; keeps
+/// one open session as an initiator. Each link has its own instance over a shared index.
+/// </summary>
+/// <remarks>
+/// Both roles process ranges in the same way. Equal fingerprints settle a range. Different ones are answered with a
+/// list of ids or 16 subranges. The receiver of a list pushes the records that the sender lacks and requests those that
+/// it lacks itself, with no further reply.
+/// </remarks>
+/// <param name="index">The local records.</param>
+/// <param name="trusts">Whether both sides run in this process and trust each other.</param>
+internal sealed class RecordSetReconciler(RecordIndex index, bool trusts = false)
+{
+    private ulong _session;
+    private RangeFingerprintKey? _key;
+    private ByteString _salt = ByteString.Empty;
+    private int _rounds;
+    private bool _wasEqual;
+
+    /// <summary>Number of messages sent in the latest session, 0 to 16.</summary>
+    public int Rounds => _rounds;
+
+    /// <summary>Whether an answer from the peer is pending.</summary>
+    public bool IsOpen => _key is not null;
+
+    /// <summary>Opens a session, replacing any previous one, and returns its first message.</summary>
+    /// <param name="session">The session number. Answers with any other number are stale.</param>
+    /// <param name="salt">16 unpredictable bytes, unique to this session; see
+    /// <see cref="RangeFingerprintKey.DeriveSalt"/>.</param>
+    /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
+    public Reconcile Start(ulong session, ReadOnlySpan<byte> salt)
+    {
+        _key = CreateKey(salt);
+        (_session, _salt, _rounds) = (session, ByteString.CopyFrom(salt), 1);
+        var comparison = new ReconcileRangeComparer(index, _key);
+        // Neighbours are usually in sync, and then one fingerprint each way is enough.
+        comparison.Open(asOne: _wasEqual && index.Count > 0);
+        _wasEqual = false;
+        return BuildMessage(comparison);
+    }
+
+    /// <summary>Discards the open session, for example after a timeout.</summary>
+    public void Abandon() => _key = null;
+
+    /// <summary>Handles a message as either initiator or responder. Never throws on invalid peer input.</summary>
+    public ReconcileStep Handle(Reconcile message)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        if (message.Answer && (_key is null || message.Session != _session))
+            return ReconcileStep.Empty(ReconcileOutcome.Stale);
+        List<ReceivedReconcileRange>? ranges = ReconcileMessageReader.Read(message, out string reason);
+        if (ranges is null)
+        {
+            if (message.Answer) Abandon();
+            return ReconcileStep.Malformed(reason);
+        }
+        var comparison = new ReconcileRangeComparer(index, message.Answer ? _key! : CreateKey(message.Salt.Span));
+        comparison.Compare(ranges);
+        return message.Answer ? ContinueSession(comparison) : Answer(comparison, message.Session);
+    }
+
+    private RangeFingerprintKey CreateKey(ReadOnlySpan<byte> salt) =>
+        trusts ? RangeFingerprintKey.CreateTrusting(salt) : RangeFingerprintKey.From(salt);
+
+    private static ReconcileStep Answer(ReconcileRangeComparer comparison, ulong session)
+    {
+        var answer = new Reconcile { Session = session, Answer = true };
+        comparison.Writer.MoveTo(answer);
+        return CreateStep(
+            comparison.Writer.IsEmpty ? ReconcileOutcome.Done : ReconcileOutcome.Continue, answer, comparison);
+    }
+
+    private ReconcileStep ContinueSession(ReconcileRangeComparer comparison)
+    {
+        ReconcileOutcome outcome = comparison.Writer.IsEmpty ? ReconcileOutcome.Done
+            : _rounds >= ReconcileLimits.MaxRounds ? ReconcileOutcome.OutOfRounds
+            : ReconcileOutcome.Continue;
+        if (outcome == ReconcileOutcome.Continue)
+        {
+            _rounds++;
+            return CreateStep(outcome, BuildMessage(comparison), comparison);
+        }
+        Abandon();
+        _wasEqual = outcome == ReconcileOutcome.Done && _rounds == 1 && comparison.ToPush.Count == 0 &&
+            comparison.ToWant.Count == 0;
+        return CreateStep(outcome, null, comparison);
+    }
+
+    private Reconcile BuildMessage(ReconcileRangeComparer comparison)
+    {
+        var message = new Reconcile { Session = _session, Salt = _salt };
+        comparison.Writer.MoveTo(message);
+        return message;
+    }
+
+    private static ReconcileStep CreateStep(
+        ReconcileOutcome outcome, Reconcile? reply, ReconcileRangeComparer comparison) =>
+        new(outcome, reply, comparison.ToPush, comparison.ToWant, comparison.ItemsRead, null);
+}

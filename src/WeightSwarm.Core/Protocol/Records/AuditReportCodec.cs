@@ -1,0 +1,95 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// Reads and writes audit reports: one record per auditor that lists the replicas that passed its audits. Each item has
+/// an eight-byte id for the holder and model, a slice bitmap and an age. A report only shows other nodes that a replica
+/// was audited recently; it never changes whether the replica is counted.
+/// </summary>
+public static class AuditReportCodec
+{
+    /// <summary>Maximum number of passed audits in a report, so that it fits in one signed record.</summary>
+    public const int MaxPasses = 768;
+
+    /// <summary>Number of time units per audit period. Reports give the age of a passed audit in these units.</summary>
+    public const int PartsPerPeriod = 8;
+
+    private static ReadOnlySpan<byte> Domain => "weightswarm/audited/1\0"u8;
+
+    /// <summary>Returns how long a passed audit is included in reports, in milliseconds.</summary>
+    public static long GetWindowMs(Timings timings) => timings.AuditMs * 3 / 2;
+
+    /// <summary>
+    /// Returns how long a replica counts as recently audited after it passes an audit, in milliseconds.
+    /// </summary>
+    public static long GetFreshMs(Timings timings) => 2 * timings.AuditMs;
+
+    /// <summary>Returns the time to live of an audit report, in milliseconds.</summary>
+    public static long GetTtlMs(Timings timings) => Math.Min(GetFreshMs(timings), timings.LeaseTtlMs);
+
+    /// <summary>Finds a node's unexpired audit report; null if there is none.</summary>
+    public static Record? Find(RecordSet records, NodeId auditor) =>
+        records.Find(RecordKey.Create(auditor, RecordKind.AuditReport, []));
+
+    /// <summary>Returns the eight-byte id of a holder and model, as a big-endian number.</summary>
+    public static ulong ComputeCopyId(NodeId holder, Hash256 model)
+    {
+        Span<byte> bytes = stackalloc byte[Domain.Length + 2 * Hash256.Size];
+        Domain.CopyTo(bytes);
+        holder.Hash.CopyTo(bytes[Domain.Length..]);
+        model.CopyTo(bytes[(Domain.Length + Hash256.Size)..]);
+        return Hash256.Compute(bytes).Prefix;
+    }
+
+    /// <summary>
+    /// Builds a report of recently passed audits, newest first and truncated to fit. Replicas that have failed since
+    /// are left out.
+    /// </summary>
+    public static V1.AuditReport Write(
+        IReadOnlyDictionary<CopyKey, ReplicaAuditHistory> copies, long unixMs, Timings timings)
+    {
+        var passes = new SortedDictionary<(uint Ago, ulong Name), List<int>>();
+        foreach (var (copy, audits) in copies)
+        {
+            var agoMs = Math.Max(0, unixMs - audits.PassedMs);
+            if (agoMs >= GetWindowMs(timings) || !audits.HasCredit) continue;
+            var key = ((uint)(agoMs * PartsPerPeriod / timings.AuditMs), ComputeCopyId(copy.Holder, copy.Model));
+            if (!passes.TryGetValue(key, out var slices)) passes.Add(key, slices = []);
+            slices.Add(copy.Slice);
+        }
+        var report = new V1.AuditReport();
+        report.Passes.AddRange(passes.Take(MaxPasses).Select(p => new V1.AuditPass
+        {
+            Copy = p.Key.Name,
+            Slices = ByteString.CopyFrom(SliceSet.Create(p.Value).ToBitmap()),
+            Ago = p.Key.Ago,
+        }));
+        return report;
+    }
+
+    /// <summary>Whether an audit report is within the size and age limits.</summary>
+    internal static bool IsValid(V1.AuditReport body) => body.Passes.Count <= MaxPasses &&
+        body.Passes.All(p => p.Slices.Length is > 0 and <= RecordBodies.MaxSlices / 8 && p.Ago <= 1 << 10);
+
+    /// <summary>
+    /// Returns when a replica last passed an audit by the report's author, in Unix milliseconds by the author's clock,
+    /// rounded down to an eighth of an audit period; 0 if the report does not list the replica.
+    /// </summary>
+    public static long GetPassedMs(Record report, CopyKey copy, Timings timings)
+    {
+        var name = ComputeCopyId(copy.Holder, copy.Model);
+        foreach (var pass in report.GetBody(V1.AuditReport.Parser).Passes)
+            if (pass.Copy == name && HasBit(pass.Slices, copy.Slice))
+                return report.IssuedMs - (pass.Ago + 1) * timings.AuditMs / PartsPerPeriod;
+        return 0;
+    }
+
+    private static bool HasBit(ByteString bitmap, int slice) =>
+        slice >> 3 < bitmap.Length && (bitmap[slice >> 3] >> (slice & 7) & 1) != 0;
+}

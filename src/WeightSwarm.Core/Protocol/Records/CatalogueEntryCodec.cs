@@ -1,0 +1,138 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// Converts between catalogue entries and their protobuf record bodies. Model proposals contain the same body.
+/// </summary>
+internal static class CatalogueEntryCodec
+{
+    /// <summary>
+    /// Decodes a valid catalogue entry body. Names end up in paths and commands, so an invalid model name or revision
+    /// is replaced by one derived from the content. A replica that an older version stored under the invalid name can
+    /// then still be restored.
+    /// </summary>
+    public static Entry Map(V1.Entry body) => new()
+    {
+        ModelId = new Hash256(body.InfoHashV2.Span),
+        Model = IsName(body.Model) ? body.Model : $"invalid-name/{Convert.ToHexStringLower(body.InfoHashV2.Span[..6])}",
+        Revision = IsRevision(body.Revision) ? body.Revision : Convert.ToHexStringLower(body.ManifestHash.Span[..8]),
+        Extent = body.Extent switch
+        {
+            V1.Extent.Commit => Extent.Commit,
+            V1.Extent.Selection => Extent.Selection,
+            V1.Extent.Unconfirmed => Extent.Unconfirmed,
+            _ => Extent.Unknown,
+        },
+        InfoHashV1 = [.. body.InfoHashV1.Span],
+        ManifestHash = new Hash256(body.ManifestHash.Span),
+        MetainfoHash = new Hash256(body.MetainfoHash.Span),
+        MetainfoBytes = (long)body.MetainfoBytes,
+        PieceLength = (long)body.PieceLength,
+        Pieces = (int)body.Pieces,
+        PiecesPerSlice = (int)body.PiecesPerSlice,
+        Bytes = (long)body.Bytes,
+        Files = (int)body.Files,
+        Licence = body.Licence,
+        Source = body.Source,
+        Origin = body.Origin,
+        // Any other length comes from a later version and is treated as absent.
+        ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
+        Copies = (int)body.Copies,
+        Active = body.State == V1.EntryState.Active,
+        SliceLeaves = [.. body.SliceLeaves.Select(leaves => (int)leaves)],
+        Facts = body.Facts is null ? null : ModelFactsCodec.Map(body.Facts),
+    };
+
+    public static V1.Entry Map(Entry entry)
+    {
+        var body = new V1.Entry
+        {
+            Model = entry.Model,
+            Revision = entry.Revision,
+            Extent = entry.Extent switch
+            {
+                Extent.Commit => V1.Extent.Commit,
+                Extent.Selection => V1.Extent.Selection,
+                Extent.Unconfirmed => V1.Extent.Unconfirmed,
+                _ => V1.Extent.Unspecified,
+            },
+            InfoHashV1 = ByteString.CopyFrom(entry.InfoHashV1.AsSpan()),
+            InfoHashV2 = ByteString.CopyFrom(entry.ModelId.ToArray()),
+            ManifestHash = ByteString.CopyFrom(entry.ManifestHash.ToArray()),
+            MetainfoHash = ByteString.CopyFrom(entry.MetainfoHash.ToArray()),
+            MetainfoBytes = (ulong)entry.MetainfoBytes,
+            PieceLength = (ulong)entry.PieceLength,
+            Pieces = (uint)entry.Pieces,
+            PiecesPerSlice = (uint)entry.PiecesPerSlice,
+            Bytes = (ulong)entry.Bytes,
+            Files = (uint)entry.Files,
+            Licence = entry.Licence,
+            Source = entry.Source,
+            Origin = entry.Origin,
+            ProofHash = entry.ProofHash is { } proof ? ByteString.CopyFrom(proof.ToArray()) : ByteString.Empty,
+            Copies = (uint)entry.Copies,
+            State = entry.Active ? V1.EntryState.Active : V1.EntryState.Withdrawn,
+            Facts = entry.Facts is null ? null : ModelFactsCodec.Map(entry.Facts),
+        };
+        body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
+        return body;
+    }
+
+    /// <summary>
+    /// Returns when a catalogue entry was added and changed. Dates later than the record's issue time are clamped
+    /// rather than rejected, because older daemons accept any value and all nodes must keep the same records.
+    /// </summary>
+    public static CatalogueEntryDates ReadDates(Record record) => record.GetBody(V1.Entry.Parser).Dates is { } dates
+        ? new CatalogueEntryDates(
+            (long)Math.Min(dates.AddedMs, (ulong)record.IssuedMs), Math.Min(dates.AddedSeq, record.Seq),
+            (long)Math.Min(dates.ChangedMs, (ulong)record.IssuedMs))
+        : new CatalogueEntryDates(record.IssuedMs, record.Seq, record.IssuedMs);
+
+    /// <summary>Returns an entry record's body with explicit dates, ready for re-signing.</summary>
+    public static ByteString WithDates(Record record)
+    {
+        var body = V1.Entry.Parser.ParseFrom(record.Body);
+        body.Dates = WriteDates(ReadDates(record));
+        return body.ToByteString();
+    }
+
+    public static V1.EntryDates WriteDates(CatalogueEntryDates dates) => new()
+    {
+        AddedMs = (ulong)dates.AddedMs,
+        AddedSeq = dates.AddedSeq,
+        ChangedMs = (ulong)dates.ChangedMs,
+    };
+
+    /// <summary>Whether the body is a valid catalogue entry for the model id in the record's subject.</summary>
+    public static bool IsValid(V1.Entry body, ReadOnlySpan<byte> subject) =>
+        body.Model.Length is > 0 and <= RecordBodies.MaxTextLength &&
+        body.Revision.Length is > 0 and <= RecordBodies.MaxTextLength &&
+        body.Licence.Length <= RecordBodies.MaxTextLength && body.Source.Length <= RecordBodies.MaxTextLength &&
+        body.Origin.Length <= Origin.MaxUrlLength && body.Origin.All(c => c is > ' ' and <= '~') &&
+        body.InfoHashV1.Length == 20 && body.ManifestHash.Length == 32 && body.MetainfoHash.Length == 32 &&
+        subject.Length == 32 && subject.SequenceEqual(body.InfoHashV2.Span) && IsValidGeometry(body) &&
+        (body.Facts is null || ModelFactsCodec.IsValid(body.Facts));
+
+    /// <summary>
+    /// Whether the name and revision are ones that <c>add</c> accepts. This is not part of <see cref="IsValid"/>,
+    /// because older daemons keep such records, and all nodes must keep the same ones.
+    /// </summary>
+    public static bool HasValidNames(V1.Entry body) => IsName(body.Model) && IsRevision(body.Revision);
+
+    private static bool IsName(string text) => ModelName.Parse(text, out _) is not null;
+
+    private static bool IsRevision(string text) => ModelName.ValidateRevision(text) is null;
+
+    private static bool IsValidGeometry(V1.Entry body) =>
+        body.PieceLength is >= 16 << 10 and <= 256 << 20 && ulong.IsPow2(body.PieceLength) &&
+        body.Pieces is >= 1 and <= 1 << 24 && body.PiecesPerSlice is >= 1 and <= 1 << 24 &&
+        body.SliceLeaves.Count is >= 1 and <= RecordBodies.MaxSlices &&
+        body.SliceLeaves.Count == (body.Pieces + body.PiecesPerSlice - 1) / body.PiecesPerSlice &&
+        body.SliceLeaves.All(l => l <= int.MaxValue && l <= body.PiecesPerSlice * body.PieceLength >> 14) &&
+        body.Bytes is >= 1 and <= 1UL << 50 && body.Files is >= 1 and <= 200_000 && body.Copies <= 64 &&
+        body.MetainfoBytes is >= 1 and <= 64 << 20;
+}

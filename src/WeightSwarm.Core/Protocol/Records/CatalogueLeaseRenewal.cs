@@ -1,0 +1,38 @@
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// Selects the charters (network rules) and catalogue entries that their author must re-sign to renew their leases.
+/// </summary>
+public static class CatalogueLeaseRenewal
+{
+    /// <summary>
+    /// Number of records renewed per round, so that a large catalogue stays within the peers' rate limits.
+    /// </summary>
+    public const int BatchSize = 128;
+
+    /// <summary>
+    /// Returns the records to renew now, in signing order: those past half their lease, since version 0.1 daemons drop
+    /// them on expiry, and those signed while the clock was ahead, which every peer rejects.
+    /// </summary>
+    /// <param name="records">The records of one author.</param>
+    /// <param name="unixMs">The time, confirmed by peers.</param>
+    /// <param name="clockSkewMs">The allowed clock skew.</param>
+    public static IReadOnlyList<Record> SelectDue(IReadOnlyList<Record> records, long unixMs, long clockSkewMs)
+    {
+        bool IsDue(Record record) => record.IsPermanent &&
+            (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));
+
+        if (!records.Any(IsDue)) return [];
+        List<Record> due = [.. records.Where(r => r.Kind == RecordKind.Charter && IsDue(r))];
+        // A 0.1 daemon treats the revision signed last as `main`, so renew a model's later revisions too.
+        var models = records.Where(r => r.Kind == RecordKind.Entry)
+            .OrderBy(r => CatalogueEntryCodec.ReadDates(r).AddedMs).ThenBy(r => r.Seq)
+            .GroupBy(r => r.GetBody(V1.Entry.Parser).Model, StringComparer.OrdinalIgnoreCase);
+        foreach (var revisions in models)
+        {
+            if (due.Count >= BatchSize) break;
+            due.AddRange(revisions.SkipWhile(r => !IsDue(r)));
+        }
+        return due;
+    }
+}

@@ -1,0 +1,17 @@
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// The network sizes at which the catalogue is split into shards (buckets), and their number. All nodes of a network
+/// must use the same rules; tests use smaller values.
+/// </summary>
+/// <param name="Above">A node enters sharded mode with more live node records than this.</param>
+/// <param name="Below">A node leaves sharded mode with fewer than this. Less than <paramref name="Above"/>.</param>
+/// <param name="Bits">There are 2^Bits buckets; 1 to 10.</param>
+public sealed record CatalogueShardingRules(int Above, int Below, int Bits)
+{
+    /// <summary>The production rules: shard above 20,000 nodes, stop below 16,000, and use 1,024 buckets.</summary>
+    public static CatalogueShardingRules Default { get; } = new(20_000, 16_000, Bucket.MaxBits);
+
+    /// <summary>The number of buckets.</summary>
+    public int Count => 1 << Bits;
+}

@@ -1,0 +1,45 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// Converts and validates the rules in a node record that say which models the node declines to store.
+/// </summary>
+public static class DeclineRuleCodec
+{
+    /// <summary>Decodes the rules of a well-formed node record.</summary>
+    public static ModelDeclineRuleSet Decode(V1.Node body) => body.Declines.Count == 0
+        ? Content.Models.ModelDeclineRuleSet.None
+        : new ModelDeclineRuleSet([.. body.Declines.Select(d => new ModelDeclineRule
+        {
+            Licence = d.Licence,
+            LargerThan = (long)d.LargerThan,
+            Name = d.Name,
+            Hazard = d.Hazard,
+            Reason = d.Reason,
+        })]);
+
+    /// <summary>Encodes a rule.</summary>
+    public static V1.Decline Encode(ModelDeclineRule rule) => new()
+    {
+        Licence = rule.Licence,
+        LargerThan = (ulong)rule.LargerThan,
+        Name = rule.Name,
+        Hazard = rule.Hazard,
+        Reason = rule.Reason,
+    };
+
+    /// <summary>Whether the rules are within the count and size limits of a node record.</summary>
+    public static bool AreWithinLimits(ImmutableArray<ModelDeclineRule> rules) => IsValid([.. rules.Select(Encode)]);
+
+    internal static bool IsValid(IReadOnlyCollection<V1.Decline> bodies) =>
+        bodies.Count <= ModelDeclineRule.MaxRules && bodies.All(IsValid) &&
+        bodies.Sum(d => d.CalculateSize()) <= ModelDeclineRule.MaxBytes;
+
+    private static bool IsValid(V1.Decline body) =>
+        body.Licence.Length <= ModelDeclineRule.MaxLicenceLength && body.Name.Length <= ModelDeclineRule.MaxNameLength
+        &&
+        body.Hazard.Length <= ModelDeclineRule.MaxHazardLength && body.Reason.Length <= ModelDeclineRule.MaxReasonLength
+        &&
+        body.LargerThan <= 1UL << 60;
+}

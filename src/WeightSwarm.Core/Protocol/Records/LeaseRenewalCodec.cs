@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// Reads and writes lease renewal records, which extend the leases of many records by listing their short ids. A node
+/// that holds a hundred models renews all of its leases with one signature and about 1,100 bytes.
+/// </summary>
+internal static class LeaseRenewalCodec
+{
+    /// <summary>Maximum number of records that one lease renewal can list.</summary>
+    public const int MaxListed = 1024;
+
+    /// <summary>Maximum number of lease renewal records per author. Each has a page number, starting at 0.</summary>
+    public const int MaxPages = 16;
+
+    private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(CreateSubject)];
+    private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Compute(s))];
+
+    /// <summary>
+    /// Returns the record subject for one page of an author's lease renewals: empty for page 0, otherwise the page
+    /// number.
+    /// </summary>
+    public static ReadOnlySpan<byte> GetSubject(int page) => _subjects[page];
+
+    public static RecordKey GetKey(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
+
+    internal static int GetPage(Record renewal) =>
+        renewal.Subject.IsEmpty ? 0 : (int)BinaryPrimitives.ReadUInt32BigEndian(renewal.Subject);
+
+    /// <summary>Whether records of a kind can be renewed. Listing any other kind has no effect.</summary>
+    public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
+
+    /// <summary>
+    /// Whether a record's own lease has ended, so that nodes accept it only with a lease renewal that lists it.
+    /// </summary>
+    public static bool IsRequiredFor(Record record, Instant now) =>
+        MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
+
+    public static V1.Renewal Write(IEnumerable<ulong> shortIds)
+    {
+        var body = new V1.Renewal();
+        body.Records.AddRange(shortIds.Order());
+        return body;
+    }
+
+    /// <summary>
+    /// Returns the short ids of the records that a well-formed lease renewal covers, in ascending order.
+    /// </summary>
+    public static ReadOnlySpan<ulong> GetListedIds(Record renewal) => renewal.GetDerived(Read);
+
+    /// <summary>Whether a well-formed lease renewal covers a record.</summary>
+    public static bool Lists(Record renewal, Record record) =>
+        renewal.Author == record.Author && MayRenew(record.Kind) && Lists(renewal, record.Id.Prefix);
+
+    internal static bool Lists(Record renewal, ulong shortId) => GetListedIds(renewal).BinarySearch(shortId) >= 0;
+
+    /// <exception cref="Google.Protobuf.InvalidProtocolBufferException">The body is malformed.</exception>
+    internal static bool IsValid(Record record) => IsPage(record.Subject) && GetListedIds(record).Length <= MaxListed;
+
+    private static bool IsPage(ReadOnlySpan<byte> subject) => subject.IsEmpty ||
+        subject.Length == 4 && BinaryPrimitives.ReadUInt32BigEndian(subject) is > 0 and < MaxPages;
+
+    private static ulong[] Read(Record record)
+    {
+        ulong[] listed = [.. V1.Renewal.Parser.ParseFrom(record.Body).Records];
+        Array.Sort(listed);
+        return listed;
+    }
+
+    private static byte[] CreateSubject(int page)
+    {
+        if (page == 0) return [];
+        var subject = new byte[4];
+        BinaryPrimitives.WriteUInt32BigEndian(subject, (uint)page);
+        return subject;
+    }
+}

@@ -1,0 +1,89 @@
+using WeightSwarm.Core.Protocol.Reconciliation;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// The reconciliation indexes of a record set. An unsharded node compares all records in one session. A sharded node
+/// compares the records that belong to no catalogue shard (bucket), and then each shard. An unsharded node builds those
+/// partial indexes only when a sharded peer asks for them.
+/// </summary>
+internal sealed class ReconciliationIndexes(RecordTable table)
+{
+    private PerBucketRecordIndexes? _scopes;
+    private bool _isSharded;
+
+    /// <summary>
+    /// The index reconciled with every peer: all records or, in sharded mode, those that belong to no catalogue shard.
+    /// </summary>
+    public RecordIndex Main { get; private set; } = new();
+
+    /// <summary>
+    /// The index of all records, without the expired charters and catalogue entries that version 0.1 daemons drop.
+    /// </summary>
+    public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
+
+    /// <summary>
+    /// The index of records that belong to no catalogue shard, without the expired ones that version 0.1 daemons drop.
+    /// </summary>
+    public UnexpiredRecordIndex LeasedGlobal { get; } =
+        new(table, static r => Bucket.Compute(r, Bucket.MaxBits) == Bucket.None);
+
+    /// <summary>
+    /// Enters sharded mode, in which the catalogue is split into 2^<paramref name="bits"/> shards (buckets).
+    /// </summary>
+    public void Shard(int bits)
+    {
+        BuildScopes(bits);
+        (_isSharded, Main) = (true, _scopes!.Global);
+    }
+
+    /// <summary>Leaves sharded mode.</summary>
+    public void Unshard()
+    {
+        (_isSharded, _scopes, Main) = (false, null, new RecordIndex());
+        foreach (var record in table.All) Main.Add(new RecordIndexItem(record.IssuedDay, record.Id));
+    }
+
+    public RecordIndex GetGlobal(int bits) => GetScopes(bits).Global;
+
+    public RecordIndex GetBucket(int bucket, int bits) => GetScopes(bits).GetBucket(bucket);
+
+    /// <summary>Drops the indexes of catalogue shards (buckets) that this node no longer subscribes to.</summary>
+    public void Trim(ShardedRecordFilter kept) => _scopes?.Trim(kept);
+
+    /// <summary>
+    /// Drops the partial indexes that an unsharded node built for sharded peers, once no peer uses them.
+    /// </summary>
+    public void ForgetScopes()
+    {
+        if (!_isSharded) _scopes = null;
+    }
+
+    public void Add(Record record)
+    {
+        if (!_isSharded) Main.Add(new RecordIndexItem(record.IssuedDay, record.Id));
+        _scopes?.Add(record);
+        LeasedAll.Add(record);
+        LeasedGlobal.Add(record);
+    }
+
+    public void Remove(Record record)
+    {
+        if (!_isSharded) Main.Remove(new RecordIndexItem(record.IssuedDay, record.Id));
+        _scopes?.Remove(record);
+        LeasedAll.Remove(record);
+        LeasedGlobal.Remove(record);
+    }
+
+    private PerBucketRecordIndexes GetScopes(int bits)
+    {
+        if (_scopes is null) BuildScopes(bits);
+        return _scopes!;
+    }
+
+    private void BuildScopes(int bits)
+    {
+        _scopes = new PerBucketRecordIndexes(bits);
+        foreach (var record in table.All) _scopes.Add(record);
+    }
+}

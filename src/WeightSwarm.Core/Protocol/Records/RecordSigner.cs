@@ -1,0 +1,87 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>Issues sequence numbers that increase, even across restarts, unless rewound.</summary>
+public interface ISequenceNumberSource
+{
+    /// <summary>The largest number that may have been used.</summary>
+    ulong Last { get; }
+
+    /// <summary>Returns the next number, at least <paramref name="unixMs"/>, after saving it to disk.</summary>
+    ulong Next(long unixMs);
+
+    /// <summary>Ensures that the next number is larger than <paramref name="seq"/>.</summary>
+    void JumpAbove(ulong seq);
+
+    /// <summary>
+    /// Durably lowers <see cref="Last"/> after a wrong clock pushed the sequence number beyond what peers accept.
+    /// </summary>
+    void RewindTo(ulong seq);
+}
+
+/// <summary>Creates and signs records with one key for one network.</summary>
+public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNumberSource sequence)
+{
+    /// <summary>The id of the signing key.</summary>
+    public NodeId Id { get; } = NodeId.FromPublicKey(signer.PublicKey);
+
+    /// <summary>
+    /// Creates a signed record with the next sequence number, which is normally at least the current time. Unless
+    /// <paramref name="clockTrusted"/>, the clock is ignored: a number taken from a clock set to 2038 would be rejected
+    /// until that year.
+    /// </summary>
+    public Record Create(
+        RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs, Instant now, bool clockTrusted = true)
+    {
+        var seq = sequence.Next(clockTrusted ? now.UnixMs : 0);
+        return RecordEnvelopeCodec.Write(signer, network, kind, subject, body, seq, now.UnixMs, ttlMs);
+    }
+
+    /// <summary>
+    /// Re-signs a record of this key with the next sequence number and the current time, keeping its kind, subject,
+    /// body and lease length. <paramref name="clockTrusted"/> is as for <see cref="Create"/>.
+    /// </summary>
+    public Record Reissue(Record record, Instant now, bool clockTrusted = true)
+    {
+        var seq = sequence.Next(clockTrusted ? now.UnixMs : 0);
+        return RecordEnvelopeCodec.Write(
+            signer, network, record.Kind, record.Subject, ByteString.CopyFrom(record.Body), seq, now.UnixMs,
+            record.TtlMs);
+    }
+
+    /// <summary>
+    /// Signs a charter or catalogue entry that replaces <paramref name="current"/>, even if the clock is behind that
+    /// record's date. It is dated no earlier than <paramref name="notBeforeMs"/> (Unix milliseconds).
+    /// </summary>
+    public Record CreatePermanent(
+        RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, Record? current, Instant now,
+        long notBeforeMs = 0) =>
+        RecordEnvelopeCodec.Write(
+            signer, network, kind, subject, body, Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
+            Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), RecordSet.CatalogueTtlMs);
+
+    /// <summary>Re-signs a charter or catalogue entry with a new lease, keeping its dates and unknown fields.</summary>
+    /// <param name="record">A record of this key.</param>
+    /// <param name="unixMs">The start of the lease, from a clock that peers confirm.</param>
+    /// <param name="clockSkewMs">The allowed clock skew.</param>
+    public Record Renew(Record record, long unixMs, long clockSkewMs)
+    {
+        // The number grows by one a day, while a real change takes the clock in milliseconds. A key holder restored
+        // from a backup therefore cannot undo later changes by renewing, even if its peers have missed them too.
+        var days = Math.Max(1, unixMs / 86_400_000 - record.IssuedDay);
+        var seq = record.Seq > (ulong)(unixMs + clockSkewMs) ? sequence.Next(unixMs) : record.Seq + (ulong)days;
+        var body = record.Kind == RecordKind.Entry
+            ? CatalogueEntryCodec.WithDates(record) : ByteString.CopyFrom(record.Body);
+        return RecordEnvelopeCodec.Write(
+            signer, network, record.Kind, record.Subject, body, seq, unixMs, RecordSet.CatalogueTtlMs);
+    }
+
+    /// <summary>
+    /// Advances the sequence number past a record signed with this key that came from the network and is newer than any
+    /// created locally.
+    /// </summary>
+    public void JumpAbove(Record record) => sequence.JumpAbove(record.Seq);
+}

@@ -1,0 +1,46 @@
+using WeightSwarm.Core.Protocol.Reconciliation;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// A reconciliation index that omits charters and catalogue entries whose lease has ended. Daemons of version 0.1
+/// reject those, so reconciling the full index with them would never converge.
+/// </summary>
+/// <param name="table">The records.</param>
+/// <param name="includes">Selects the records of the reconciliation scope.</param>
+internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool> includes)
+{
+    // Built on first use: a node that meets no old daemon does not pay for it.
+    private RecordIndex? _index;
+
+    // The index is correct for cutoffs in [_cutoffMs, _nextLapseMs).
+    private long _cutoffMs, _nextLapseMs;
+
+    /// <summary>
+    /// Whether the lease of a charter or catalogue entry ended at or before the given Unix time in milliseconds.
+    /// </summary>
+    public static bool HasLapsed(Record record, long cutoffMs) =>
+        record.IsPermanent && record.IssuedMs + record.TtlMs <= cutoffMs;
+
+    /// <summary>Brings the index up to date and returns it, always as the same object.</summary>
+    public RecordIndex Get(long cutoffMs)
+    {
+        if (_index is not null && cutoffMs >= _cutoffMs && cutoffMs < _nextLapseMs) return _index;
+        var isNew = _index is null;
+        _index ??= new RecordIndex();
+        (_cutoffMs, _nextLapseMs) = (cutoffMs, long.MaxValue);
+        foreach (var record in table.All)
+            if (HasLapsed(record, cutoffMs)) Remove(record);
+            else if (isNew || record.IsPermanent) Add(record);
+        return _index;
+    }
+
+    public void Add(Record record)
+    {
+        if (_index is null || !includes(record) || HasLapsed(record, _cutoffMs)) return;
+        _index.Add(new RecordIndexItem(record.IssuedDay, record.Id));
+        if (record.IsPermanent) _nextLapseMs = Math.Min(_nextLapseMs, record.IssuedMs + record.TtlMs);
+    }
+
+    public void Remove(Record record) => _index?.Remove(new RecordIndexItem(record.IssuedDay, record.Id));
+}

@@ -1,0 +1,122 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>
+/// The evidence that a replica exists, beyond its holder's word. <c>Own</c> and <c>Audited</c> count as verified; all
+/// other values count as unaudited.
+/// </summary>
+public enum ReplicaEvidence
+{
+    /// <summary>
+    /// The replica is this node's own, so the node has hashed every piece and scrubs them periodically.
+    /// </summary>
+    Own,
+    /// <summary>The replica passed an audit within the last two audit periods.</summary>
+    Audited,
+    /// <summary>The replica has passed audits, but none within the last two audit periods.</summary>
+    Stale,
+    /// <summary>No audit is known.</summary>
+    None,
+    /// <summary>
+    /// No audit is known, and no auditor is eligible: all nodes in other failure domains are on probation.
+    /// </summary>
+    NoAuditor,
+    /// <summary>The replica is on a local volume that is unavailable.</summary>
+    Away,
+    /// <summary>
+    /// The replica failed this node's audit: its holder returned wrong data or confirmed that it lacks the slice.
+    /// </summary>
+    Failed,
+}
+
+/// <summary>
+/// Determines which replicas were audited recently, either by this node or by a selected auditor that reported it.
+/// Reports from nodes that were not selected are ignored. A replica is verified while its audits are fresh and
+/// unaudited otherwise. The planner's counts do not depend on this.
+/// </summary>
+/// <param name="view">The node's view.</param>
+/// <param name="tracker">The node's own verdicts.</param>
+/// <param name="findReport">Returns another node's audit report, or null.</param>
+/// <param name="now">The time of the evaluation.</param>
+public sealed class AuditFreshnessEvaluator(
+    SwarmView view, AuditTracker tracker, Func<NodeId, Record?> findReport, Instant now)
+{
+    // A pass within the last two periods belongs to this epoch or one of the two before it.
+    private const int EpochsBack = 2;
+
+    private readonly AuditSchedule _schedule = new(view, now);
+
+    /// <summary>Returns the evidence, such as a recent audit, that a replica really exists.</summary>
+    public ReplicaEvidence GetEvidence(CopyKey copy)
+    {
+        if (copy.Holder == view.Self) return IsAway(copy) ? ReplicaEvidence.Away : ReplicaEvidence.Own;
+        if (!tracker.Get(copy).HasCredit) return ReplicaEvidence.Failed;
+        var (passedMs, auditors) = FindLastPass(copy);
+        return passedMs > now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings) ? ReplicaEvidence.Audited
+            : passedMs > 0 ? ReplicaEvidence.Stale
+            : auditors > 0 ? ReplicaEvidence.None
+            : ReplicaEvidence.NoAuditor;
+    }
+
+    /// <summary>Whether a replica counts as verified: it is this node's own or recently passed an audit.</summary>
+    public bool IsVerified(CopyKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
+
+    /// <summary>
+    /// Returns, for each model id, the number of counted and verified replicas of the slice that has the fewest.
+    /// </summary>
+    public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelView> models)
+    {
+        var nodes = new PlannerNodeTable(view, now);
+        return models.ToImmutableSortedDictionary(
+            m => m.Entry.ModelId, m => CountMinVerified(new ModelReplicaCounter(nodes, m)));
+    }
+
+    private int CountMinVerified(ModelReplicaCounter tally)
+    {
+        var min = int.MaxValue;
+        for (var slice = 0; slice < tally.Model.Entry.Slices; slice++)
+        {
+            tally.Count(slice, withOwnClaim: true);
+            var verified = 0;
+            for (var i = 0; i < tally.Statuses.Length; i++)
+                if (tally.Statuses[i] == ReplicaCountStatus.Counted &&
+                    IsVerified(new CopyKey(tally.Model.Holders[i].Node, tally.Model.Entry.ModelId, slice)))
+                    verified++;
+            min = Math.Min(min, verified);
+        }
+        return min == int.MaxValue ? 0 : min;
+    }
+
+    /// <summary>
+    /// Returns when a replica last passed an audit, in Unix milliseconds (0 for never), and the number of auditors
+    /// consulted. The search stops at the first pass within two audit periods.
+    /// </summary>
+    private (long PassedMs, int Auditors) FindLastPass(CopyKey copy)
+    {
+        var timings = view.Policy.Timings;
+        var (oldest, newest) = (now.UnixMs - AuditReportCodec.GetFreshMs(timings), now.UnixMs + timings.ClockSkewMs);
+        var own = tracker.Get(copy).PassedMs;
+        // The wall clock was set back, so the age of the pass is unknown.
+        var passed = own > newest ? 1 : own;
+        var auditors = 0;
+        var epoch = AuditSchedule.GetEpoch(copy, now.UnixMs, timings);
+        for (var back = 0; back <= EpochsBack && passed <= oldest; back++)
+            foreach (var auditor in _schedule.GetAuditors(copy, epoch - back))
+            {
+                auditors++;
+                if (findReport(auditor) is { } report)
+                    passed = Math.Max(passed, AuditReportCodec.GetPassedMs(report, copy, timings));
+            }
+        return (passed, auditors);
+    }
+
+    private bool IsAway(CopyKey copy) =>
+        view.Models.BinarySearch(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
+        holder.Away.Contains(copy.Slice);
+}

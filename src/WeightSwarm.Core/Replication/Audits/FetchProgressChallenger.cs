@@ -1,0 +1,133 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>
+/// Challenges nodes that are fetching a slice to prove their reported progress with one Merkle leaf of the data added
+/// since their last proof. A challenge is due after half of the fetch claim's lifetime, and at most once per quarter. A
+/// correct leaf extends the claim by as much as the progress report alone does on nodes that do not challenge. A
+/// missing answer has no effect. After a wrong answer or two denials, this node stops counting the claim. Results are
+/// not gossiped.
+/// </summary>
+internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
+{
+    private const int MaxConcurrent = 16, MaxPerClaimant = 4, MaxDoublings = 10, ProofBytes = 17_400,
+        BytesPerSecond = 50_000;
+
+    private readonly SortedDictionary<CopyKey, OpenChallenge> _open = [];
+    private readonly SortedDictionary<NodeId, Claimant> _claimants = [];
+    private readonly SortedDictionary<CopyKey, RetryState> _next = [];
+    private ImmutableArray<FetchClaimCheck> _checks = [];
+
+    /// <param name="AskedMs">Time of the last challenge.</param>
+    /// <param name="Open">Number of unanswered challenges.</param>
+    /// <param name="Responsive">Whether the last challenge was answered with the correct leaf.</param>
+    private readonly record struct Claimant(long AskedMs, int Open, bool Responsive);
+
+    private sealed record OpenChallenge(Nonce Nonce, SliceProgressMap Parts, long ReportedAtMs, long NotBeforeMs);
+
+    /// <param name="NotBeforeMs">Earliest time of the next challenge.</param>
+    /// <param name="Tries">Number of unsuccessful challenges.</param>
+    /// <param name="Denials">Number of times the claimant denied having data that its claim reports.</param>
+    private readonly record struct RetryState(long NotBeforeMs, int Tries, int Denials);
+
+    /// <summary>Number of challenges since startup, and how many were answered with the correct leaf.</summary>
+    public (long Challenges, long Shown) Count { get; private set; }
+
+    /// <summary>Replaces the set of fetch claims whose reported progress must be proven.</summary>
+    public void SetClaimsToCheck(ImmutableArray<FetchClaimCheck> checks, Instant now)
+    {
+        _checks = checks;
+        if (checks.IsEmpty && _next.Count == 0) return;
+        foreach (var check in checks) views.RequireProof(check.Claim, check.TtlMs, now);
+        foreach (var claim in _next.Keys.Except(checks.Select(d => d.Claim)).ToList()) _next.Remove(claim);
+        foreach (var (claimant, _) in _claimants.Where(c => c.Value.Open == 0)
+            .ExceptBy(checks.Select(d => d.Claim.Holder), c => c.Key).ToList())
+            _claimants.Remove(claimant);
+    }
+
+    /// <summary>Time (monotonic) of the next challenge.</summary>
+    public long NextDueMs => _open.Count >= MaxConcurrent ? long.MaxValue
+        : _checks.Select(GetDueMs).DefaultIfEmpty(long.MaxValue).Min();
+
+    /// <summary>
+    /// Issues the progress challenges that are due, starting with the least recently challenged nodes.
+    /// </summary>
+    public void Update(Timings timings, Instant now)
+    {
+        if (_checks.IsEmpty || NextDueMs > now.MonotonicMs) return;
+        foreach (var check in _checks.OrderBy(d => _claimants.GetValueOrDefault(d.Claim.Holder).AskedMs)
+            .ThenBy(GetDueMs).ToList())
+            if (_open.Count < MaxConcurrent && GetDueMs(check) <= now.MonotonicMs)
+                Challenge(check, timings, now);
+    }
+
+    /// <summary>Handles the end of a challenge.</summary>
+    public void OnChallengeEnded(CoreInput.ProgressEnded ended, Timings timings, Instant now)
+    {
+        if (!_open.TryGetValue(ended.Claim, out var open) || open.Nonce != ended.Nonce) return;
+        _open.Remove(ended.Claim);
+        var claimant = _claimants[ended.Claim.Holder];
+        _claimants[ended.Claim.Holder] = claimant with
+        {
+            Open = claimant.Open - 1,
+            Responsive = ended.Outcome == ChallengeOutcome.Proven,
+        };
+        if (ended.Outcome == ChallengeOutcome.Proven)
+        {
+            Count = (Count.Challenges, Count.Shown + 1);
+            _next[ended.Claim] = new RetryState(open.NotBeforeMs, 0, 0);
+            views.OnProven(ended.Claim, open.Parts, open.ReportedAtMs, now);
+        }
+        else if (views.FindAttempt(ended.Claim) is { Open: true }) OnUnproven(ended, timings, now);
+    }
+
+    /// <summary>
+    /// Schedules a retry with exponential backoff, starting at one minute. A single denial is tolerated, because the
+    /// claimant may have withdrawn its claim during the challenge.
+    /// </summary>
+    private void OnUnproven(CoreInput.ProgressEnded ended, Timings timings, Instant now)
+    {
+        var (_, tries, denials) = _next.GetValueOrDefault(ended.Claim);
+        if (ended.Outcome == ChallengeOutcome.NotHeld) denials++;
+        var gapMs = Backoff.Compute(timings.PlanMs, tries, timings.PlanMs << MaxDoublings);
+        _next[ended.Claim] = new RetryState(now.MonotonicMs + gapMs, tries + 1, denials);
+        if (ended.Outcome == ChallengeOutcome.Failed || denials > 1) views.OnDisproved(ended.Claim);
+        else views.OnUnproven(ended.Claim);
+    }
+
+    /// <summary>
+    /// Whether a fetching node has reached its limit of open challenges: several if it is responsive, otherwise one.
+    /// </summary>
+    private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Responsive ? MaxPerClaimant : 1);
+
+    private long GetDueMs(FetchClaimCheck check)
+    {
+        var claim = check.Claim;
+        if (_open.ContainsKey(claim) || IsBusy(_claimants.GetValueOrDefault(claim.Holder)) ||
+            views.FindAttempt(claim) is not { NeedsProof: true } attempt) return long.MaxValue;
+        return Math.Max(attempt.AcceptedAtMs + check.TtlMs / 2, _next.GetValueOrDefault(claim).NotBeforeMs);
+    }
+
+    private void Challenge(FetchClaimCheck check, Timings timings, Instant now)
+    {
+        var claim = check.Claim;
+        var attempt = views.FindAttempt(claim)!.Value;
+        // The sequence number cannot collide with that of an audit, a release or a timed challenge.
+        var nonce = Nonce.Derive(secret.Span, long.MaxValue - now.UnixMs, claim.Model, claim.Slice, claim.Holder);
+        _open.Add(
+            claim, new OpenChallenge(nonce, attempt.Unproven, attempt.BestAtMs, now.MonotonicMs + check.TtlMs / 4));
+        var claimant = _claimants.GetValueOrDefault(claim.Holder);
+        _claimants[claim.Holder] = claimant with { AskedMs = now.MonotonicMs, Open = claimant.Open + 1 };
+        Count = (Count.Challenges + 1, Count.Shown);
+        outbox.Add(new CoreOutput.RequestProgressProof(
+            claim, nonce, attempt.Unproven, timings.AuditTimeoutMs + 1000L * ProofBytes / BytesPerSecond));
+    }
+}

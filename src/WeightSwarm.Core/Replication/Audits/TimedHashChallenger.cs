@@ -1,0 +1,115 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>
+/// Runs this node's timed challenges. Each holder of a slice challenges every other holder once per
+/// <see cref="Timings.TimedChallengeMs"/>, at an offset derived from the two nodes and the slice. Challenges run one at
+/// a time and only while both nodes are online; a missed one waits for the next period.
+/// </summary>
+internal sealed class TimedHashChallenger(NodeId self, CoreOutbox outbox, ReadOnlyMemory<byte> secret)
+{
+    private const int ScansPerPeriod = 720;
+
+    private readonly SortedSet<(long DueMs, CopyKey Copy)> _due = [];
+    private (CopyKey Copy, Nonce Nonce)? _open;
+    private long _scannedUnixMs = long.MinValue, _nextScanMs = long.MaxValue;
+    private bool _started;
+
+    public TimedChallengeTracker Tracker { get; } = new();
+
+    /// <summary>Time (monotonic) of the next scan or challenge.</summary>
+    public long NextDueMs => _open is not null || _due.Count == 0 ? _nextScanMs : Math.Min(_nextScanMs, _due.Min.DueMs);
+
+    /// <summary>Schedules upcoming challenges and issues the one that is due.</summary>
+    public void Update(SwarmView view, Instant now)
+    {
+        if (!_started || now.MonotonicMs >= _nextScanMs) Scan(view, now);
+        _started = true;
+        while (_open is null && _due.Count > 0 && _due.Min.DueMs <= now.MonotonicMs)
+        {
+            var copy = _due.Min.Copy;
+            _due.Remove(_due.Min);
+            if (CanChallenge(view, copy)) Challenge(copy, view.Policy.Timings, now);
+        }
+    }
+
+    /// <summary>Handles the end of a challenge. Returns whether the hashes differed, which requires an audit.</summary>
+    public bool OnChallengeEnded(CoreInput.TimedEnded ended)
+    {
+        if (_open is not { } open || open != (ended.Copy, ended.Nonce)) return false;
+        _open = null;
+        Tracker.RecordOutcome(ended.Copy, ended.Outcome);
+        return ended.Outcome == TimedHashOutcome.Different;
+    }
+
+    private void Challenge(CopyKey copy, Timings timings, Instant now)
+    {
+        // The sequence number cannot collide with that of an audit or a release.
+        var nonce = Nonce.Derive(secret.Span, long.MinValue + now.UnixMs, copy.Model, copy.Slice, copy.Holder);
+        _open = (copy, nonce);
+        outbox.Add(
+            new CoreOutput.RequestTimedHash(copy, nonce, TimedHashSpanSelector.MaxSpans, timings.AuditTimeoutMs));
+    }
+
+    /// <summary>Schedules the challenges that fall due before the next scan.</summary>
+    private void Scan(SwarmView view, Instant now)
+    {
+        var timings = view.Policy.Timings;
+        _nextScanMs = now.MonotonicMs + Math.Max(timings.PlanMs, timings.TimedChallengeMs / ScansPerPeriod);
+        var until = now.UnixMs + _nextScanMs - now.MonotonicMs;
+        // The first scan, and a scan after the wall clock changed, do not catch up on missed challenges.
+        var from = _scannedUnixMs > now.UnixMs - timings.AuditMs && _scannedUnixMs <= until
+            ? _scannedUnixMs : now.UnixMs;
+        _scannedUnixMs = until;
+        foreach (var model in view.Watched)
+            if (model.Holders.BinarySearch(self) is { } own && !own.Verified.IsEmpty)
+                ScanModel(model, own, from, until, timings, now);
+        foreach (var copy in Tracker.Copies.Keys.Where(copy => !IsAdvertised(view, copy)).ToList())
+            Tracker.Forget(copy);
+    }
+
+    private void ScanModel(ModelView model, Holder own, long from, long until, Timings timings, Instant now)
+    {
+        foreach (var slice in own.Verified.Slices)
+        {
+            if (model.Entry.SliceLeaves[slice] < TimedHashSpanSelector.MinLeaves || own.Away.Contains(slice)) continue;
+            foreach (var holder in model.Holders)
+            {
+                if (holder.Node == self || !holder.Verified.Contains(slice)) continue;
+                var copy = new CopyKey(holder.Node, model.Entry.ModelId, slice);
+                var due = GetChallengeTimeMs(copy, from, timings);
+                if (due < until) _due.Add((now.MonotonicMs + Math.Max(0, due - now.UnixMs), copy));
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the first time at or after <paramref name="from"/> at which this node should challenge a replica, in
+    /// Unix milliseconds.
+    /// </summary>
+    private long GetChallengeTimeMs(CopyKey copy, long from, Timings timings)
+    {
+        var hash = SplitMix64.Mix(
+            Rendezvous.Draw(Rendezvous.ComputeOrderDigest(self.Hash, copy.Model) + (ulong)copy.Slice,
+            Rendezvous.ComputeNodeDigest(copy.Holder)));
+        var offset = (long)Math.BigMul(hash, (ulong)timings.TimedChallengeMs, out _);
+        var start = from - from % timings.TimedChallengeMs + offset;
+        return start >= from ? start : start + timings.TimedChallengeMs;
+    }
+
+    private bool CanChallenge(SwarmView view, CopyKey copy) =>
+        IsAdvertised(view, copy) && IsAdvertised(view, copy with { Holder = self }) &&
+        view.Nodes.TryGetValue(copy.Holder, out var node) && node.AbsentSinceMs is null &&
+        !view.FailedAudits.ContainsKey(copy);
+
+    private static bool IsAdvertised(SwarmView view, CopyKey copy) =>
+        view.Models.BinarySearch(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
+        holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
+}

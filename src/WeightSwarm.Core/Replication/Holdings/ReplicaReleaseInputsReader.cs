@@ -1,0 +1,66 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>Extracts from the network view the inputs for deciding whether a slice may be released (deleted).</summary>
+internal sealed class ReplicaReleaseInputsReader(SwarmView view, NodeId self, Instant now)
+{
+    private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
+    private readonly ImmutableSortedSet<NodeId> _discredited = DiscreditedNodes.Find(view.FailedAudits);
+
+    /// <summary>
+    /// Returns the inputs for deciding whether to delete a slice, or null if the model is not in the network view.
+    /// </summary>
+    public ReplicaReleaseInputs? Read(Hash256 model, int slice)
+    {
+        if (FindModel(model) is not { IsWatched: true } seen) return null;
+        return new ReplicaReleaseInputs
+        {
+            // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing
+            // space.
+            Target = seen.GetCataloguedTarget(view.Policy),
+            Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
+                .Select(h => ToReleaseHolder(h, model, slice))],
+            Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
+        };
+    }
+
+    /// <summary>Finds a model by binary search on its id.</summary>
+    public ModelView? FindModel(Hash256 model)
+    {
+        int low = 0, high = view.Models.Length - 1;
+        while (low <= high)
+        {
+            var middle = (low + high) / 2;
+            var order = view.Models[middle].Entry.ModelId.CompareTo(model);
+            if (order == 0) return view.Models[middle];
+            if (order < 0) low = middle + 1;
+            else high = middle - 1;
+        }
+        return null;
+    }
+
+    private OtherSliceHolder ToReleaseHolder(Holder holder, Hash256 model, int slice)
+    {
+        var known = view.Nodes.TryGetValue(holder.Node, out var node);
+        var counts = known && node!.AbsentSinceMs is null && !node.Draining && !holder.Releasing.Contains(slice)
+            && !holder.Away.Contains(slice)
+            && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model, slice));
+        var onProbation = known && (node!.IsOnProbation(now) || _discredited.Contains(holder.Node));
+        return new OtherSliceHolder(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
+    }
+
+    /// <summary>Returns a node's failure domains, as defined by the network's policy.</summary>
+    public ImmutableArray<string> GetDomains(NodeView node)
+    {
+        if (view.Policy.Domains != FailureDomainRule.Subnet) return [];
+        if (!_domains.TryGetValue(node.Id, out var domains))
+            _domains[node.Id] = domains = FailureDomains.FromNode(node);
+        return domains;
+    }
+}

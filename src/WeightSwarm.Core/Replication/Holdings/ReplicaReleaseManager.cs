@@ -1,0 +1,243 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>The conditions on this node that determine whether it may release (delete) replicas.</summary>
+/// <param name="BlockedReason">The reason why it may not release anything, or null if it may.</param>
+/// <param name="ClockSuspect">Whether the wall clock is unreliable, in which case no deadline counts as passed.</param>
+/// <param name="MonitorsUnreachable">Whether fewer than half of its monitors are reachable.</param>
+/// <param name="Neighbours">Number of neighbours in the overlay.</param>
+internal readonly record struct ReplicaReleaseConditions(
+    string? BlockedReason, bool ClockSuspect, bool MonitorsUnreachable, int Neighbours);
+
+/// <summary>The status of one release (deletion) of a local replica, for display.</summary>
+/// <param name="Model">The model id.</param>
+/// <param name="Slice">The slice index.</param>
+/// <param name="Reason">The reason for the release.</param>
+/// <param name="Phase">The current phase.</param>
+/// <param name="DueInMs">Time until the phase may end.</param>
+/// <param name="Copies">Number of replicas elsewhere according to the view.</param>
+/// <param name="Needed">Number of replicas required elsewhere.</param>
+/// <param name="StatusText">Describes what the release is waiting for.</param>
+public sealed record SliceReleaseStatus(
+    Hash256 Model, int Slice, SliceReleaseReason Reason, SliceReleasePhase Phase, long DueInMs, int Copies, int Needed,
+    string StatusText);
+
+/// <summary>
+/// Manages the release (deletion) of this node's replicas: starts a release when the owner wants space back or a
+/// replica is surplus, advances it with <see cref="ReplicaReleaseRule"/>, and performs the resulting actions.
+/// </summary>
+internal sealed class ReplicaReleaseManager(
+    NodeId self, CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random,
+    OwnRecordPublisher publisher)
+{
+    /// <summary>Maximum number of replica deletions announced at a time, to limit the damage of a mistake.</summary>
+    public const int MaxPending = 32;
+
+    /// <summary>Maximum number of announced deletions that remove surplus replicas.</summary>
+    public const int MaxTrims = 8;
+
+    private readonly SortedDictionary<(Hash256 Model, int Slice), SliceReleaseAttempt> _releases = [];
+    private readonly SortedSet<(Hash256 Model, int Slice)> _staleIntents = [];
+    private readonly SliceReleaseSelector _selector = new(self, replication, random);
+    private ImmutableArray<SpaceReleaseRequest> _demands = [];
+    private int _pending, _pendingTrims;
+
+    /// <summary>Whether there is work to do between planner passes.</summary>
+    public bool IsBusy => _releases.Count > 0 || _staleIntents.Count > 0;
+
+    /// <summary>Whether the passage of time alone can change which slices are released.</summary>
+    public bool MayChange => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
+
+    public void SetDemands(ImmutableArray<SpaceReleaseRequest> demands) => _demands = demands;
+
+    /// <summary>
+    /// Schedules the withdrawal of a release intent (deletion notice) published before the last restart.
+    /// </summary>
+    public void WithdrawStaleIntent(Hash256 model, int slice) => _staleIntents.Add((model, slice));
+
+    /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>
+    public long GetTicketMs(Hash256 model, int slice) =>
+        _releases.TryGetValue((model, slice), out var release) && release.IsPending ? release.Ticket.IssuedMs : 0;
+
+    /// <summary>Returns the status of every release, ordered by model and slice.</summary>
+    public ImmutableArray<SliceReleaseStatus> GetStatuses(SwarmView? view, Instant now)
+    {
+        if (view is null) return [];
+        var reader = new ReplicaReleaseInputsReader(view, self, now);
+        return [.. _releases.Values.Select(release =>
+        {
+            var facts = reader.Read(release.Model, release.Slice);
+            return new SliceReleaseStatus(release.Model, release.Slice, release.Reason, release.Phase,
+                Math.Max(0, release.DueMs - now.MonotonicMs), facts is null
+                    ? 0 : ReplicaReleaseRule.CountAvailable(facts),
+                facts?.GetRequiredReplicas(release.Reason) ?? 0, release.StatusText);
+        })];
+    }
+
+    /// <summary>Re-evaluates which slices to release (delete). Runs about as often as the planner.</summary>
+    public void Plan(SwarmView view, ReplicaReleaseConditions conditions, Instant now)
+    {
+        _selector.Choose(view, _demands, conditions, now);
+        foreach (var (key, candidate) in _selector.All)
+        {
+            if (_releases.TryGetValue(key, out var known))
+            {
+                if (known.Reason == candidate.Reason || known.IsPending) continue;
+                _releases[key] = known with { Reason = candidate.Reason };
+            }
+            else
+                _releases[key] = new SliceReleaseAttempt
+                {
+                    Model = key.Model,
+                    Slice = key.Slice,
+                    Reason = candidate.Reason,
+                    DueMs = now.MonotonicMs + candidate.DelayMs,
+                };
+        }
+        replication.SetReleasing(_selector.GetOwnerRequested());
+    }
+
+    /// <summary>
+    /// Advances replica deletions, safest first because only a limited number may be announced at a time. Between
+    /// planner passes only announced ones advance, so that thousands of waiting ones are not examined every second.
+    /// </summary>
+    public void Update(SwarmView view, ReplicaReleaseConditions conditions, bool planned, Instant now)
+    {
+        PublishWithdrawals(view.Policy.Timings);
+        if (_releases.Count == 0 || !planned && _pending == 0) return;
+        var reader = new ReplicaReleaseInputsReader(view, self, now);
+        var rule = CreateRule(view);
+        var order = _releases.Values.Where(r => planned || r.IsPending)
+            .Select(r => (Release: r, Facts: reader.Read(r.Model, r.Slice)))
+            .OrderByDescending(r => r.Facts is { } facts
+                ? ReplicaReleaseRule.CountAvailable(facts) - facts.GetRequiredReplicas(r.Release.Reason)
+                : int.MinValue);
+        foreach (var (release, facts) in order.ToList())
+            Advance(release, CompleteFacts(release, facts, conditions, now), view.Policy.Timings, rule, now);
+    }
+
+    /// <summary>
+    /// Records the result of a proof-of-possession challenge and immediately advances the replica deletion that
+    /// requested it, while the proofs are fresh.
+    /// </summary>
+    public void OnProofReceived(
+        CoreInput.ProofEnded proof, SwarmView? view, ReplicaReleaseConditions conditions, Instant now)
+    {
+        var key = (proof.Model, proof.Slice);
+        if (view is null || !_releases.TryGetValue(key, out var release)) return;
+        if (release.Phase != SliceReleasePhase.Collecting || proof.Nonce != DeriveNonce(release, proof.Holder)) return;
+        var received = ReplicaReleaseRule.RecordProof(release, proof.Holder, proof.Outcome, proof.TicketMs);
+        _releases[key] = received;
+        var facts = new ReplicaReleaseInputsReader(view, self, now).Read(proof.Model, proof.Slice);
+        Advance(received, CompleteFacts(received, facts, conditions, now), view.Policy.Timings, CreateRule(view), now);
+    }
+
+    private const string UnknownModelReason =
+        "the model is not in the catalogue, or this node has only just started to track it";
+
+    private ReplicaReleaseRule CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
+
+    /// <summary>
+    /// Adds this node's own conditions to the release facts read from the view. No node can prove that it holds a slice
+    /// of an unknown model, so such a slice is deleted only when a deadline passes.
+    /// </summary>
+    private ReplicaReleaseInputs CompleteFacts(
+        SliceReleaseAttempt release, ReplicaReleaseInputs? facts, ReplicaReleaseConditions conditions, Instant now)
+    {
+        var candidate = _selector.Find(release.Model, release.Slice);
+        var known = facts ?? new ReplicaReleaseInputs { Target = 1, Holders = [] };
+        return known with
+        {
+            Wanted = candidate is not null && replication.GetReleasable(release.Model).Contains(release.Slice),
+            DeadlinePassed = !conditions.ClockSuspect && candidate?.DeadlineUnixMs is { } deadline
+            && now.UnixMs >= deadline,
+            BlockedReason = conditions.BlockedReason ?? (facts is null ? UnknownModelReason : candidate?.BlockedReason),
+            MonitorsUnreachable = conditions.MonitorsUnreachable,
+            Neighbours = conditions.Neighbours,
+            MayAnnounce = _pending < MaxPending &&
+                (release.Reason != SliceReleaseReason.Trim || _pendingTrims < MaxTrims),
+        };
+    }
+
+    private void Advance(
+        SliceReleaseAttempt release, ReplicaReleaseInputs facts, Timings timings, ReplicaReleaseRule rule, Instant now)
+    {
+        var key = (release.Model, release.Slice);
+        var (next, action) = rule.Advance(release, facts, now);
+        AdjustPendingCounts(release, -1);
+        AdjustPendingCounts(next, 1);
+        _releases[key] = next;
+        switch (action)
+        {
+            case ReplicaReleaseAction.Announce: PublishIntent(next, timings, new V1.ReleaseIntent()); break;
+            case ReplicaReleaseAction.Withdraw: PublishIntent(
+                next, timings, new V1.ReleaseIntent { Cancelled = true }); break;
+            case ReplicaReleaseAction.Challenge: SendChallenges(next, timings); break;
+            case ReplicaReleaseAction.Drop: _releases.Remove(key); break;
+            case ReplicaReleaseAction.Complete: CompleteRelease(
+                next, ReplicaReleaseRule.CountProven(next, facts), unproven: false, timings, now); break;
+            case ReplicaReleaseAction.CompleteUnproven:
+                var left = ReplicaReleaseRule.CountAvailable(facts);
+                PublishIntent(next with { Ticket = new ReplicaReleaseTicket(now.UnixMs, self) }, timings,
+                    new V1.ReleaseIntent { Unproven = true, CopiesLeft = (uint)left });
+                CompleteRelease(next, left, unproven: true, timings, now);
+                break;
+        }
+    }
+
+    private void AdjustPendingCounts(SliceReleaseAttempt release, int by)
+    {
+        if (!release.IsPending) return;
+        _pending += by;
+        if (release.Reason == SliceReleaseReason.Trim) _pendingTrims += by;
+    }
+
+    private void SendChallenges(SliceReleaseAttempt release, Timings timings)
+    {
+        foreach (var holder in release.Challenged)
+            outbox.Add(new CoreOutput.RequestProof(
+                holder, release.Model, release.Slice, DeriveNonce(release, holder), timings.ProofValidityMs));
+    }
+
+    /// <summary>
+    /// Announces that this node no longer holds the slice, then moves its data to the trash. The release intent record
+    /// is left to expire, since it only makes other nodes more cautious.
+    /// </summary>
+    private void CompleteRelease(
+        SliceReleaseAttempt release, int copiesLeft, bool unproven, Timings timings, Instant now)
+    {
+        AdjustPendingCounts(release, -1);
+        _releases.Remove((release.Model, release.Slice));
+        replication.ReleaseSlice(release.Model, release.Slice, timings, now);
+        outbox.Add(new CoreOutput.MoveToTrash(release.Model, release.Slice, release.Reason, copiesLeft, unproven));
+    }
+
+    private void PublishIntent(SliceReleaseAttempt release, Timings timings, V1.ReleaseIntent body)
+    {
+        body.TicketMs = (ulong)release.Ticket.IssuedMs;
+        body.Reason = SliceReleaseSelector.FormatReason(release.Reason);
+        publisher.Publish(RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(release.Model, release.Slice), body,
+            timings.IntentTtlMs);
+    }
+
+    private void PublishWithdrawals(Timings timings)
+    {
+        foreach (var (model, slice) in _staleIntents)
+            if (GetTicketMs(model, slice) == 0)
+                publisher.Publish(RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(model, slice),
+                    new V1.ReleaseIntent { Cancelled = true }, timings.IntentTtlMs);
+        _staleIntents.Clear();
+    }
+
+    // The nonce is unpredictable to the holder, stable within an attempt, and different for each attempt.
+    private Nonce DeriveNonce(SliceReleaseAttempt release, NodeId holder) => Nonce.Derive(
+        secret.Span, release.Ticket.IssuedMs, release.Model, release.Slice, holder);
+}

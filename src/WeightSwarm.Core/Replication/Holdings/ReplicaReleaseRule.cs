@@ -1,0 +1,241 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>The action that the node must take after one step of the procedure for deleting a slice.</summary>
+internal enum ReplicaReleaseAction
+{
+    None,
+    /// <summary>
+    /// Publish this node's intent to delete the slice, with the ticket that orders it among other nodes' intents.
+    /// </summary>
+    Announce,
+    /// <summary>Challenge the holders in <see cref="SliceReleaseAttempt.Challenged"/>.</summary>
+    Challenge,
+    /// <summary>Publish that this node no longer intends to delete the slice.</summary>
+    Withdraw,
+    /// <summary>Enough other replicas are proven: stop advertising the slice, then move it to the trash.</summary>
+    Complete,
+    /// <summary>
+    /// Delete the slice without proof of other replicas, because the owner's deadline for freeing space has passed.
+    /// </summary>
+    CompleteUnproven,
+    /// <summary>Discard the attempt: the slice no longer needs to be deleted, and no intent is published.</summary>
+    Drop,
+}
+
+/// <summary>The new state of an attempt to delete a slice after one step, and the action to perform.</summary>
+internal sealed record ReplicaReleaseStep(SliceReleaseAttempt Release, ReplicaReleaseAction Action);
+
+/// <summary>
+/// The procedure for safely releasing (deleting) a replica: announce the intent, wait, then collect fresh proofs of
+/// possession from other holders. It is the only way in which this node gives up a verified slice. Deterministic for
+/// the same inputs, time and random numbers. See docs/internals/releases.md for the safety proof.
+/// </summary>
+internal sealed class ReplicaReleaseRule(NodeId self, Timings timings, SplitMix64 random)
+{
+    /// <summary>
+    /// Number of replicas above the target that remain after surplus ones are deleted, so that the next node to go
+    /// offline does not cause a new fetch.
+    /// </summary>
+    public const int TrimMargin = 2;
+
+    /// <summary>Maximum number of holders challenged per attempt.</summary>
+    public const int MaxChallenged = 64;
+
+    /// <summary>Advances an attempt to delete a slice by one step.</summary>
+    public ReplicaReleaseStep Advance(SliceReleaseAttempt release, ReplicaReleaseInputs facts, Instant now)
+    {
+        if (!facts.Wanted)
+            return release.IsPending
+                ? Withdraw(release, now, "no longer wanted")
+                : new ReplicaReleaseStep(release, ReplicaReleaseAction.Drop);
+        if (facts.DeadlinePassed) return new ReplicaReleaseStep(release, ReplicaReleaseAction.CompleteUnproven);
+        return release.Phase switch
+        {
+            SliceReleasePhase.Waiting => Wait(release, facts, now),
+            SliceReleasePhase.BackingOff => now.MonotonicMs < release.DueMs
+                ? new ReplicaReleaseStep(release, ReplicaReleaseAction.None)
+                : Wait(release with { Phase = SliceReleasePhase.Waiting }, facts, now),
+            _ => AdvancePending(Exclude(release, facts), facts, now),
+        };
+    }
+
+    /// <summary>
+    /// Records the outcome of a challenge to another holder. <paramref name="ticketMs"/> is when that holder announced
+    /// its own intent to delete the slice, or 0. An earlier intent excludes the holder's replica from the count, even
+    /// if it has not arrived by gossip.
+    /// </summary>
+    public static SliceReleaseAttempt RecordProof(
+        SliceReleaseAttempt release, NodeId holder, ChallengeOutcome outcome, long ticketMs)
+    {
+        if (release.Phase != SliceReleasePhase.Collecting || !release.Challenged.Contains(holder)) return release;
+        var isEarlier = ticketMs > 0 && new ReplicaReleaseTicket(ticketMs, holder).CompareTo(release.Ticket) < 0;
+        return release with
+        {
+            Challenged = release.Challenged.Remove(holder),
+            Proofs = release.Proofs.SetItem(holder, outcome),
+            Excluded = isEarlier ? release.Excluded.Add(holder) : release.Excluded,
+        };
+    }
+
+    /// <summary>
+    /// Greedily counts holders in distinct failure domains, in the given order. A holder without domains shares none.
+    /// Holders on probation come last and count for at most a third of the target (rounded down), because one operator
+    /// may control them all. The planner exceeds that limit when too few other nodes exist, but a deletion never does.
+    /// </summary>
+    public static int CountIndependent(IEnumerable<OtherSliceHolder> holders, int target)
+    {
+        SortedSet<string>? taken = null;
+        int count = 0, onProbation = 0;
+        foreach (var holder in holders.OrderBy(h => h.OnProbation))
+        {
+            if (holder.OnProbation && onProbation == target / 3) break;
+            if (!holder.Domains.IsEmpty)
+            {
+                taken ??= new SortedSet<string>(StringComparer.Ordinal);
+                if (holder.Domains.Any(taken.Contains)) continue;
+                taken.UnionWith(holder.Domains);
+            }
+            count++;
+            if (holder.OnProbation) onProbation++;
+        }
+        return count;
+    }
+
+    /// <summary>Counts the independent replicas on other nodes according to the view.</summary>
+    public static int CountSeen(ReplicaReleaseInputs facts) =>
+        CountIndependent(facts.Holders.Where(h => h.Counts), facts.Target);
+
+    /// <summary>
+    /// Counts the replicas in distinct failure domains whose holders do not intend to delete them and could prove
+    /// possession.
+    /// </summary>
+    public static int CountAvailable(ReplicaReleaseInputs facts) =>
+        CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
+
+    /// <summary>
+    /// Counts the replicas in distinct failure domains whose holders have proven possession in this attempt.
+    /// </summary>
+    public static int CountProven(SliceReleaseAttempt release, ReplicaReleaseInputs facts) =>
+        CountIndependent(facts.Holders.Where(holder =>
+        holder.Counts && !release.Excluded.Contains(holder.Node) &&
+        release.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == ChallengeOutcome.Proven), facts.Target);
+
+    private ReplicaReleaseStep Wait(SliceReleaseAttempt release, ReplicaReleaseInputs facts, Instant now)
+    {
+        var (visible, needed) = (CountAvailable(facts), facts.GetRequiredReplicas(release.Reason));
+        if (visible < needed)
+            return KeepWaiting(release, $"waiting for copies elsewhere: {visible} of {needed} seen");
+        if (facts.BlockedReason is { } why) return KeepWaiting(release, why);
+        if (facts.MonitorsUnreachable)
+            return KeepWaiting(release, "fewer than half of this node's monitors are reachable");
+        if (now.MonotonicMs < release.DueMs) return KeepWaiting(release, "waiting for its turn");
+        if (!facts.MayAnnounce) return KeepWaiting(release, "waiting for this node's other releases to finish");
+        var announced = release with
+        {
+            Phase = SliceReleasePhase.Announced,
+            DueMs = now.MonotonicMs + timings.ReleaseWaitMs,
+            Ticket = new ReplicaReleaseTicket(now.UnixMs, self),
+            NeighboursAtStart = facts.Neighbours,
+            Excluded = [],
+            Challenged = [],
+            Proofs = ImmutableSortedDictionary<NodeId, ChallengeOutcome>.Empty,
+            StatusText = "announced; waiting for the announcement to reach all nodes",
+        };
+        return new ReplicaReleaseStep(Exclude(announced, facts), ReplicaReleaseAction.Announce);
+    }
+
+    private ReplicaReleaseStep AdvancePending(SliceReleaseAttempt release, ReplicaReleaseInputs facts, Instant now)
+    {
+        if (facts.BlockedReason is { } why) return Withdraw(release, now, why);
+        if (facts.MonitorsUnreachable)
+            return Withdraw(release, now, "fewer than half of this node's monitors are reachable");
+        if (2 * facts.Neighbours < release.NeighboursAtStart)
+            return Withdraw(
+                release, now, $"only {facts.Neighbours} of {release.NeighboursAtStart} neighbours are left");
+        if (CheckClockJump(release, now) is { } clockJump) return Withdraw(release, now, clockJump);
+        if (release.Phase == SliceReleasePhase.Announced)
+            return now.MonotonicMs < release.DueMs
+                ? new ReplicaReleaseStep(release, ReplicaReleaseAction.None)
+                : StartChallenges(release, facts, now);
+        return Decide(release, facts, now);
+    }
+
+    /// <summary>
+    /// Returns a reason to withdraw the intent to delete a slice if the machine slept or its clock was changed, since
+    /// the intent may have expired on other nodes. Returns null otherwise.
+    /// </summary>
+    private string? CheckClockJump(SliceReleaseAttempt release, Instant now)
+    {
+        var ageMs = now.UnixMs - release.Ticket.IssuedMs;
+        return ageMs < -timings.ClockSkewMs
+            || ageMs > timings.ReleaseWaitMs + timings.ProofValidityMs + timings.ClockSkewMs
+            ? "the system clock jumped during the wait (it shows a wait of " +
+                $"{DurationText.FormatCompact(Math.Abs(ageMs))})"
+            : null;
+    }
+
+    private ReplicaReleaseStep StartChallenges(SliceReleaseAttempt release, ReplicaReleaseInputs facts, Instant now)
+    {
+        var asked = facts.Holders.Where(h => h.Counts && !release.Excluded.Contains(h.Node)).Take(MaxChallenged);
+        var collecting = release with
+        {
+            Phase = SliceReleasePhase.Collecting,
+            DueMs = now.MonotonicMs + timings.ProofValidityMs,
+            Challenged = [.. asked.Select(h => h.Node)],
+            StatusText = "asking the other holders for proof",
+        };
+        return collecting.Challenged.IsEmpty
+            ? Decide(collecting, facts, now) : new ReplicaReleaseStep(collecting, ReplicaReleaseAction.Challenge);
+    }
+
+    private ReplicaReleaseStep Decide(SliceReleaseAttempt release, ReplicaReleaseInputs facts, Instant now)
+    {
+        var (proven, needed) = (CountProven(release, facts), facts.GetRequiredReplicas(release.Reason));
+        // If processing was delayed past the deadline, the proofs are too old to use.
+        var late = now.MonotonicMs > release.DueMs;
+        if (proven >= needed && !late)
+            return new ReplicaReleaseStep(
+                release with { StatusText = $"copies proven elsewhere: {proven} ({needed} needed)" },
+                ReplicaReleaseAction.Complete);
+        if (!release.Challenged.IsEmpty && now.MonotonicMs < release.DueMs)
+            return new ReplicaReleaseStep(release, ReplicaReleaseAction.None);
+        return Withdraw(release, now, $"only {proven} of {needed} copies elsewhere could be proven");
+    }
+
+    private SliceReleaseAttempt Exclude(SliceReleaseAttempt release, ReplicaReleaseInputs facts)
+    {
+        var excluded = release.Excluded;
+        foreach (var intent in facts.Intents)
+            if (intent.Ticket.Node != self && intent.Ticket.CompareTo(release.Ticket) < 0)
+                excluded = excluded.Add(intent.Ticket.Node);
+        return excluded == release.Excluded ? release : release with { Excluded = excluded };
+    }
+
+    private ReplicaReleaseStep Withdraw(SliceReleaseAttempt release, Instant now, string why) => new(
+        release with
+        {
+            Phase = SliceReleasePhase.BackingOff,
+            DueMs = now.MonotonicMs + timings.ReleaseBackoffMs + random.NextBelow(timings.ReleaseBackoffMs),
+            Challenged = [],
+            StatusText = why,
+        },
+        ReplicaReleaseAction.Withdraw);
+
+    private static ReplicaReleaseStep KeepWaiting(SliceReleaseAttempt release, string why) =>
+        new(release.StatusText == why ? release : release with { StatusText = why }, ReplicaReleaseAction.None);
+
+    // Until this node has a ticket, every known intent precedes it.
+    private static bool HasIntent(ReplicaReleaseInputs facts, NodeId node)
+    {
+        foreach (var intent in facts.Intents)
+            if (intent.Ticket.Node == node)
+                return true;
+        return false;
+    }
+}

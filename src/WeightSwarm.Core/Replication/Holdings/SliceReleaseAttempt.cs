@@ -1,0 +1,59 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>The phase of the procedure by which a node safely releases (deletes) its replica of a slice.</summary>
+public enum SliceReleasePhase
+{
+    /// <summary>The node wants to delete the slice, but it is too early or too few other replicas are known.</summary>
+    Waiting,
+    /// <summary>
+    /// The node has announced its intent to delete the slice, and is waiting for that to reach the other holders.
+    /// </summary>
+    Announced,
+    /// <summary>The other holders are being challenged to prove that they have the slice.</summary>
+    Collecting,
+    /// <summary>The node withdrew its intent to delete the slice, and will retry later.</summary>
+    BackingOff,
+}
+
+/// <summary>
+/// Immutable state of this node's attempt to release (delete) one slice. <see cref="ReplicaReleaseRule"/> advances it.
+/// </summary>
+internal sealed record SliceReleaseAttempt
+{
+    public required Hash256 Model { get; init; }
+    public required int Slice { get; init; }
+    public required SliceReleaseReason Reason { get; init; }
+    public SliceReleasePhase Phase { get; init; }
+    /// <summary>
+    /// Monotonic time at which the phase may end (Waiting, BackingOff) or ends (Announced, Collecting).
+    /// </summary>
+    public required long DueMs { get; init; }
+    /// <summary>
+    /// This node's ticket, which orders competing attempts to delete the same slice. Set from
+    /// <see cref="SliceReleasePhase.Announced"/> on.
+    /// </summary>
+    public ReplicaReleaseTicket Ticket { get; init; }
+    /// <summary>Number of overlay neighbours when this node announced its intent to delete the slice.</summary>
+    public int NeighboursAtStart { get; init; }
+    /// <summary>
+    /// Holders seen with an earlier intent (smaller ticket) to delete the slice. Their replicas are not counted, even
+    /// if they withdraw that intent, because their earlier answers cannot be relied on.
+    /// </summary>
+    public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
+    /// <summary>Challenge outcomes of this attempt. Holders that were not challenged have no entry.</summary>
+    public ImmutableSortedDictionary<NodeId, ChallengeOutcome> Proofs { get; init; } =
+        ImmutableSortedDictionary<NodeId, ChallengeOutcome>.Empty;
+    /// <summary>Holders that were challenged and have not answered.</summary>
+    public ImmutableSortedSet<NodeId> Challenged { get; init; } = [];
+    /// <summary>Describes what the release is waiting for, or why it was last withdrawn.</summary>
+    public string StatusText { get; init; } = "";
+
+    /// <summary>Whether this node's intent to delete the slice is currently published.</summary>
+    public bool IsPending => Phase is SliceReleasePhase.Announced or SliceReleasePhase.Collecting;
+}

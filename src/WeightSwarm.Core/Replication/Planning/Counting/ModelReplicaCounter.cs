@@ -1,0 +1,308 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>Whether a holder's replica was counted, and if not, why.</summary>
+internal enum ReplicaCountStatus
+    : byte { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
+
+/// <summary>Whether a fetch claim was counted as a replica in progress, and if not, why.</summary>
+internal enum ClaimCountStatus : byte
+{
+    Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
+}
+
+/// <summary>The result of counting the replicas of one slice, as numbers without explanations.</summary>
+/// <param name="Counts">The counts that the need depends on.</param>
+/// <param name="Need">Number of additional replicas needed.</param>
+/// <param name="NeedBeforeClaims">The need if claims are ignored.</param>
+/// <param name="Urgency">The urgency of the need.</param>
+/// <param name="UrgencyBeforeClaims">The urgency if claims are ignored.</param>
+/// <param name="Holders">Number of nodes that advertise the slice, however long ago they were seen.</param>
+/// <param name="Sources">Number of present nodes that can supply the slice, from a replica or from their trash.</param>
+/// <param name="ShortestAbsenceMs">Time since the most recently seen holder was seen.</param>
+internal readonly record struct SliceReplicaTally(
+    ReplicaCounts Counts, int Need, int NeedBeforeClaims, Urgency Urgency, Urgency UrgencyBeforeClaims,
+    int Holders, int Sources, long ShortestAbsenceMs)
+{
+    /// <summary>Number of replicas that exist or are being fetched.</summary>
+    public int Copies => Counts.Durable + Counts.Claims;
+}
+
+/// <summary>
+/// Counts the replicas of each slice of one model, without allocating per slice. Holders are resolved and sorted by
+/// preference once, and each slice then takes one pass over its holders and fetch claims. The pass leaves marks in the
+/// <see cref="PlannerNodeTable"/> for choosing new holders, and a status per holder for explanations.
+/// </summary>
+internal sealed class ModelReplicaCounter
+{
+    private readonly PlannerNodeTable _nodes;
+    private readonly int _target;
+    private readonly ProbationReplicaLimit _probation;
+    private readonly int[] _nodeIndexes;
+    private readonly ReplicaCountStatus[] _statuses;
+    private readonly int[] _order;
+    private readonly List<(SliceFetchClaim Claim, int Node)> _valid = [];
+    private readonly Predicate<(SliceFetchClaim Claim, int Node)> _doesNotFit, _isOnProbation;
+    private int _physical, _holders, _sources;
+    private long _shortestAbsence;
+
+    public ModelReplicaCounter(PlannerNodeTable nodes, ModelView model)
+    {
+        _nodes = nodes;
+        _doesNotFit = DoesNotFit;
+        _isOnProbation = claim => _nodes.OnProbation[claim.Node];
+        Model = model;
+        _target = model.GetTarget(nodes.View.Policy);
+        _probation = new ProbationReplicaLimit(nodes, model, _target);
+        _nodeIndexes = new int[model.Holders.Length];
+        _statuses = new ReplicaCountStatus[model.Holders.Length];
+        _order = new int[model.Holders.Length];
+        for (var i = 0; i < _nodeIndexes.Length; i++)
+        {
+            _nodeIndexes[i] = nodes.Find(model.Holders[i].Node);
+            _order[i] = i;
+        }
+        // Holders are ordered by node id, so the index breaks ties.
+        Array.Sort(_order, (a, b) => GetSortKey(a).CompareTo(GetSortKey(b)));
+    }
+
+    public ModelView Model { get; }
+
+    /// <summary>How many more replicas on new or distrusted nodes would count for the last counted slice.</summary>
+    public int ProbationLeft => _probation.Remaining;
+
+    /// <summary>Limit on replicas and fetch claims of new or distrusted nodes for the last counted slice.</summary>
+    public int ProbationMax => _probation.GetMax();
+
+    /// <summary>
+    /// Whether each holder's replica of the last counted slice counts, in the order of <see cref="ModelView.Holders"/>.
+    /// </summary>
+    public ReadOnlySpan<ReplicaCountStatus> Statuses => _statuses;
+
+    /// <summary>Each holder's position in the node index, or -1.</summary>
+    public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
+
+    /// <summary>
+    /// The valid fetch claims on the last counted slice, best first, each with the index of the claiming node.
+    /// </summary>
+    public IReadOnlyList<(SliceFetchClaim Claim, int Node)> ValidClaims => _valid;
+
+    /// <summary>
+    /// Counts the replicas of one slice. The planner excludes this node's own fetch claim to see whether that fetch is
+    /// still needed.
+    /// </summary>
+    public SliceReplicaTally Count(int slice, bool withOwnClaim)
+    {
+        _nodes.ClearMarks(_target);
+        _probation.StartSlice(slice);
+        var counts = CountHolders(slice);
+        CountClaims(slice, ReplicaNeedRule.GetClass(counts), withOwnClaim);
+        var claimed = counts with { Claims = _valid.Count };
+        var need = ReplicaNeedRule.ComputeNeed(claimed);
+        var before = ReplicaNeedRule.ComputeNeed(counts);
+        return new SliceReplicaTally(
+            claimed, need, before, ReplicaNeedRule.GetUrgency(claimed, need, _physical),
+            ReplicaNeedRule.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
+    }
+
+    /// <summary>Returns the index of the first fetch claim on the given slice or a later one.</summary>
+    public int FindFirstClaim(int slice)
+    {
+        var low = 0;
+        var high = Model.Claims.Length;
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            if (Model.Claims[middle].Slice < slice) low = middle + 1;
+            else high = middle;
+        }
+        return low;
+    }
+
+    /// <summary>Determines whether a fetch claim is valid, ignoring failure domains.</summary>
+    public ClaimCountStatus EvaluateClaim(SliceFetchClaim claim, int node, Urgency urgency) =>
+        node < 0 ? ClaimCountStatus.NoRecord
+        : _nodes.IsHolding(node) ? ClaimCountStatus.Holds
+        : _nodes.Presences[node] != NodePresence.Present ? ClaimCountStatus.Absent
+        : _nodes.Nodes[node].BreaksClaims ? ClaimCountStatus.Broken
+        : claim.IsDisproved ? ClaimCountStatus.Disproved
+        : _nodes.Now.MonotonicMs - claim.ProgressAtMs > _nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs
+            ? ClaimCountStatus.Stalled
+        : _nodes.Now.MonotonicMs - claim.StartedMs > _nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs
+            ? ClaimCountStatus.Overdue
+        : ClaimCountStatus.Counted;
+
+    private (bool, bool, NodePresence, int) GetSortKey(int holder)
+    {
+        var node = _nodeIndexes[holder];
+        return node < 0
+            ? (true, false, default, holder) : (false, _nodes.OnProbation[node], _nodes.Presences[node], holder);
+    }
+
+    private ReplicaCounts CountHolders(int slice)
+    {
+        int durable = 0, recent = 0, online = 0, correlated = 0, stayingDurable = 0, stayingRecent = 0;
+        _physical = _holders = _sources = 0;
+        _shortestAbsence = long.MaxValue;
+        // Among equally present replicas in one failure domain, prefer one that is staying and available.
+        for (int start = 0, end; start < _order.Length; start = end)
+        {
+            end = FindGroupEnd(start);
+            foreach (var holder in _order.AsSpan(start, end - start))
+                if (!IsLeaving(holder, slice) && !IsAway(holder, slice)) Tally(holder, slice, stays: 1);
+            foreach (var holder in _order.AsSpan(start, end - start))
+                if (IsLeaving(holder, slice)) Tally(holder, slice, stays: 0);
+                else if (IsAway(holder, slice)) Tally(holder, slice, stays: 1);
+        }
+        return new ReplicaCounts(
+            _target, durable, recent, online, 0, stayingDurable, stayingRecent) { Correlated = correlated };
+
+        void Tally(int holder, int slice, int stays)
+        {
+            if (EvaluateCopy(holder, slice) != ReplicaCountStatus.Counted) return;
+            var presence = GetPresence(holder, slice);
+            durable++;
+            if (stays > 0 && !_nodes.OnProbation[_nodeIndexes[holder]]) _probation.AddEstablished();
+            stayingDurable += stays;
+            if (presence <= NodePresence.Recent) recent++;
+            if (presence <= NodePresence.Recent) stayingRecent += stays;
+            if (presence <= NodePresence.Online) online++;
+            if (presence == NodePresence.Recent && _nodes.InCorrelatedFailure[_nodeIndexes[holder]]) correlated++;
+        }
+    }
+
+    private bool IsOnProbation(int holder) => _nodeIndexes[holder] >= 0 && _nodes.OnProbation[_nodeIndexes[holder]];
+
+    private int FindGroupEnd(int start)
+    {
+        var end = start + 1;
+        while (end < _order.Length && GetPresence(_order[end]) == GetPresence(_order[start]) &&
+            IsOnProbation(_order[end]) == IsOnProbation(_order[start]))
+            end++;
+        return end;
+    }
+
+    private NodePresence GetPresence(int holder) =>
+        _nodeIndexes[holder] < 0 ? NodePresence.Lost : _nodes.Presences[_nodeIndexes[holder]];
+
+    /// <summary>
+    /// Classifies a replica by how long its node or its volume has been unavailable, whichever is longer.
+    /// </summary>
+    public NodePresence GetPresence(int holder, int slice)
+    {
+        var node = GetPresence(holder);
+        if (!IsAway(holder, slice)) return node;
+        var volume = PlannerNodeTable.GetPresence(GetAwayMs(holder), _nodes.Timings);
+        return volume > node ? volume : node;
+    }
+
+    /// <summary>Whether the holder reports that the slice's volume is unavailable.</summary>
+    public bool IsAway(int holder, int slice) =>
+        !Model.Holders[holder].Away.IsEmpty && Model.Holders[holder].Away.Contains(slice);
+
+    /// <summary>Returns how long the holder's volume has been unavailable, at least 1 ms.</summary>
+    public long GetAwayMs(int holder)
+    {
+        var awayMs = _nodes.Now.UnixMs - Model.Holders[holder].AwaySinceMs;
+        // A date from a clock that was ahead must not keep a missing volume counted until that date.
+        return awayMs < -_nodes.Timings.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
+    }
+
+    /// <summary>
+    /// Whether the holder's owner wants the slice's space back. The replica counts, but needs a replacement.
+    /// </summary>
+    private bool IsLeaving(int holder, int slice) =>
+        _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
+        Model.Holders[holder].Releasing.Contains(slice);
+
+    private ReplicaCountStatus EvaluateCopy(int holder, int slice)
+    {
+        var holding = Model.Holders[holder];
+        var node = _nodeIndexes[holder];
+        if (!holding.Verified.Contains(slice))
+        {
+            if (holding.Trash.Contains(slice)) CountTrash(node);
+            return _statuses[holder] = ReplicaCountStatus.NotHolding;
+        }
+        _holders++;
+        if (node < 0) return _statuses[holder] = ReplicaCountStatus.NoRecord;
+        _nodes.MarkHolding(node);
+        // A replica that failed an audit is not a source either.
+        if (GetFailedAuditMs(holder, slice) > 0) return _statuses[holder] = ReplicaCountStatus.FailedAudit;
+        var absent = IsAway(holder, slice) ? Math.Max(GetAwayMs(holder), _nodes.AbsentMs[node]) : _nodes.AbsentMs[node];
+        _shortestAbsence = Math.Min(_shortestAbsence, absent);
+        if (absent == 0 && node != _nodes.Self) _sources++;
+        return _statuses[holder] = ApplyCountingRules(node, GetPresence(holder, slice), IsLeaving(holder, slice));
+    }
+
+    /// <summary>Returns when a replica failed this node's audit, in Unix milliseconds, or 0.</summary>
+    public long GetFailedAuditMs(int holder, int slice)
+    {
+        var failed = _nodes.View.FailedAudits;
+        return failed.IsEmpty ? 0
+            : failed.GetValueOrDefault(new CopyKey(Model.Holders[holder].Node, Model.Entry.ModelId, slice));
+    }
+
+    private void CountTrash(int node)
+    {
+        if (node < 0) return;
+        _holders++;
+        _shortestAbsence = Math.Min(_shortestAbsence, _nodes.AbsentMs[node]);
+        // This includes the local node, which can restore a slice from its own trash.
+        if (_nodes.AbsentMs[node] == 0) _sources++;
+    }
+
+    private ReplicaCountStatus ApplyCountingRules(int node, NodePresence presence, bool isLeaving)
+    {
+        if (presence == NodePresence.Lost) return ReplicaCountStatus.Lost;
+        if (presence == NodePresence.OverGrace) return ReplicaCountStatus.OverGrace;
+        if (_nodes.OnProbation[node] && _probation.Remaining <= 0) return ReplicaCountStatus.Probation;
+        if (!isLeaving) _physical++;
+        if (_nodes.FindCountedConflict(node, out _) >= 0) return ReplicaCountStatus.Duplicate;
+        if (_nodes.OnProbation[node]) _probation.Add();
+        _nodes.MarkCounted(node);
+        // A departing replica leaves its failure domain open for the replacement.
+        if (!isLeaving) _nodes.MarkOccupied(node);
+        return ReplicaCountStatus.Counted;
+    }
+
+    private void CountClaims(int slice, Urgency urgency, bool withOwnClaim)
+    {
+        _valid.Clear();
+        for (var i = FindFirstClaim(slice); i < Model.Claims.Length && Model.Claims[i].Slice == slice; i++)
+        {
+            var claim = Model.Claims[i];
+            if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
+            var node = _nodes.Find(claim.Node);
+            var status = EvaluateClaim(claim, node, urgency);
+            if (status == ClaimCountStatus.Counted) _valid.Add((claim, node));
+            // Do not wait for the turn of a node that has already let its claim lapse.
+            else if (status is ClaimCountStatus.Stalled or ClaimCountStatus.Overdue or ClaimCountStatus.Disproved)
+                _nodes.MarkIdle(node);
+        }
+        if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
+        // Compute the limit before the claims of established nodes mark them as occupied.
+        if (_valid.Exists(_isOnProbation)) _probation.GetMax();
+        _valid.RemoveAll(_doesNotFit);
+    }
+
+    /// <summary>
+    /// Only the best fetch claim in each failure domain counts, because a second replica there would not.
+    /// </summary>
+    private bool DoesNotFit((SliceFetchClaim Claim, int Node) claim)
+    {
+        if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;
+        if (_nodes.OnProbation[claim.Node])
+        {
+            var isOneTooMany = _probation.Remaining <= 0;
+            _probation.Add();
+            if (isOneTooMany) return true;
+        }
+        _nodes.MarkOccupied(claim.Node);
+        _nodes.MarkHolding(claim.Node);
+        return false;
+    }
+}

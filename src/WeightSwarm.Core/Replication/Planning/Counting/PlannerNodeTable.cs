@@ -1,0 +1,264 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>Classifies a node by how long it has been unreachable. Replicas with lower values are preferred.</summary>
+internal enum NodePresence : byte
+{
+    /// <summary>Currently reachable.</summary>
+    Present,
+    /// <summary>Unreachable for so short a time that the node still counts as online.</summary>
+    Online,
+    /// <summary>Offline, but the node still counts as recently seen.</summary>
+    Recent,
+    /// <summary>Offline, but within the grace period during which the node's replicas still count.</summary>
+    Grace,
+    /// <summary>Offline for longer than the grace period, so the node's replicas no longer count.</summary>
+    OverGrace,
+    /// <summary>Offline for so long that the node's replicas are considered lost.</summary>
+    Lost,
+}
+
+/// <summary>
+/// All known nodes, laid out for replica counting as parallel arrays ordered by node id, with all values that do not
+/// depend on the slice precomputed. Also stores per-slice marks (holders and occupied failure domains), which are
+/// cleared by incrementing a generation number. Valid for one planner pass at one time. Not thread-safe.
+/// </summary>
+internal sealed class PlannerNodeTable
+{
+    private static readonly int[] _noDomains = [];
+
+    private readonly List<string> _domainNames = [];
+    private readonly int[] _holding, _idle, _counted, _occupied, _reserved;
+    private readonly int[] _countedBy, _occupiedBy;
+    private int _mark;
+
+    public PlannerNodeTable(SwarmView view, Instant now)
+    {
+        View = view;
+        Now = now;
+        var count = view.Nodes.Count;
+        Ids = new NodeId[count];
+        Nodes = new NodeView[count];
+        AbsentMs = new long[count];
+        Presences = new NodePresence[count];
+        Domains = new int[count][];
+        Digests = new ulong[count];
+        Weights = new ulong[count];
+        FreeBytes = new long[count];
+        Young = new bool[count];
+        OnProbation = new bool[count];
+        InCorrelatedFailure = new bool[count];
+        Fill(view, now);
+        MarkCorrelatedFailures();
+        Self = Find(view.Self);
+        Declines = new DeclinedModelIndex(Nodes);
+        Locations = view.Policy.Domains == FailureDomainRule.Subnet ? LocationReplicaCounts.FromNodes(Nodes) : null;
+        _holding = new int[count];
+        _idle = new int[count];
+        _counted = new int[_domainNames.Count];
+        _occupied = new int[_domainNames.Count];
+        _reserved = new int[_domainNames.Count];
+        _countedBy = new int[_domainNames.Count];
+        _occupiedBy = new int[_domainNames.Count];
+    }
+
+    public SwarmView View { get; }
+    public Instant Now { get; }
+    public Timings Timings => View.Policy.Timings;
+    public int Count => Ids.Length;
+    /// <summary>This node's index, or -1 if it has no record yet.</summary>
+    public int Self { get; }
+    public NodeId[] Ids { get; }
+    public NodeView[] Nodes { get; }
+    public long[] AbsentMs { get; }
+    public NodePresence[] Presences { get; }
+    /// <summary>The ids of each node's failure domains; empty if every node is its own failure domain.</summary>
+    public int[][] Domains { get; }
+    public ulong[] Digests { get; }
+    public ulong[] Weights { get; }
+    /// <summary>
+    /// Bytes that each node offers for new slices; -1 if it is absent, draining or accepts nothing new.
+    /// </summary>
+    public long[] FreeBytes { get; }
+
+    public DeclinedModelIndex Declines { get; }
+
+    /// <summary>Whether each node has been known for only a short time.</summary>
+    public bool[] Young { get; }
+
+    /// <summary>
+    /// Whether each node is new or discredited by audits. Only a limited number of such replicas count.
+    /// </summary>
+    public bool[] OnProbation { get; }
+
+    /// <summary>Whether each node went offline in a correlated failure and still counts as recently seen.</summary>
+    public bool[] InCorrelatedFailure { get; }
+
+    /// <summary>Whether some nodes subscribe to only certain shards (buckets) of the catalogue.</summary>
+    public bool IsSharded { get; private set; }
+
+    /// <summary>Returns the catalogue shard (bucket) of a model, or none if the catalogue is not sharded.</summary>
+    public int GetBucket(Entry model) => IsSharded ? Bucket.Compute(model.ModelId, View.BucketBits) : Bucket.None;
+
+    /// <summary>
+    /// Whether a node subscribes to a catalogue shard (bucket). It stores no models from other shards.
+    /// </summary>
+    public bool FollowsBucket(int node, int bucket) =>
+        bucket == Bucket.None || Nodes[node].Buckets.IsEmpty || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
+
+    /// <summary>Returns a node's index, or -1.</summary>
+    public int Find(NodeId id) => Math.Max(-1, Array.BinarySearch(Ids, id));
+
+    /// <summary>Returns a label such as "subnet 203.0.113.0/24", "operator acme" or "site attic".</summary>
+    public string GetDomainName(int domain) => _domainNames[domain];
+
+    /// <summary>
+    /// Replica counts by autonomous system and country; null if no node reports a location or it is unused.
+    /// </summary>
+    public LocationReplicaCounts? Locations { get; }
+
+    /// <summary>Clears the previous slice's marks and sets the target for the next slice.</summary>
+    public void ClearMarks(int target)
+    {
+        _mark++;
+        Locations?.StartSlice(target);
+    }
+
+    public void MarkHolding(int node) => _holding[node] = _mark;
+
+    /// <summary>Whether the node holds the current slice or has a valid claim to be fetching it.</summary>
+    public bool IsHolding(int node) => _holding[node] == _mark;
+
+    public void MarkIdle(int node) => _idle[node] = _mark;
+
+    /// <summary>Whether the node announced that it would fetch the current slice, but let that claim lapse.</summary>
+    public bool IsIdle(int node) => _idle[node] == _mark;
+
+    /// <summary>Marks the node's failure domains as containing a counted replica.</summary>
+    public void MarkCounted(int node) => Mark(node, _counted, _countedBy);
+
+    /// <summary>
+    /// Marks the node's failure domains as taken, so that no other node in them is chosen for the slice, and adds the
+    /// node to the replica count of its location.
+    /// </summary>
+    public void MarkOccupied(int node)
+    {
+        Mark(node, _occupied, _occupiedBy);
+        Locations?.Add(node);
+    }
+
+    /// <summary>
+    /// Returns a failure domain of the node that contains a counted replica, and its holder; -1 if none.
+    /// </summary>
+    public int FindCountedConflict(int node, out int by) => FindConflict(node, _counted, _countedBy, out by);
+
+    /// <summary>
+    /// Returns a failure domain of the node in which another node is keeping or fetching the slice, and that other
+    /// node; -1 if there is none.
+    /// </summary>
+    public int FindOccupiedConflict(int node, out int by) => FindConflict(node, _occupied, _occupiedBy, out by);
+
+    /// <summary>Reserves the node's failure domains for a possible replica. Returns false if any is taken.</summary>
+    public bool TryReserve(int node)
+    {
+        if (FindOccupiedConflict(node, out _) >= 0) return false;
+        foreach (var domain in Domains[node])
+            if (_reserved[domain] == _mark)
+                return false;
+        foreach (var domain in Domains[node]) _reserved[domain] = _mark;
+        return true;
+    }
+
+    /// <summary>Returns the node that occupies a failure domain for the slice, or -1.</summary>
+    public int GetOccupant(int domain) => _occupied[domain] == _mark ? _occupiedBy[domain] : -1;
+
+    private void Mark(int node, int[] marks, int[] by)
+    {
+        foreach (var domain in Domains[node])
+        {
+            marks[domain] = _mark;
+            by[domain] = node;
+        }
+    }
+
+    private int FindConflict(int node, int[] marks, int[] markedBy, out int by)
+    {
+        foreach (var domain in Domains[node])
+        {
+            if (marks[domain] != _mark) continue;
+            by = markedBy[domain];
+            return domain;
+        }
+        by = -1;
+        return -1;
+    }
+
+    private void Fill(SwarmView view, Instant now)
+    {
+        var numbers = new SortedDictionary<string, int>(StringComparer.Ordinal);
+        var discredited = DiscreditedNodes.Find(view.FailedAudits);
+        var at = 0;
+        foreach (var (id, node) in view.Nodes)
+        {
+            Ids[at] = id;
+            Nodes[at] = node;
+            AbsentMs[at] = id == view.Self ? 0 : node.GetAbsentMs(now);
+            Presences[at] = GetPresence(AbsentMs[at], view.Policy.Timings);
+            Domains[at] = view.Policy.Domains == FailureDomainRule.Subnet
+                ? GetDomainNumbers(node, numbers) : _noDomains;
+            Digests[at] = Rendezvous.ComputeNodeDigest(id);
+            Weights[at] = Rendezvous.GetWeight(node.FreeBytes);
+            var takes = AbsentMs[at] == 0 && !node.Draining && !node.AcceptsNothingNew;
+            FreeBytes[at] = takes ? node.FreeBytes : -1;
+            Young[at] = node.IsOnProbation(now);
+            OnProbation[at] = Young[at] || discredited.Contains(id);
+            IsSharded |= !node.Buckets.IsEmpty;
+            at++;
+        }
+    }
+
+    private void MarkCorrelatedFailures()
+    {
+        var recent = new List<(long SinceMs, int Node)>();
+        var present = 0;
+        for (var node = 0; node < Count; node++)
+            if (Presences[node] == NodePresence.Present) present++;
+            else if (Presences[node] <= NodePresence.Recent) recent.Add((Now.MonotonicMs - AbsentMs[node], node));
+        if (recent.Count < CorrelatedFailures.MinNodes) return;
+        recent.Sort();
+        var correlated = new bool[recent.Count];
+        CorrelatedFailures.Mark([.. recent.Select(a => a.SinceMs)], present, Timings.OnlineMs, correlated);
+        for (var i = 0; i < correlated.Length; i++)
+            InCorrelatedFailure[recent[i].Node] = correlated[i] && Presences[recent[i].Node] == NodePresence.Recent;
+    }
+
+    /// <summary>Classifies a node by how long it has been unreachable; 0 ms means that it is reachable.</summary>
+    public static NodePresence GetPresence(long absentMs, Timings timings) =>
+        absentMs == 0 ? NodePresence.Present
+        : absentMs > timings.LostMs ? NodePresence.Lost
+        : absentMs > timings.GraceMs ? NodePresence.OverGrace
+        : absentMs <= timings.OnlineMs ? NodePresence.Online
+        : absentMs <= timings.RecentMs ? NodePresence.Recent
+        : NodePresence.Grace;
+
+    private int[] GetDomainNumbers(NodeView node, SortedDictionary<string, int> numbers)
+    {
+        var names = FailureDomains.FromNode(node);
+        return names.IsEmpty ? _noDomains : [.. names.Select(name => GetOrAddDomainNumber(name, numbers))];
+    }
+
+    private int GetOrAddDomainNumber(string name, SortedDictionary<string, int> numbers)
+    {
+        if (numbers.TryGetValue(name, out var number)) return number;
+        numbers.Add(name, number = _domainNames.Count);
+        _domainNames.Add(name);
+        return number;
+    }
+}

@@ -1,0 +1,24 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>Whether a replica counts towards the replication target, and why.</summary>
+/// <param name="Node">The holder or claimant.</param>
+/// <param name="Counted">Whether it counts as durable.</param>
+/// <param name="Online">Whether it counts as online.</param>
+/// <param name="Reason">The explanation for users.</param>
+public sealed record ReplicaCountVerdict(NodeId Node, bool Counted, bool Online, string Reason);
+
+/// <summary>The result of counting the replicas of one slice.</summary>
+/// <param name="Target">Target number of replicas (N).</param>
+/// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
+/// <param name="Recent">Counted replicas seen within the recent window (R).</param>
+/// <param name="Online">Counted replicas seen within the online window (O).</param>
+/// <param name="Claims">Valid, progressing claims (P).</param>
+/// <param name="Need">Number of additional replicas needed.</param>
+/// <param name="Urgency">The urgency of the need.</param>
+/// <param name="Copies">A verdict for every holder, ordered by node id.</param>
+public sealed record SliceReplicaCount(
+    int Target, int Durable, int Recent, int Online, int Claims, int Need, Urgency Urgency,
+    ImmutableArray<ReplicaCountVerdict> Copies);

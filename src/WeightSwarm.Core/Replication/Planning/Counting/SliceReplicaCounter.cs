@@ -1,0 +1,62 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>
+/// Counts the replicas of a slice and explains which of them count. <para> Not every advertised replica is reliable:
+/// two machines behind one router fail together, a node that has been offline for a week may never return, and a
+/// draining node is about to leave. Within a failure domain, the counter prefers a present node, then one in a shorter
+/// absence window, then one that is not draining, then the lowest id. <see cref="ReplicaNeedRule"/> decides how many
+/// more replicas are needed. </para> <para>An instance is valid for one view at one time, and is not
+/// thread-safe.</para>
+/// </summary>
+public sealed class SliceReplicaCounter
+{
+    private readonly PlannerNodeTable _nodes;
+    private ModelReplicaCounter? _tally;
+
+    /// <summary>Creates a replica counter for a snapshot of the network.</summary>
+    public SliceReplicaCounter(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
+
+    /// <summary>
+    /// Counts the replicas of one slice, without the per-node explanations in <see cref="SliceReplicaCount.Copies"/>.
+    /// </summary>
+    public SliceReplicaCount Count(ModelView model, int slice) =>
+        ToCount(GetModelTally(model).Count(slice, withOwnClaim: true), []);
+
+    /// <summary>
+    /// Counts the replicas of one slice and explains, in node id order, whether each node that holds or fetches it
+    /// counts.
+    /// </summary>
+    public SliceReplicaCount Explain(ModelView model, int slice)
+    {
+        var tally = GetModelTally(model);
+        var count = tally.Count(slice, withOwnClaim: true);
+        return ToCount(count, new ReplicaVerdictFormatter(_nodes, tally, slice, count).Write());
+    }
+
+    /// <summary>Counts the replicas of a single slice. To count many slices, reuse one instance instead.</summary>
+    public static SliceReplicaCount Count(ModelView model, int slice, SwarmView view, Instant now) =>
+        new SliceReplicaCounter(view, now).Count(model, slice);
+
+    /// <inheritdoc cref="Count(ModelView, int, SwarmView, Instant)"/>
+    public static SliceReplicaCount Explain(ModelView model, int slice, SwarmView view, Instant now) =>
+        new SliceReplicaCounter(view, now).Explain(model, slice);
+
+    internal PlannerNodeTable Nodes => _nodes;
+
+    internal SliceReplicaTally TallySlice(ModelView model, int slice) =>
+        GetModelTally(model).Count(slice, withOwnClaim: true);
+
+    private ModelReplicaCounter GetModelTally(ModelView model)
+    {
+        if (_tally is null || !ReferenceEquals(_tally.Model, model)) _tally = new ModelReplicaCounter(_nodes, model);
+        return _tally;
+    }
+
+    private static SliceReplicaCount ToCount(SliceReplicaTally tally, ImmutableArray<ReplicaCountVerdict> verdicts) =>
+        new(
+        tally.Counts.Target, tally.Counts.Durable, tally.Counts.Recent, tally.Counts.Online, tally.Counts.Claims,
+        tally.Need, tally.Urgency, verdicts);
+}

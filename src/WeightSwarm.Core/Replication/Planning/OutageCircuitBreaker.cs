@@ -1,0 +1,81 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Replication.Planning;
+
+/// <summary>
+/// The state of the circuit breaker and the reason for it, which is empty while the breaker is closed.
+/// </summary>
+internal sealed record OutageBreakerState(bool Open, string Reason);
+
+/// <summary>
+/// Circuit breaker that holds back repairs during a mass outage. <para> If a third of the network disappears within an
+/// hour, the cause is probably a broken link or a bad release, and re-replicating everything would overload the
+/// remaining nodes for no benefit. The number of recently seen nodes is therefore compared with its moving average over
+/// three days. Below 85 %, only U0 and U1 repairs run. The same applies if this node reaches fewer than half of the
+/// nodes it monitors, since it is then the one that is cut off. The average adapts, so a permanent loss is eventually
+/// repaired. Ceph has the same rule (mon_osd_min_in_ratio). </para> <para> A seven-day window is too long. When 30 % of
+/// 2,000 simulated nodes failed permanently, it held repairs back for six days beyond the day in which they still count
+/// as seen, and full repair took 8.2 days. A three-day window holds them back for 2.7 days, less than the grace period,
+/// and full repair takes 4.3. A 48-hour outage of 40 % costs the same with both. </para> <para> One failure among five
+/// nodes is 20 % but no mass outage, so at least <see cref="MinMissingNodes"/> nodes must be missing from the average,
+/// or that many monitored nodes unreachable. A five-node drill that loses two is repaired immediately. One that loses
+/// three has at most two replicas of anything, which is U0 or U1 and unaffected. </para> <para> The average is a += (x
+/// - a) * dt / (window + dt), the implicit form of the exponentially weighted mean, which is stable for every dt. It
+/// has 32 fractional bits. </para>
+/// </summary>
+internal sealed class OutageCircuitBreaker(Timings timings)
+{
+    /// <summary>Minimum number of missing nodes for the circuit breaker to treat an outage as a mass outage.</summary>
+    public const int MinMissingNodes = 3;
+
+    private const int SeenPercent = 85;
+    private const int FractionBits = 32;
+
+    private Int128 _average;
+    private long? _lastMs;
+
+    /// <summary>Moving average of the number of recently seen nodes, rounded down.</summary>
+    public long AverageSeen => (long)(_average >> FractionBits);
+
+    /// <summary>
+    /// Counts the recently seen nodes, including offline ones so that nightly shutdowns do not count as losses. New
+    /// nodes are excluded; otherwise an attacker could halt repairs everywhere by creating and removing many.
+    /// </summary>
+    public static int CountRecentlySeen(SwarmView view, Instant now) => view.Nodes.Values.Count(n =>
+        n.Id == view.Self || !n.IsOnProbation(now) && n.GetAbsentMs(now) <= view.Policy.Timings.RecentMs);
+
+    /// <summary>
+    /// Updates the circuit breaker with the current node counts and returns its state. Call it about once per planner
+    /// pass.
+    /// </summary>
+    /// <param name="seen">Recently seen nodes, including this one, from <see cref="CountRecentlySeen"/>.</param>
+    /// <param name="reached">Number of monitored nodes that are currently reachable.</param>
+    /// <param name="monitored">Number of nodes that this node monitors. Monitoring is mutual.</param>
+    /// <param name="now">The current time.</param>
+    public OutageBreakerState Observe(int seen, int reached, int monitored, Instant now)
+    {
+        UpdateAverage(seen, now.MonotonicMs);
+        if (monitored - reached >= MinMissingNodes && 2 * reached < monitored)
+            return new OutageBreakerState(
+                true, $"only {reached} of {monitored} monitored nodes are reachable: this node is cut off");
+        var missing = _average - ((Int128)seen << FractionBits);
+        var few = ((Int128)seen << FractionBits) * 100 < _average * SeenPercent;
+        return few && missing >= (Int128)MinMissingNodes << FractionBits
+            ? new OutageBreakerState(
+                true, $"{seen} nodes seen recently, usually {AverageSeen}: many went offline together")
+            : new OutageBreakerState(false, "");
+    }
+
+    private void UpdateAverage(int seen, long nowMs)
+    {
+        var reading = (Int128)seen << FractionBits;
+        if (_lastMs is not { } last) _average = reading;
+        else if (nowMs > last) Approach(reading, nowMs - last);
+        _lastMs = nowMs;
+    }
+
+    private void Approach(Int128 reading, long stepMs) =>
+        _average += (reading - _average) * stepMs / (timings.BreakerWindowMs + stepMs);
+}

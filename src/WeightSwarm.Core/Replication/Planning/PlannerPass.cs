@@ -1,0 +1,159 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Planning;
+
+/// <summary>
+/// The first half of a planner pass: examines every slice once and classifies it as being fetched, held or missing.
+/// <see cref="FetchSelector"/>, the second half, decides which missing slices to fetch.
+/// </summary>
+internal sealed class PlannerPass
+{
+    private readonly SwarmView _view;
+    private readonly LocalPlannerInput _own;
+    private readonly PlannerNodeTable _nodes;
+    private readonly FetchCandidateRanker _candidates;
+    private readonly FetchClaimBudget _budget;
+    private readonly FetchClaimCheckSelector _claimChecks;
+    private readonly ScarceSpaceAllocator _allocation;
+    private readonly List<PlanStep> _fetches = [], _keeps = [];
+    private readonly List<ReplicaDeficit> _deficits = [];
+    // Why this node declines the current model, or null if it does not.
+    private string? _declined;
+
+    public PlannerPass(SwarmView view, LocalPlannerInput own, Instant now)
+    {
+        _view = view;
+        _own = own;
+        _nodes = new PlannerNodeTable(view, now);
+        _candidates = new FetchCandidateRanker(_nodes, own);
+        _budget = new FetchClaimBudget(view.Policy, own);
+        _claimChecks = new FetchClaimCheckSelector(_nodes, _candidates);
+        _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
+    }
+
+    /// <summary>
+    /// Runs the planner pass, and replaces <paramref name="memory"/> with the under-replicated slices that this node is
+    /// still waiting to fetch.
+    /// </summary>
+    public Plan Run(ref SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState> memory)
+    {
+        foreach (var model in _view.Watched) ScanModel(model);
+        CancelUnknown();
+        var loop = new FetchSelector(_nodes, _own, _budget, memory, _candidates.OthersUsableBytes, _allocation);
+        var decided = loop.Decide(_deficits);
+        memory = loop.StillWaiting;
+        // OrderBy is stable, so the order within an urgency class is kept.
+        var steps = _fetches.Concat(decided).Concat(_keeps).OrderBy(step => step.Urgency);
+        return new Plan(_view.Version, _view.Epoch, [.. steps]) { ClaimChecks = [.. _claimChecks.Found] };
+    }
+
+    private void ScanModel(ModelView model)
+    {
+        var tally = new ModelReplicaCounter(_nodes, model);
+        var fetching = _own.Fetching.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
+        var held = _own.Held.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
+        _declined = _own.Declines.FindMatchingRule(model.Entry) is { } rule
+            ? $"declined by this node's owner: {rule.DescribeWithReason()}" : null;
+        for (var slice = 0; slice < model.Entry.Slices; slice++)
+        {
+            var count = tally.Count(slice, withOwnClaim: false);
+            if (!model.Claims.IsEmpty && CanChallengeClaims)
+                SelectClaimsToCheck(tally, slice, count, fetching.Contains(slice) || held.Contains(slice));
+            if (fetching.Contains(slice)) ReviewFetch(tally, slice, count, held.Contains(slice));
+            else if (count.Need > 0) AddDeficit(tally, slice, count, held.Contains(slice));
+            else if (held.Contains(slice)) _keeps.Add(CreateKeepStep(model.Entry, slice, count));
+        }
+    }
+
+    /// <summary>
+    /// Whether this node trusts its view of the network enough to ask others to prove their fetch progress.
+    /// </summary>
+    private bool CanChallengeClaims =>
+        !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalHealth.DegradedScore;
+
+    private void SelectClaimsToCheck(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool mine)
+    {
+        var model = tally.Model.Entry;
+        _claimChecks.Examine(tally, slice, count, () => !mine && FindObstacle(model, count) is null &&
+            _own.FreeBytesByModel.GetValueOrDefault(model.ModelId, _own.FreeBytes) >= model.GetSliceBytes(slice));
+    }
+
+    private void ReviewFetch(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool held)
+    {
+        var model = tally.Model.Entry;
+        _candidates.SelectGroup(model, slice);
+        var bytes = model.GetSliceBytes(slice);
+        _budget.Add(bytes, count.UrgencyBeforeClaims);
+        var claim = FetchCancellationRule.GetOwnClaim(_nodes, tally, slice, _candidates.OwnScore);
+        // Never cancel the repair of a slice that is already held.
+        var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(_nodes, tally, count, claim, _own);
+        var action = why is null ? PlanAction.Fetch : PlanAction.Cancel;
+        _fetches.Add(new PlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,
+            why ?? $"fetching, {claim.ProgressPercent} % done"));
+        _allocation.Add(tally, slice, tally.Count(slice, withOwnClaim: true), IsAddition(tally.Model));
+    }
+
+    private void AddDeficit(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool held)
+    {
+        var model = tally.Model.Entry;
+        var bytes = model.GetSliceBytes(slice);
+        _candidates.SelectGroup(model, slice);
+        var obstacle = held ? "already held by this node" : FindObstacle(model, count);
+        _deficits.Add(new ReplicaDeficit
+        {
+            Model = model,
+            Slice = slice,
+            Tally = count,
+            Bytes = bytes,
+            Score = _candidates.OwnScore,
+            Candidates = obstacle is null ? _candidates.Count(bytes) : default,
+            JitterMs = _candidates.GetJitterMs(slice, _nodes.Timings.GetAcquireDelays(count.Urgency).StepMs / 5),
+            Obstacle = obstacle,
+            IsAddition = IsAddition(tally.Model),
+        });
+        _allocation.Add(tally, slice, count, IsAddition(tally.Model));
+    }
+
+    private bool IsAddition(ModelView model) => _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.CuratorSettleMs;
+
+    private string? FindObstacle(Entry model, SliceReplicaTally count)
+    {
+        // An origin is not a replica, but it is a valid source because all data is verified.
+        if (count.Sources == 0 && !_own.Origins.Contains(model.ModelId))
+            return count.Holders == 0 ? "lost: no known holder" : DescribeNoSource(count.ShortestAbsenceMs);
+        if (_own.Draining) return "draining: not accepting new parts";
+        if (_own.IsPaused) return "paused: not accepting new parts";
+        if (_declined is not null) return _declined;
+        if (_nodes.Self < 0) return null;
+        if (_nodes.Nodes[_nodes.Self].AcceptsNothingNew) return "not accepting new parts, as set by this node's owner";
+        var clash = _nodes.FindOccupiedConflict(_nodes.Self, out _);
+        return clash < 0 ? null : $"another copy in the same {_nodes.GetDomainName(clash)}";
+    }
+
+    private static string DescribeNoSource(long absenceMs) => absenceMs == long.MaxValue
+        ? "no source: no holder has been seen recently"
+        : $"no source: no holder is online; one was last seen {DurationText.FormatCompact(absenceMs)} ago";
+
+    private static PlanStep CreateKeepStep(Entry model, int slice, SliceReplicaTally count) => new(
+        PlanAction.Keep, model.ModelId, slice, Urgency.None, model.GetSliceBytes(slice), 0, 0,
+        $"held; {Plural.Format(count.Counts.Durable, "copy", "copies")} of {count.Counts.Target}");
+
+    /// <summary>Cancels fetches of models that were removed from the catalogue, except just after startup.</summary>
+    private void CancelUnknown()
+    {
+        if (_own.InStartupQuiet) return;
+        foreach (var (model, slices) in _own.Fetching)
+        {
+            if (_view.Models.Any(m => m.Entry.ModelId == model)) continue;
+            foreach (var slice in slices.Slices)
+                _fetches.Add(new PlanStep(
+                    PlanAction.Cancel, model, slice, Urgency.None, 0, 0, 0, "no longer in the catalogue"));
+        }
+    }
+}

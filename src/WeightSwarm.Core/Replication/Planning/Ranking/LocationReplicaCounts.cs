@@ -1,0 +1,138 @@
+using WeightSwarm.Core.Cluster.Views;
+
+namespace WeightSwarm.Core.Replication.Planning.Ranking;
+
+/// <summary>
+/// The per-location replica limits that a new replica on a node would exceed. Lower values are preferred.
+/// </summary>
+internal enum LocationCrowding : byte
+{
+    /// <summary>No limit would be exceeded, or the node's location is unknown.</summary>
+    None,
+    /// <summary>The limit on replicas per country would be exceeded.</summary>
+    Country,
+    /// <summary>The limit on replicas per autonomous system would be exceeded.</summary>
+    AutonomousSystem,
+    /// <summary>Both the country limit and the autonomous system limit would be exceeded.</summary>
+    Both,
+}
+
+/// <summary>
+/// A country or autonomous system that has reached its limit of a slice's replicas, or will once higher-ranked nodes
+/// fetch the slice.
+/// </summary>
+/// <param name="Name">The name, such as "AS3320" or "DE".</param>
+/// <param name="Kind">"AS" or "country".</param>
+/// <param name="Copies">Counted replicas and claims at the location.</param>
+/// <param name="Limit">The location's limit.</param>
+/// <param name="Target">Target number of replicas.</param>
+internal sealed record LocationReplicaShare(string Name, string Kind, int Copies, int Limit, int Target)
+{
+    /// <summary>Describes for users how many replicas the location has and how many it may have.</summary>
+    public string Describe() => $"{Name} holds or is fetching {Copies} of {Target} copies (limit per {Kind}: {Limit})"
+        + (Copies < Limit ? ", and other nodes there rank higher" : "");
+}
+
+/// <summary>
+/// Counts a slice's replicas per autonomous system and country. One network or one law can remove many replicas at
+/// once, so an autonomous system should have at most ceil(N/2) of them, and a country at most ceil(2N/3). <para> These
+/// limits affect only the ranking; a replica above them still counts. If they affected the count, an unattainable limit
+/// would cause endless replication or block releases, and nodes with different views would undo each other's work. In a
+/// ranking, a limit relaxes by itself: if only crowded candidates remain, they take the slice, those crowded only in
+/// their country before those in a crowded autonomous system. </para> <para> Locations are self-reported, which is
+/// sufficient. A node without a location is never crowded, so lying gains nothing over silence. Liars can use up the
+/// share of another autonomous system and delay its nodes for a slice, but cannot exclude them, and a rank in a public
+/// order can be obtained by other means too (<see cref="Rendezvous"/>). </para>
+/// </summary>
+internal sealed class LocationReplicaCounts
+{
+    private const int Unknown = -1;
+
+    private readonly int[] _systems, _countries;
+    private readonly List<string> _names = [];
+    private readonly int[] _copies, _marks;
+    private int _mark, _target, _maxInSystem, _maxInCountry;
+
+    private LocationReplicaCounts(NodeView[] nodes)
+    {
+        var numbers = new SortedDictionary<string, int>(StringComparer.Ordinal);
+        _systems = [.. nodes.Select(n => GetOrAddNumber(n.Asn == 0 ? "" : FormatAsn(n.Asn), numbers))];
+        _countries = [.. nodes.Select(n => GetOrAddNumber(n.Country, numbers))];
+        _copies = new int[_names.Count];
+        _marks = new int[_names.Count];
+    }
+
+    /// <summary>Creates the counts, or returns null if no node reports a location.</summary>
+    public static LocationReplicaCounts? FromNodes(NodeView[] nodes) =>
+        Array.Exists(nodes, n => n.Asn > 0 || n.Country.Length > 0) ? new LocationReplicaCounts(nodes) : null;
+
+    /// <summary>Formats an autonomous system number as "AS3320".</summary>
+    public static string FormatAsn(uint asn) => string.Create(CultureInfo.InvariantCulture, $"AS{asn}");
+
+    /// <summary>
+    /// Returns the preferred maximum number of replicas in one autonomous system, for a replica target.
+    /// </summary>
+    public static int GetAsLimit(int target) => (target + 1) / 2;
+
+    /// <summary>Returns the preferred maximum number of replicas in one country, for a replica target.</summary>
+    public static int GetCountryLimit(int target) => ((2 * target) + 2) / 3;
+
+    /// <summary>Clears the counts and sets the target for the next slice.</summary>
+    public void StartSlice(int target)
+    {
+        _mark++;
+        (_target, _maxInSystem, _maxInCountry) = (target, GetAsLimit(target), GetCountryLimit(target));
+    }
+
+    /// <summary>Counts a node's replica or fetch claim towards its autonomous system and country.</summary>
+    public void Add(int node) => Change(node, 1);
+
+    /// <summary>Reverts <see cref="Add"/>.</summary>
+    public void Remove(int node) => Change(node, -1);
+
+    /// <summary>
+    /// Returns the location limits that one more replica on a node would exceed. Index -1 means an unknown node.
+    /// </summary>
+    public LocationCrowding GetCrowding(int node)
+    {
+        if (node < 0) return LocationCrowding.None;
+        var country = GetCount(_countries[node]) >= _maxInCountry;
+        var system = GetCount(_systems[node]) >= _maxInSystem;
+        return system ? country ? LocationCrowding.Both : LocationCrowding.AutonomousSystem : country
+            ? LocationCrowding.Country : LocationCrowding.None;
+    }
+
+    /// <summary>Returns the country or autonomous system whose replica limit the node would exceed, or null.</summary>
+    public LocationReplicaShare? Explain(int node, LocationCrowding crowding) => crowding switch
+    {
+        LocationCrowding.None => null,
+        LocationCrowding.Country => new LocationReplicaShare(
+            _names[_countries[node]], "country", GetCount(_countries[node]), _maxInCountry, _target),
+        _ => new LocationReplicaShare(
+            _names[_systems[node]], "AS", GetCount(_systems[node]), _maxInSystem, _target),
+    };
+
+    private int GetCount(int location) => location != Unknown && _marks[location] == _mark ? _copies[location] : 0;
+
+    private void Change(int node, int by)
+    {
+        ChangeIn(_systems[node], by);
+        ChangeIn(_countries[node], by);
+    }
+
+    private void ChangeIn(int location, int by)
+    {
+        if (location == Unknown) return;
+        _copies[location] = GetCount(location) + by;
+        _marks[location] = _mark;
+    }
+
+    private int GetOrAddNumber(string name, SortedDictionary<string, int> numbers)
+    {
+        if (name.Length == 0) return Unknown;
+        if (numbers.TryGetValue(name, out var number)) return number;
+        numbers.Add(name, number = _names.Count);
+        _names.Add(name);
+        return number;
+    }
+}

@@ -1,0 +1,67 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Decides whether a running fetch should be cancelled. Two nodes that could not see each other may have started to
+/// fetch the same slice. All nodes rank fetch claims in the same way, so only the lower-ranked fetch is cancelled. A
+/// fetch that is at least 90 % done continues, since it is cheaper to finish.
+/// </summary>
+internal static class FetchCancellationRule
+{
+    private const int NoCancelPercent = 90;
+
+    /// <summary>
+    /// Returns why the fetch should be cancelled, or null to continue. The slice must have been counted last, without
+    /// this node's claim.
+    /// </summary>
+    public static string? FindCancelReason(
+        PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchClaim claim,
+        LocalPlannerInput own)
+    {
+        if (claim.ProgressPercent >= NoCancelPercent) return null;
+        if (own.IsCloned) return "another node is using this node's key";
+        if (own.Draining) return "draining: not accepting new parts";
+        if (own.IsPaused) return "paused: not accepting new parts";
+        // A node that distrusts its own view does not cancel anything because of it.
+        if (own.InStartupQuiet || own.Health >= LocalHealth.DegradedScore) return null;
+        if (count.NeedBeforeClaims == 0) return "no longer needed: there are enough copies";
+        var better = tally.ValidClaims.Count(c => c.Claim.IsBetterThan(claim));
+        if (better >= count.NeedBeforeClaims)
+            return better == 1 ? "another node is making this copy" : $"{better} other nodes are making these copies";
+        return FindDomainConflict(nodes, tally, claim);
+    }
+
+    /// <summary>
+    /// Returns a reason to cancel the fetch if this node's failure domain already has a counted replica or a
+    /// higher-ranked fetch claim.
+    /// </summary>
+    private static string? FindDomainConflict(PlannerNodeTable nodes, ModelReplicaCounter tally, SliceFetchClaim claim)
+    {
+        if (nodes.Self < 0) return null;
+        foreach (var domain in nodes.Domains[nodes.Self])
+        {
+            var by = nodes.GetOccupant(domain);
+            if (by < 0) continue;
+            var claimed = tally.ValidClaims.Any(c => c.Node == by);
+            if (!claimed) return $"another copy in the same {nodes.GetDomainName(domain)}";
+            if (tally.ValidClaims.Any(c => c.Node == by && c.Claim.IsBetterThan(claim)))
+                return $"another node is making a copy in the same {nodes.GetDomainName(domain)}";
+        }
+        return null;
+    }
+
+    /// <summary>
+    /// Returns this node's fetch claim on a slice as other nodes see it, or will once it is published.
+    /// </summary>
+    public static SliceFetchClaim GetOwnClaim(PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
+    {
+        var claims = tally.Model.Claims;
+        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+            if (claims[i].Node == nodes.View.Self)
+                return claims[i];
+        return new SliceFetchClaim(nodes.View.Self, slice, nodes.View.Epoch, score, 0, nodes.Now.MonotonicMs);
+    }
+}

@@ -1,0 +1,62 @@
+using WeightSwarm.Core.Common.Policies;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Limits how much a node may have claimed but not yet fetched. A claim keeps other nodes from helping, so a node
+/// claims only what it can fetch soon. <para> The limit is min(4, free space / 100 GiB + 1) nominal slices (1 GiB, or
+/// the policy's slice size if larger). Counting claims alone would be slow for small slices (model tails, small models,
+/// drills), so the limit is applied in bytes, with up to four times as many claims. The first claim is always allowed,
+/// whatever its size. While the circuit breaker is open, the limit is one nominal slice. </para> <para> U0 claims have
+/// a separate budget, which the circuit breaker does not reduce, so that no other claim delays the repair of a last
+/// replica. Without it, when 30 % of 2,000 simulated nodes failed, the slowest such repairs waited half an hour behind
+/// U1 claims. </para>
+/// </summary>
+internal sealed class FetchClaimBudget
+{
+    private const long FreeBytesPerClaim = 100L << 30, NominalSlice = 1L << 30;
+    private const int SmallClaimsPerClaim = 4;
+
+    private readonly long _lastCopyBytesLimit;
+    private (int Claims, long Bytes) _open, _openForLastCopies;
+
+    public FetchClaimBudget(Policy policy, LocalPlannerInput own)
+    {
+        var byFreeSpace = Math.Max(0, own.FreeBytes) / FreeBytesPerClaim + 1;
+        var slots = (int)Math.Clamp(Math.Min(own.ClaimLimit, byFreeSpace), 0, 1 << 10);
+        _lastCopyBytesLimit = slots * Math.Max(NominalSlice, policy.SliceBytes);
+        BytesLimit = own.CircuitBreakerOpen ? Math.Max(NominalSlice, policy.SliceBytes) : _lastCopyBytesLimit;
+        ClaimsLimit = slots == 0 ? 0 : (int)Math.Min(1 << 10, own.ClaimLimit) * SmallClaimsPerClaim;
+    }
+
+    /// <summary>Maximum total size of the slices claimed but not yet fetched. A single slice may exceed it.</summary>
+    public long BytesLimit { get; }
+
+    /// <summary>Maximum number of slices claimed but not yet fetched.</summary>
+    public int ClaimsLimit { get; }
+
+    /// <summary>Number of slices claimed but not yet fetched.</summary>
+    public int Open => _open.Claims;
+
+    /// <summary>Counts an existing fetch claim against the budget.</summary>
+    public void Add(long bytes, Urgency urgency)
+    {
+        _open = (_open.Claims + 1, _open.Bytes + bytes);
+        if (urgency == Urgency.U0)
+            _openForLastCopies = (_openForLastCopies.Claims + 1, _openForLastCopies.Bytes + bytes);
+    }
+
+    /// <summary>Reserves budget for another fetch claim. Returns false if the budget is used up.</summary>
+    public bool TryOpen(long bytes, Urgency urgency)
+    {
+        if (!Fits(bytes, urgency)) return false;
+        Add(bytes, urgency);
+        return true;
+    }
+
+    private bool Fits(long bytes, Urgency urgency) => urgency == Urgency.U0
+        ? Fits(_openForLastCopies, bytes, _lastCopyBytesLimit) : Fits(_open, bytes, BytesLimit);
+
+    private bool Fits((int Claims, long Bytes) open, long bytes, long bytesLimit) =>
+        open.Claims < ClaimsLimit && (open.Claims == 0 || open.Bytes + bytes <= bytesLimit);
+}

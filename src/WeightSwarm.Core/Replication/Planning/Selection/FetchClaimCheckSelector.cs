@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Selects the fetch claims for which this node requests proof of progress. Only the first <see cref="Challengers"/>
+/// nodes in line to take over a fetch challenge it, so a claim costs a few challenges however large the network is.
+/// Lower-ranked nodes trust the claim. New claims are not challenged, since most fetches finish quickly.
+/// </summary>
+internal sealed class FetchClaimCheckSelector(PlannerNodeTable nodes, FetchCandidateRanker candidates)
+{
+    /// <summary>Number of nodes that ask a fetching node to prove its progress.</summary>
+    public const int Challengers = 3;
+
+    /// <summary>Maximum number of fetch claims for which one node requests proof of progress.</summary>
+    public const int MaxChecks = 256;
+
+    private readonly List<FetchClaimCheck> _found = [];
+
+    /// <summary>The fetch claims that this planner pass selected for a proof-of-progress challenge.</summary>
+    public IReadOnlyList<FetchClaimCheck> Found => _found;
+
+    /// <summary>
+    /// Selects which fetch claims on the last counted slice to challenge. <paramref name="count"/> excludes this node's
+    /// own claim, and <paramref name="mayTake"/> returns whether this node could store the slice.
+    /// </summary>
+    public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
+    {
+        var claims = tally.Model.Claims;
+        if (claims.IsEmpty || count.NeedBeforeClaims == 0) return;
+        var ttl = nodes.Timings.GetAcquireDelays(ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Recent))
+            .ClaimTtlMs;
+        bool? isNext = null;
+        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        {
+            var claim = claims[i];
+            if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
+            // A challenged claim stays selected, so that a later proof makes it count again.
+            if (claim.IsSuspect || IsDue(claim, tally, count, ttl) && (isNext ??= mayTake() && IsNext(tally, slice)))
+                _found.Add(new FetchClaimCheck(new CopyKey(claim.Node, tally.Model.Entry.ModelId, slice), ttl));
+        }
+    }
+
+    private bool IsDue(SliceFetchClaim claim, ModelReplicaCounter tally, SliceReplicaTally count, long ttlMs)
+    {
+        if (count.Need > 0 || nodes.Now.MonotonicMs - claim.StartedMs < ttlMs / 2) return false;
+        foreach (var (valid, _) in tally.ValidClaims)
+            if (valid.Node == claim.Node)
+                return true;
+        return false;
+    }
+
+    private bool IsNext(ModelReplicaCounter tally, int slice)
+    {
+        candidates.SelectGroup(tally.Model.Entry, slice);
+        return candidates.Peek(tally.Model.Entry.GetSliceBytes(slice)).Rank < Challengers;
+    }
+}

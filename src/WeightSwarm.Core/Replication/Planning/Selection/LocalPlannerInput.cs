@@ -1,0 +1,52 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>The local node's state, as input to the planner.</summary>
+internal sealed record LocalPlannerInput
+{
+    /// <summary>
+    /// Bytes available for another slice: the most on any one volume, allowing for quota, reserve and running fetches.
+    /// </summary>
+    public required long FreeBytes { get; init; }
+    /// <summary>
+    /// Bytes available to each model that is stored in a donated folder with less than <see cref="FreeBytes"/> free.
+    /// </summary>
+    public ImmutableSortedDictionary<Hash256, long> FreeBytesByModel { get; init; } =
+        ImmutableSortedDictionary<Hash256, long>.Empty;
+    /// <summary>Total size of this node's donated space, in bytes.</summary>
+    public required long DonatedBytes { get; init; }
+    /// <summary>Slices that this node is fetching, by model id.</summary>
+    public required ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; init; }
+    /// <summary>
+    /// Slices that this node holds or has files of, by model id. The planner never fetches these again.
+    /// </summary>
+    public required ImmutableSortedDictionary<Hash256, SliceSet> Held { get; init; }
+    /// <summary>
+    /// Local health score as in SWIM Lifeguard, from 0 (healthy) to 8. At 3 and above no new slices are fetched.
+    /// </summary>
+    public int Health { get; init; }
+    /// <summary>Whether the node has just started and does not yet report peers as down.</summary>
+    public bool InStartupQuiet { get; init; }
+    /// <summary>
+    /// Whether the circuit breaker is open after a mass outage or loss of neighbours, so that only the two most urgent
+    /// classes of repair (U0 and U1) run.
+    /// </summary>
+    public bool CircuitBreakerOpen { get; init; }
+    /// <summary>Whether another node is running with this node's key.</summary>
+    public bool IsCloned { get; init; }
+    /// <summary>Whether the owner is draining the node, so that it accepts no new slices.</summary>
+    public bool Draining { get; init; }
+    /// <summary>Whether transfers are paused, so that the node accepts no new slices.</summary>
+    public bool IsPaused { get; init; }
+    /// <summary>The owner's rules for declining models.</summary>
+    public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
+    /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
+    public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
+    /// <summary>
+    /// Maximum number of concurrent fetch claims for slices of about 1 GiB; the planner also caps it at free space /
+    /// 100 GiB + 1. Smaller slices count by size, which allows up to four times as many claims.
+    /// </summary>
+    public int ClaimLimit { get; init; } = 4;
+}

@@ -1,0 +1,48 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>A slice that needs more replicas, with the data needed to decide whether this node fetches it.</summary>
+internal sealed record ReplicaDeficit
+{
+    public required Entry Model { get; init; }
+    public required int Slice { get; init; }
+    /// <summary>
+    /// Whether the model was added to the catalogue recently. Such models are replicated after older ones.
+    /// </summary>
+    public bool IsAddition { get; init; }
+    public required SliceReplicaTally Tally { get; init; }
+    public required long Bytes { get; init; }
+    /// <summary>This node's rendezvous hash score for the slice; lower is better.</summary>
+    public required ulong Score { get; init; }
+    public required FetchCandidateRank Candidates { get; init; }
+    /// <summary>This node's pseudo-random extra delay before fetching the slice.</summary>
+    public required long JitterMs { get; init; }
+    /// <summary>Why this node cannot take the slice regardless of free space, or null if it can.</summary>
+    public required string? Obstacle { get; init; }
+
+    public Urgency Urgency => Tally.Urgency;
+
+    /// <summary>Number of replicas that exist or are being fetched.</summary>
+    public int Copies => Tally.Copies;
+
+    /// <summary>Whether this slice has a strictly higher repair priority than the other.</summary>
+    public bool IsBefore(ReplicaDeficit other) =>
+        (IsAddition, Urgency, Copies).CompareTo((other.IsAddition, other.Urgency, other.Copies)) < 0;
+
+    /// <summary>
+    /// Orders slices for repair: recently added models last, whoever added them; then by urgency, fewest replicas and
+    /// fewest online replicas; then by this node's rank and score, so that nodes start on different slices.
+    /// </summary>
+    public static int Compare(ReplicaDeficit a, ReplicaDeficit b)
+    {
+        var order = (a.IsAddition, a.Urgency, a.Copies, a.Tally.Counts.Online, a.Candidates.Rank, a.Score)
+            .CompareTo((b.IsAddition, b.Urgency, b.Copies, b.Tally.Counts.Online, b.Candidates.Rank, b.Score));
+        if (order != 0) return order;
+        var model = a.Model.ModelId.CompareTo(b.Model.ModelId);
+        return model != 0 ? model : a.Slice.CompareTo(b.Slice);
+    }
+}

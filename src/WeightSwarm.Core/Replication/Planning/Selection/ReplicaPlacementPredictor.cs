@@ -1,0 +1,66 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Predicts which node will fetch a slice: the first eligible one in rendezvous hash order. Established nodes are
+/// preferred to those on probation, then nodes already subscribed to the model's catalogue shard (bucket), then nodes
+/// in locations with few replicas (<see cref="LocationReplicaCounts"/>). Scores are computed once per placement group.
+/// </summary>
+internal sealed class ReplicaPlacementPredictor
+{
+    private readonly PlannerNodeTable _nodes;
+    private readonly int[] _candidates;
+    private readonly ulong[] _scores;
+    private (Hash256 Model, int Group) _group = (default, -1);
+    private int _bucket = Bucket.None;
+
+    public ReplicaPlacementPredictor(PlannerNodeTable nodes)
+    {
+        _nodes = nodes;
+        _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => nodes.FreeBytes[n] >= 0)];
+        _scores = new ulong[_candidates.Length];
+    }
+
+    /// <summary>Returns the index of the node expected to fetch the last counted slice, or -1.</summary>
+    public int FindFirst(Entry model, int slice, long bytes, bool withProbation)
+    {
+        SelectGroup(model, slice);
+        var best = -1;
+        for (var i = 0; i < _candidates.Length; i++)
+        {
+            var node = _candidates[i];
+            if (_nodes.FreeBytes[node] < bytes || _nodes.IsHolding(node)) continue;
+            if (_nodes.OnProbation[node] && !withProbation) continue;
+            if (best >= 0 && !IsBefore(i, best)) continue;
+            if (_nodes.FindOccupiedConflict(node, out _) < 0 && !_nodes.Declines.IsDeclined(node, model)) best = i;
+        }
+        return best < 0 ? -1 : _candidates[best];
+    }
+
+    private bool IsBefore(int one, int other) => GetSortKey(one).CompareTo(GetSortKey(other)) < 0;
+
+    private (bool, bool, LocationCrowding, ulong) GetSortKey(int candidate)
+    {
+        var node = _candidates[candidate];
+        return (
+            _nodes.OnProbation[node], !_nodes.FollowsBucket(node, _bucket), _nodes.Locations?.GetCrowding(node)
+            ?? LocationCrowding.None,
+            _scores[candidate]);
+    }
+
+    private void SelectGroup(Entry model, int slice)
+    {
+        var group = (model.ModelId, slice / Rendezvous.GetGroupSize(model));
+        if (group == _group) return;
+        _group = group;
+        _bucket = _nodes.GetBucket(model);
+        var order = Rendezvous.ComputeOrderDigest(_nodes.View.EpochSalt, Rendezvous.GetGroupKey(model, slice));
+        for (var i = 0; i < _candidates.Length; i++)
+            _scores[i] = Rendezvous.ComputeScore(order, _nodes.Digests[_candidates[i]], _nodes.Weights[_candidates[i]]);
+    }
+}

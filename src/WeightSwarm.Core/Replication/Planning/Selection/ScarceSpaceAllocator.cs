@@ -1,0 +1,80 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Allocates scarce free space among the slices that need replicas, assigning each slice to one node. <para> With a
+/// ranking alone, claims decide who takes what, and claims take time to propagate. Nodes with little space that plan at
+/// the same moment would fill up with the same slices, while other slices never got a second replica. Each node
+/// therefore computes the whole allocation: slices with the fewest replicas first, each to the highest-ranked candidate
+/// that still has space. The free space comes from the node records, so all nodes get the same result without relying
+/// on claims. </para>
+/// </summary>
+internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, FetchCandidateRanker candidates)
+{
+    private readonly List<SliceNeed> _needs = [];
+
+    private readonly record struct SliceNeed(
+        ModelReplicaCounter Tally, int Slice, (bool IsAddition, Urgency Urgency, int Copies) Level);
+
+    /// <summary>
+    /// Adds the last counted slice to the allocation if it needs replicas, even if this node holds or is fetching it,
+    /// since other nodes make the next replica. <paramref name="count"/> includes this node's own fetch claim.
+    /// </summary>
+    public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
+    {
+        var isHere = count.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
+        if (count.Need > 0 && isHere)
+            _needs.Add(new SliceNeed(tally, slice, (isAddition, GetUrgency(count), count.Copies)));
+    }
+
+    /// <summary>
+    /// Ranks this node first for the slices allocated to it, and behind other nodes for the rest. If other nodes are
+    /// eligible, it waits to see their fetch claims, because there is no space to correct a bad choice.
+    /// </summary>
+    public void Apply(List<ReplicaDeficit> deficits)
+    {
+        if (nodes.Self < 0 || !candidates.IsCandidate(nodes.Self)) return;
+        var own = ComputeOwnShare();
+        for (var i = 0; i < deficits.Count; i++)
+        {
+            var (deficit, order) = (deficits[i], deficits[i].Candidates);
+            if (deficit.Obstacle is not null || order.Others + order.Full == 0) continue;
+            deficits[i] = deficit with
+            {
+                Candidates = own.Contains((deficit.Model.ModelId, deficit.Slice))
+                    ? order with { Rank = 0, PassesToYield = FetchCandidateRank.PassesToBeSeen }
+                    : order with { Rank = Math.Max(1, order.Rank),
+                        PassesToYield = 2 * FetchCandidateRank.PassesToBeSeen },
+            };
+        }
+    }
+
+    private SortedSet<(Hash256 Model, int Slice)> ComputeOwnShare()
+    {
+        var own = new SortedSet<(Hash256, int)>();
+        var freeBytes = (long[])nodes.FreeBytes.Clone();
+        // OrderBy is stable, so models and slices stay in the same order on every node.
+        foreach (var (tally, slice, _) in _needs.OrderBy(need => need.Level))
+        {
+            var model = tally.Model.Entry;
+            var bytes = model.GetSliceBytes(slice);
+            tally.Count(slice, withOwnClaim: true);
+            candidates.SelectGroup(model, slice);
+            var first = candidates.FindFirst(bytes, freeBytes);
+            if (first < 0) continue;
+            freeBytes[first] -= bytes;
+            if (first == nodes.Self) own.Add((model.ModelId, slice));
+        }
+        return own;
+    }
+
+    /// <summary>
+    /// Returns a slice's urgency as if all running fetches had completed, so that it does not change as they do.
+    /// </summary>
+    private static Urgency GetUrgency(SliceReplicaTally count) => count.Urgency == Urgency.U3
+        ? Urgency.U3 : ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
+}

@@ -1,0 +1,119 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Finds slices that need replicas but that no node can store, and explains why. Nodes on probation count as eligible.
+/// An instance is valid for one view at one time, and is not thread-safe.
+/// </summary>
+public sealed class UnplaceableSliceFinder
+{
+    private const int MaxReasons = 4;
+
+    private readonly SliceReplicaCounter _counter;
+    private readonly PlannerNodeTable _nodes;
+
+    /// <summary>Creates a finder for a snapshot of the network.</summary>
+    public UnplaceableSliceFinder(SwarmView view, Instant now)
+    {
+        _counter = new SliceReplicaCounter(view, now);
+        _nodes = _counter.Nodes;
+    }
+
+    /// <summary>
+    /// Explains why the model's first unplaceable slice cannot get another replica; null if it has no such slice.
+    /// </summary>
+    public string? Explain(ModelView model)
+    {
+        for (var slice = 0; slice < model.Entry.Slices; slice++)
+            if (Explain(model, slice) is { } why)
+                return why;
+        return null;
+    }
+
+    /// <summary>
+    /// Explains why no node will take a slice. Returns null if it needs no replica, has no source, or some node can
+    /// take it.
+    /// </summary>
+    public string? Explain(ModelView model, int slice)
+    {
+        var tally = _counter.TallySlice(model, slice);
+        var hasSource = tally.Sources > 0 || (_nodes.Self >= 0 && _nodes.IsHolding(_nodes.Self));
+        if (tally.Need == 0 || !hasSource) return null;
+        var obstacles = new ObstacleCounts();
+        var bytes = model.Entry.GetSliceBytes(slice);
+        for (var node = 0; node < _nodes.Count; node++)
+            if (!_nodes.IsHolding(node) && !obstacles.TryRecord(_nodes, node, model.Entry, bytes))
+                return null;
+        return obstacles.Describe();
+    }
+
+    /// <summary>Whether another node could take an additional replica of a slice if one were needed.</summary>
+    public bool HasCandidate(ModelView model, int slice)
+    {
+        _counter.TallySlice(model, slice);
+        var obstacles = new ObstacleCounts();
+        for (var node = 0; node < _nodes.Count; node++)
+            if (!_nodes.IsHolding(node)
+                && !obstacles.TryRecord(_nodes, node, model.Entry, model.Entry.GetSliceBytes(slice)))
+                return true;
+        return false;
+    }
+
+    /// <summary>Counts the reasons why nodes cannot take a slice.</summary>
+    private sealed class ObstacleCounts
+    {
+        private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
+        private int _total, _offline, _closed, _sameDomain, _noDonation, _full;
+
+        /// <summary>Records why a node cannot take the slice. Returns false if it can.</summary>
+        public bool TryRecord(PlannerNodeTable nodes, int node, Entry model, long bytes)
+        {
+            _total++;
+            if (nodes.AbsentMs[node] > 0) _offline++;
+            else if (nodes.FreeBytes[node] < 0) _closed++;
+            else if (nodes.Declines.FindRule(node, model) is { } rule) AddDecline(rule.DescribeWithReason());
+            else if (nodes.FindOccupiedConflict(node, out _) >= 0) _sameDomain++;
+            else if (nodes.Nodes[node].DonatedBytes == 0) _noDonation++;
+            else if (nodes.FreeBytes[node] < bytes) _full++;
+            else return false;
+            return true;
+        }
+
+        public string Describe()
+        {
+            if (_total == 0) return "every known node already holds it or is fetching it";
+            var parts = new List<string>();
+            if (_declined.Count > 0) parts.Add(DescribeDeclines());
+            Add(parts, _full, "is full", "are full");
+            Add(parts, _noDonation, "donates no space", "donate no space");
+            Add(parts, _sameDomain, "shares an operator, site or subnet with a copy",
+                "share an operator, site or subnet with a copy");
+            Add(parts, _closed, "accepts no new parts", "accept no new parts");
+            Add(parts, _offline, "is offline", "are offline");
+            return $"of {Plural.Format(_total, "other node", "other nodes")}, {string.Join(", ", parts)}";
+        }
+
+        private void AddDecline(string description) =>
+            _declined[description] = _declined.GetValueOrDefault(description) + 1;
+
+        private string DescribeDeclines()
+        {
+            var all = _declined.Values.Sum();
+            var byFrequency = _declined.OrderByDescending(d => d.Value).ThenBy(d => d.Key, StringComparer.Ordinal)
+                .ToList();
+            var reasons = byFrequency.Take(MaxReasons).Select(d => $"{d.Value} by {d.Key}").ToList();
+            var rest = byFrequency.Skip(MaxReasons).Sum(d => d.Value);
+            if (rest > 0) reasons.Add($"{rest} by other rules");
+            return $"{all} {(all == 1 ? "declines" : "decline")} it ({string.Join("; ", reasons)})";
+        }
+
+        private static void Add(List<string> parts, int count, string one, string many)
+        {
+            if (count > 0) parts.Add($"{count} {(count == 1 ? one : many)}");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>
+/// Detects another node running with this node's key, as after cloning a machine or copying a state folder. Each of the
+/// two mistakes the other's records for its own, although their disks differ. They also displace each other's streams,
+/// so neither can reliably tell which peers are down.
+/// </summary>
+internal sealed class ClonedNodeDetector(NodeId self, RecordSet records, CoreTime time)
+{
+    // Unknown records of this key dated up to this Unix time may be from an earlier run or an earlier clock.
+    private long _ownUntilMs = time.Now.UnixMs;
+    private long? _seenMs;
+
+    /// <summary>
+    /// Whether two different records signed with this node's key share a sequence number, which suggests that another
+    /// node is using the key.
+    /// </summary>
+    public bool MayBeCloned => _seenMs is null && records.Equivocators.Contains(self);
+
+    /// <summary>
+    /// Minimum interval between refutations of a report that this node is down. Two nodes that share a key keep
+    /// breaking each other's connections, so they are reported down repeatedly and would otherwise refute each report.
+    /// </summary>
+    public long RefuteGapMs => IsCloned(time.Now) ? Timings.ReconcileFarMs : Timings.HoldingGapMs;
+
+    private Timings Timings => records.Timings;
+
+    /// <summary>Whether another node was seen using this node's key within the last lease period.</summary>
+    public bool IsCloned(Instant now) => _seenMs is { } at && now.MonotonicMs - at < Timings.LeaseTtlMs;
+
+    /// <summary>Returns a message explaining that another node is using this node's key, or null if none is.</summary>
+    public string? DescribeClone(Instant now) => IsCloned(now)
+        ? "another node is using this node's key: stop one of the two and give it its own state folder; until then, " +
+            "neither accepts new parts"
+        : null;
+
+    /// <summary>Checks for two records of this node with the same sequence number.</summary>
+    public void Update(Instant now)
+    {
+        if (MayBeCloned) _seenMs = now.MonotonicMs;
+    }
+
+    /// <summary>
+    /// Handles a record signed with this node's key that this process did not create. If it predates startup, it is
+    /// this node's own, as after restoring a backup. Otherwise another node is using the key.
+    /// </summary>
+    public void OnUnknownOwnRecord(Record own, Instant now)
+    {
+        if (own.IssuedMs > _ownUntilMs) _seenMs = now.MonotonicMs;
+    }
+
+    /// <summary>
+    /// Accepts records with this node's key dated up to the given time as its own, since peers may send them back.
+    /// </summary>
+    public void AllowUntil(long unixMs) => _ownUntilMs = Math.Max(_ownUntilMs, unixMs);
+
+    /// <summary>
+    /// Lowers the limit set by <see cref="AllowUntil"/> once peers agree with this node's clock, since none of them
+    /// then holds a much later record.
+    /// </summary>
+    public void OnClockConfirmed(Instant now) =>
+        _ownUntilMs = Math.Min(_ownUntilMs, now.UnixMs + 2 * Timings.ClockSkewMs);
+}

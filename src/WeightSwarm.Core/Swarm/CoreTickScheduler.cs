@@ -1,0 +1,117 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>Computes when the <see cref="SwarmCore"/> next needs a tick, so that idle ticks can be skipped.</summary>
+internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler plan, AuditCoordinator audits)
+{
+    /// <summary>How the inputs since the last tick affect the time of the next tick.</summary>
+    private enum WakeNeed
+    {
+        /// <summary>The next tick is not needed any earlier.</summary>
+        None,
+        /// <summary>A tick may be needed earlier; the components' due times must be checked again.</summary>
+        Recheck,
+        /// <summary>Only a tick can determine what is due.</summary>
+        Tick,
+    }
+
+    private long _nonGossipDueMs = long.MinValue;
+    private WakeNeed _need = WakeNeed.Tick, _recordNeed;
+    private int _streamsSeen;
+
+    /// <summary>Time (monotonic) at which the next tick is needed.</summary>
+    public long NextMs { get; private set; } = long.MinValue;
+
+    /// <summary>Recomputes <see cref="NextMs"/> and returns whether a tick would do anything now.</summary>
+    public bool IsDue(Instant now)
+    {
+        if (_nonGossipDueMs <= now.MonotonicMs && _need != WakeNeed.Tick)
+            _nonGossipDueMs = GetNonGossipDueMs(now, parts.Watch.RefreshDueMs(parts.Records.Timings, now));
+        NextMs = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now, onlyPostponed: _need == WakeNeed.None));
+        if (_need == WakeNeed.Recheck) _need = WakeNeed.None;
+        return NextMs <= now.MonotonicMs;
+    }
+
+    /// <summary>
+    /// Updates the wake time for a new record. Another node's holding, fetch claim or audit report may change the plan,
+    /// but whether a planner pass is due can be checked without a tick.
+    /// </summary>
+    public void OnRecord(Record record)
+    {
+        var need = record.Author != parts.Self &&
+            record.Kind is RecordKind.AuditReport or RecordKind.Holding or RecordKind.Claim
+                ? WakeNeed.Recheck : WakeNeed.Tick;
+        if (need > _recordNeed) _recordNeed = need;
+    }
+
+    /// <summary>
+    /// Updates the time of the next tick after an input. Any input other than a tick may bring it forward, except
+    /// frames that only postpone work, close no stream and bring no peer back online.
+    /// </summary>
+    public void OnInputHandled(CoreInput input, Instant now)
+    {
+        if (input is CoreInput.Tick)
+        {
+            _nonGossipDueMs = GetNonGossipDueMs(now, parts.Watch.GetNextDueMs(parts.Records.Timings, now));
+            var due = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now));
+            NextMs = Math.Max(due, now.MonotonicMs + 1);
+            // No peer is reported down during the quiet period, so a tick must catch up when it ends.
+            _need = parts.Trust.IsQuiet(now) ? WakeNeed.Tick : WakeNeed.None;
+        }
+        else if (GetNeed(input) is not WakeNeed.None and var need)
+        {
+            if (need > _need) _need = need;
+            NextMs = _nonGossipDueMs = now.MonotonicMs;
+        }
+        (_streamsSeen, _recordNeed) = (parts.Gossip.SessionCount, WakeNeed.None);
+    }
+
+    /// <summary>Requests a tick as soon as possible.</summary>
+    public void RequestTick(Instant now) =>
+        (_need, NextMs, _nonGossipDueMs) = (WakeNeed.Tick, now.MonotonicMs, now.MonotonicMs);
+
+    private WakeNeed GetNeed(CoreInput input) =>
+        parts.Trust.HearsTooFew || plan.HasLivenessChanged || _streamsSeen != parts.Gossip.SessionCount ||
+        ReconcilesSoon(input) ? WakeNeed.Tick
+        : OnlyPostpones(input) ? WakeNeed.None
+        : input is CoreInput.FrameArrived { Frame.Push: not null } ? _recordNeed
+        : input is CoreInput.DialFailed ? WakeNeed.Recheck
+        : WakeNeed.Tick;
+
+    /// <summary>
+    /// Whether a set reconciliation message may trigger another round soon: because it is deferred while this node is
+    /// busy, ends a long exchange with differences left, or compares all records with a node that follows only some
+    /// shards.
+    /// </summary>
+    private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
+        (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);
+
+    private static bool OnlyPostpones(CoreInput input) => input is CoreInput.BroadcastDue or CoreInput.FrameArrived
+    {
+        Frame.KindCase: V1.Frame.KindOneofCase.Ping or V1.Frame.KindOneofCase.Pong
+            or V1.Frame.KindOneofCase.Reconcile or V1.Frame.KindOneofCase.Want or V1.Frame.KindOneofCase.Graft
+            or V1.Frame.KindOneofCase.Prune or V1.Frame.KindOneofCase.IHave,
+    };
+
+    private long GetNonGossipDueMs(Instant now, long watchMs)
+    {
+        if (parts.Clones.MayBeCloned) return now.MonotonicMs;
+        var (timings, isQuiet) = (parts.Records.Timings, parts.Trust.IsQuiet(now));
+        var due = Math.Min(parts.Records.NextExpiryMs, watchMs);
+        if (isQuiet) due = Math.Min(due, parts.Trust.QuietUntilMs);
+        due = Math.Min(due, parts.Trust.GetNextDueMs(now));
+        if (parts.Records.Charter is null) return due;
+        due = Math.Min(due, parts.Node.GetNextDueMs());
+        due = Math.Min(due, parts.Leases.GetNextDueMs());
+        due = Math.Min(due, parts.Buckets.NextDueMs);
+        due = Math.Min(due, parts.Replication.GetNextDueMs(timings, parts.Trust.IsRecovering(now), now));
+        if (parts.Releases.IsBusy) return now.MonotonicMs;
+        due = Math.Min(due, parts.Audits.GetReportDueMs(timings));
+        due = Math.Min(due, parts.Progress.NextDueMs);
+        if (!isQuiet) due = Math.Min(due, audits.NextDueMs);
+        return Math.Min(due, plan.GetNextDueMs(now));
+    }
+}

@@ -1,0 +1,131 @@
+using System.Net;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>Applies accepted records to the components of this node.</summary>
+internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErrorRecovery clock)
+{
+    // Stored curator entries on a node whose charter was dropped by a 0.1 daemon when its lease expired.
+    private readonly List<Record> _awaitingCharter = [];
+
+    /// <summary>Applies a new record from a peer.</summary>
+    /// <returns>Whether this node must republish all its records, because the network has newer ones from it.</returns>
+    public bool Apply(NewlyAcceptedRecord received, Instant now)
+    {
+        var record = received.Record;
+        parts.Outbox.Add(new CoreOutput.Persist(record));
+        Dispatch(record, received.Source, now);
+        if (record.Kind == RecordKind.Charter)
+        {
+            foreach (var entry in _awaitingCharter) Restore(entry, now);
+            _awaitingCharter.Clear();
+            parts.Gossip.OnCharterChanged(now);
+        }
+        if (record.Author != parts.Self) return false;
+        // This run did not create the record: advance the sequence past it and republish. Do not republish against a
+        // known clone, since the two would overwrite each other endlessly.
+        parts.Publisher.JumpAbove(record);
+        var knewOfClone = parts.Clones.IsCloned(now);
+        parts.Clones.OnUnknownOwnRecord(record, now);
+        return !knewOfClone;
+    }
+
+    /// <summary>Loads the records that were stored before the last restart.</summary>
+    public void Restore(IReadOnlyList<ReadOnlyMemory<byte>> envelopes, Instant now)
+    {
+        // Load the charter first, since it authorises the rest, then the renewals that keep other records alive. Within
+        // a kind, the longest-known authors come first.
+        var records = envelopes.Select(e => RecordEnvelopeCodec.Read(e, parts.Records.Network)).OfType<Record>();
+        foreach (var record in records.OrderBy(r => r.Kind != RecordKind.Charter)
+            .ThenBy(r => r.Kind != RecordKind.Renewal)
+            .ThenBy(r => parts.Views.Members.Admission.GetFirstSeenMs(r.Author)))
+            Restore(record, now);
+    }
+
+    private void Restore(Record record, Instant now)
+    {
+        clock.OnRestored(record);
+        switch (parts.Records.OfferLocal(record, now))
+        {
+            case RecordAcceptance.Accepted or RecordAcceptance.Equivocation:
+                // The sequence may have been rewound before the stored records were known.
+                if (record.Author == parts.Self) parts.Publisher.JumpAbove(record);
+                Dispatch(record, null, now);
+                break;
+            case RecordAcceptance.NotAuthorised when parts.Records.Charter is null:
+                _awaitingCharter.Add(record);
+                break;
+            // Nothing else deletes records that expired during downtime, and a future-dated one would take effect
+            // later.
+            case RecordAcceptance.Expired:
+            case RecordAcceptance.Future when record.Author == parts.Self:
+                parts.Outbox.Add(new CoreOutput.Forget(record));
+                break;
+        }
+    }
+
+    private void Dispatch(Record record, IPAddress? source, Instant now)
+    {
+        parts.Updater.OnAccepted(record, now);
+        var issuedMs = now.MonotonicMs - Math.Max(0, now.UnixMs - parts.Records.AheadMs - record.IssuedMs);
+        if (!record.IsPermanent) parts.Liveness.MarkAlive(record.Author, issuedMs);
+        if (record.Kind == RecordKind.Node) parts.Gossip.Addresses.Learn(record, source, now);
+        if (record.Kind == RecordKind.Renewal) ApplyRenewal(record, source, now);
+        if (record.Kind == RecordKind.Observation) ApplyObservation(record, issuedMs, now);
+        if (record.Author == parts.Self) RestoreOwn(record);
+    }
+
+    /// <summary>
+    /// Handles a lease renewal that covers its author's node record as if that record had just been received again.
+    /// </summary>
+    private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
+    {
+        if (parts.Records.Find(RecordKey.Create(renewal.Author, RecordKind.Node, [])) is not { } node) return;
+        if (!LeaseRenewalCodec.Lists(renewal, node)) return;
+        parts.Views.OnAccepted(node, now);
+        parts.Gossip.Addresses.Learn(node, source, now);
+    }
+
+    /// <summary>
+    /// Handles a record that this node published before its restart, which must be either renewed or retracted.
+    /// </summary>
+    private void RestoreOwn(Record record)
+    {
+        if (record.Kind == RecordKind.Claim && !RecordBodies.ReadClaim(record).Cancelled)
+            parts.Replication.WithdrawStaleClaim(RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
+        else if (record.Kind == RecordKind.Holding)
+            parts.Replication.RestoreHolding(
+                RecordBodies.GetModel(record), (long)RecordBodies.ReadHolding(record).AwaySinceMs);
+        else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodies.ReadReleaseIntent(record).Cancelled)
+            parts.Releases.WithdrawStaleIntent(RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
+        else if (record.Kind == RecordKind.Observation)
+            parts.Watch.Restore(new NodeId(RecordBodies.GetModel(record)), RecordBodies.ReadObservation(record).Down);
+    }
+
+    private void ApplyObservation(Record record, long issuedAtMs, Instant now)
+    {
+        var body = RecordBodies.ReadObservation(record);
+        // Both times come from the observer's clock, so only their difference is used.
+        var agoMs = record.IssuedMs - (long)Math.Min(body.SinceMs, (ulong)record.IssuedMs);
+        var subject = new NodeId(RecordBodies.GetModel(record));
+        if (subject == parts.Self && body.Down) parts.Node.Refute();
+        // The observer's clock may be behind ours or the subject's. Its report holds until it retracts it.
+        var assertedMs = Math.Min(now.MonotonicMs, issuedAtMs + parts.Records.ClockSkewMs);
+        if (IsRefuted(record, subject))
+            assertedMs = Math.Min(assertedMs, parts.Liveness.GetLastHeardMs(subject) ?? assertedMs);
+        parts.Liveness.AddObservation(record.Author, subject, body.Down, issuedAtMs - agoMs, assertedMs);
+    }
+
+    /// <summary>
+    /// Whether a node's newer record has already refuted a delayed report that it is down. If their timestamps are more
+    /// than half a probe period apart, a clock is presumed wrong and the report remains valid.
+    /// </summary>
+    private bool IsRefuted(Record observation, NodeId subject) =>
+        parts.Records.Find(RecordKey.Create(subject, RecordKind.Node, [])) is { } node &&
+        node.IssuedMs - observation.IssuedMs is >= 0 and var later && later <= parts.Records.Timings.ProbeMs / 2;
+}

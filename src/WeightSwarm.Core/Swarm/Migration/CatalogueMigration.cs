@@ -1,0 +1,34 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm.Migration;
+
+/// <summary>Copies this network's catalogue into a new network that replaces it, for the new founder to sign.</summary>
+public static class CatalogueMigration
+{
+    /// <summary>
+    /// Creates an unsigned catalogue entry, with its original dates, for each listed or withdrawn model. Entries over
+    /// their curator's size budget are omitted. A curator's withdrawal does not gain the founder's authority.
+    /// </summary>
+    public static IReadOnlyList<RecordDraft> Draft(SwarmCore core)
+    {
+        List<RecordDraft> drafts = [];
+        var models = core.Records.Where(record => record.Kind == RecordKind.Entry).Select(RecordBodies.GetModel);
+        foreach (var model in models.Distinct())
+            if (core.FindEntryRecord(model) is { } record)
+                drafts.Add(new RecordDraft(
+                    RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodies.ReadEntryDates(record)),
+                    RecordSet.CatalogueTtlMs));
+        return drafts;
+    }
+
+    private static V1.Entry DraftBody(SwarmCore core, Hash256 model, CatalogueEntryDates dates)
+    {
+        if (core.View!.Find(model) is { } listed)
+            return RecordBodies.MapEntry(
+                listed.Entry, new CatalogueEntryDates(listed.AddedMs, dates.AddedSeq, listed.ChangedMs));
+        var (entry, byFounder) = core.FindWithdrawal(model)!;
+        return byFounder ? RecordBodies.MapEntry(entry, dates) : RecordBodies.CreateInheritedWithdrawal(entry, dates);
+    }
+}

@@ -1,0 +1,136 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm.Migration;
+
+/// <summary>
+/// The steps needed to get the models that this node offers to the network into the catalogue, either directly or by
+/// proposing them to the curators.
+/// </summary>
+public sealed class CatalogueOfferPlan
+{
+    private readonly List<Hash256> _finished = [];
+    private readonly List<PendingCatalogueOffer> _refused = [];
+    private readonly List<Entry> _catalogue = [], _propose = [], _retract = [];
+
+    private CatalogueOfferPlan() { }
+
+    /// <summary>
+    /// Models to remove from the queue of offers, because they are catalogued, withdrawn or no longer shared.
+    /// </summary>
+    public IReadOnlyList<Hash256> Finished => _finished;
+    /// <summary>Offered models that a curator has rejected, where the rejection is not yet stored locally.</summary>
+    public IReadOnlyList<PendingCatalogueOffer> Refused => _refused;
+    /// <summary>Catalogue entries that this node may sign itself, as founder or curator.</summary>
+    public IReadOnlyList<Entry> Catalogue => _catalogue;
+    /// <summary>Catalogue entries to propose to the curators, in this order.</summary>
+    public IReadOnlyList<Entry> Propose => _propose;
+    /// <summary>This node's catalogue proposals to retract once those in <see cref="Propose"/> are signed.</summary>
+    public IReadOnlyList<Entry> Retract => _retract;
+
+    /// <summary>
+    /// Computes the steps for the queued model offers. The plan is empty while the wall clock may be wrong.
+    /// </summary>
+    /// <param name="core">A core that knows its charter.</param>
+    /// <param name="offers">The queue, oldest first.</param>
+    /// <param name="shared">The models that this node holds and that the owner has not unshared.</param>
+    /// <param name="isFounder">Whether this node has the founder's key.</param>
+    public static CatalogueOfferPlan Compute(
+        SwarmCore core, IEnumerable<PendingCatalogueOffer> offers, IReadOnlySet<Hash256> shared, bool isFounder)
+    {
+        var plan = new CatalogueOfferPlan();
+        if (core.ClockSuspectReason is not null && !core.IsClockConfirmed) return plan;
+        var records = core.Records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
+        var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodies.GetModel);
+        var live = records.Where(r => r.Kind == RecordKind.Proposal && r.Author == core.Self)
+            .OrderBy(r => r.Seq).ToList();
+        var budget = GetFreeBudget(core);
+        List<PendingCatalogueOffer> open = [];
+        foreach (var offer in offers)
+        {
+            var (entry, model) = (offer.Entry, offer.Entry.ModelId);
+            var proposal = live.Find(r => RecordBodies.GetModel(r) == model);
+            if (IsDecided(core, offer)) plan._finished.Add(model);
+            else if (!shared.Contains(model))
+            {
+                plan._finished.Add(model);
+                if (proposal is not null && offer.RejectionReason is null) plan._retract.Add(entry);
+            }
+            else if (offer.RejectionReason is not null) continue;
+            else if (refusals[model].MaxBy(r => r.IssuedMs) is { } refusal && refusal.IssuedMs > offer.OverridesMs)
+            {
+                plan._refused.Add(offer with { RejectionReason = RecordBodies.ReadRefusal(refusal).Reason });
+                // A renewal that crossed with the rejection makes the proposal look open to curators.
+                if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
+            }
+            // Becoming a curator does not automatically accept the node's own open proposals.
+            else if (isFounder || proposal is null && entry.Bytes <= budget && MayCurate(core, entry))
+            {
+                plan._catalogue.Add(entry);
+                budget -= entry.Bytes;
+            }
+            else open.Add(offer);
+        }
+        plan.ChooseProposals(open, live, core.Now.UnixMs);
+        return plan;
+    }
+
+    /// <summary>Whether a model that this node offered has been added to the catalogue or withdrawn from it.</summary>
+    public static bool IsDecided(SwarmCore core, PendingCatalogueOffer offer) =>
+        core.View?.Find(offer.Entry.ModelId) is not null
+        || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
+
+    /// <summary>
+    /// Creates offers of models for the catalogue that disregard any rejection or withdrawal known so far.
+    /// </summary>
+    public static IReadOnlyList<PendingCatalogueOffer> CreateOverriding(
+        SwarmCore core, IEnumerable<Entry> entries, long nowMs)
+    {
+        var refusedMs = core.Records.Where(r => IsRefusalForSelf(core, r))
+            .ToLookup(RecordBodies.GetModel, r => r.IssuedMs);
+        return [.. entries.Select(entry =>
+            new PendingCatalogueOffer(
+                entry, nowMs, refusedMs[entry.ModelId].Append(GetWithdrawnMs(core, entry.ModelId)).Max()))];
+    }
+
+    // Every node keeps an author's newest 16 proposals, decided or not. So that a new proposal displaces a decided one,
+    // any older open proposals are signed again first.
+    private void ChooseProposals(List<PendingCatalogueOffer> open, List<Record> live, long nowMs)
+    {
+        var liveModels = new SortedSet<Hash256>(live.Select(RecordBodies.GetModel));
+        var announced = open.Where(offer => liveModels.Contains(offer.Entry.ModelId)).ToList();
+        var added = open.Where(offer => !liveModels.Contains(offer.Entry.ModelId))
+            .Take(CatalogueProposal.MaxPerProposer - announced.Count).ToList();
+        var toDisplace = live.Count + added.Count - CatalogueProposal.MaxPerProposer;
+        foreach (var record in live)
+        {
+            var model = RecordBodies.GetModel(record);
+            if (announced.Find(offer => offer.Entry.ModelId == model) is { } offer)
+            {
+                if (toDisplace > 0 || IsOutdated(record, offer, nowMs)) _propose.Add(offer.Entry);
+            }
+            else if (toDisplace-- > 0) _retract.RemoveAll(entry => entry.ModelId == model);
+        }
+        _propose.AddRange(added.Select(offer => offer.Entry));
+    }
+
+    private static bool IsOutdated(Record proposal, PendingCatalogueOffer offer, long nowMs) =>
+        proposal.IssuedMs + proposal.TtlMs - nowMs < RecordSet.ProposalTtlMs / 2
+        || proposal.IssuedMs < offer.OverridesMs && offer.OverridesMs <= nowMs
+        || !RecordBodies.MapEntry(RecordBodies.MapProposal(proposal).Entry).Equals(RecordBodies.MapEntry(offer.Entry));
+
+    private static bool MayCurate(SwarmCore core, Entry entry) =>
+        core.Charter!.IsCurator(core.Self, entry.Model, core.Now.UnixMs)
+        && core.FindWithdrawal(entry.ModelId) is not { ByFounder: true };
+
+    private static bool IsRefusalForSelf(SwarmCore core, Record record) =>
+        record.Kind == RecordKind.Refusal && RecordBodies.GetProposer(record) == core.Self;
+
+    private static long GetWithdrawnMs(SwarmCore core, Hash256 model) =>
+        core.GetEntries(model).Where(e => !e.Entry.Active).Select(e => e.Dates.ChangedMs).DefaultIfEmpty().Max();
+
+    private static long GetFreeBudget(SwarmCore core) =>
+        core.Charter!.FindCurator(core.Self) is { BudgetBytes: > 0 } curator
+        ? curator.BudgetBytes - (core.Curation.Accounts.GetValueOrDefault(core.Self)?.Bytes ?? 0) : long.MaxValue;
+}

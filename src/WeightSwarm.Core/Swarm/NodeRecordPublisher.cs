@@ -1,0 +1,141 @@
+using System.Net;
+using System.Net.Sockets;
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Buckets;
+using WeightSwarm.Core.Gossip.Dialling;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>Builds and publishes the node record, which describes this node to the network.</summary>
+internal sealed class NodeRecordPublisher(
+    RecordSet records, OwnRecordPublisher publisher, InboundReachabilityTracker reachability,
+    OwnBucketSubscriptions subscriptions, ClonedNodeDetector clones)
+{
+    private NodeSelfDescription? _self;
+    private long _freeBytes, _donatedBytes;
+    // The cached record body, or null if it must be rebuilt, followed by the inputs it was built from.
+    private V1.Node? _body;
+    private (AddressFamilyReachability IPv4, AddressFamilyReachability IPv6) _paths;
+    private bool _isPrivate;
+    // The last published body, or null if it must be republished.
+    private V1.Node? _published;
+    private Hash256 _publishedId;
+    private long _publishedMs = long.MinValue;
+    private bool _mustRefute;
+    private long _latestStartMs = long.MaxValue;
+
+    /// <summary>
+    /// Monotonic time at which the node record was last published, or <see cref="long.MaxValue"/> if it is about to be
+    /// republished.
+    /// </summary>
+    public long PublishedMs => _published is null ? long.MaxValue : _publishedMs;
+
+    public void SetDescription(NodeSelfDescription self) => (_self, _body) = (self, null);
+
+    public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) =>
+        (_freeBytes, _donatedBytes, _body) = (space.FreeBytes, space.DonatedBytes, null);
+
+    /// <summary>
+    /// Corrects this node's recorded start time if a wall clock adjustment has left it in the future.
+    /// </summary>
+    public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);
+
+    /// <summary>Marks the node record as outdated after this node's catalogue shard subscriptions change.</summary>
+    public void OnBucketsChanged() => _body = null;
+
+    /// <summary>Refutes a report that this node is down. A newer record proves to all nodes that it is alive.</summary>
+    public void Refute() => _mustRefute = true;
+
+    /// <summary>Republishes the record even if it is unchanged.</summary>
+    public void Republish() => _published = null;
+
+    /// <summary>Publishes the node record if it has changed.</summary>
+    public void Update(Instant now)
+    {
+        if (_self is null) return;
+        var body = GetBody(_self);
+        var age = now.MonotonicMs - _publishedMs;
+        if (_published is not null && (!_mustRefute && body.Equals(_published) || age < clones.RefuteGapMs)) return;
+        _mustRefute = false;
+        (_published, _publishedMs) = (body, now.MonotonicMs);
+        _publishedId = publisher.Publish(RecordKind.Node, [], body, records.Timings.LeaseTtlMs).Id;
+    }
+
+    /// <summary>Returns the time (monotonic) at which the node record is next due.</summary>
+    public long GetNextDueMs()
+    {
+        if (_self is null) return long.MaxValue;
+        if (_published is null) return long.MinValue;
+        var isSettled = !_mustRefute && GetBody(_self).Equals(_published);
+        return isSettled ? long.MaxValue : _publishedMs + clones.RefuteGapMs;
+    }
+
+    /// <summary>
+    /// Returns this node's record if it was published since startup, or an older one while the node has no
+    /// self-description yet. Otherwise returns null and schedules a republication.
+    /// </summary>
+    public Record? GetCurrentRecord()
+    {
+        if (publisher.Find(RecordKind.Node, []) is { } node && (_self is null || node.Id == _publishedId)) return node;
+        _published = null;
+        return null;
+    }
+
+    private V1.Node GetBody(NodeSelfDescription self)
+    {
+        var paths = (reachability.IPv4, reachability.IPv6);
+        if (_paths != paths) (_paths, _body) = (paths, null);
+        var isPrivate = records.Charter?.Policy.IsPrivate == true;
+        if (_isPrivate != isPrivate) (_isPrivate, _body) = (isPrivate, null);
+        return _body ??= BuildBody(self);
+    }
+
+    private V1.Node BuildBody(NodeSelfDescription self)
+    {
+        var node = new V1.Node
+        {
+            // Not quantised: it changes only when the owner sets another size, and is shown to users.
+            DonatedBytes = (ulong)Math.Max(0, _donatedBytes),
+            FreeBytes = (ulong)SizeQuantiser.Quantise(_freeBytes),
+            Operator = self.Operator,
+            Site = self.Site,
+            Asn = self.Asn,
+            Country = self.Country,
+            Draining = self.Draining,
+            Version = self.Version,
+            StartedMs = (ulong)Math.Min(self.StartedMs, _latestStartMs),
+            KeepsPrivate = _isPrivate,
+        };
+        if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
+        node.Declines.AddRange(self.Declines.Select(DeclineRuleCodec.Encode));
+        node.Endpoints.AddRange(self.Endpoints.Select(ToEndpoint).OfType<V1.Endpoint>());
+        // A monitor must be dialable by every node, and not every node has IPv6.
+        if (HasIPv4(self))
+            foreach (var endpoint in node.Endpoints.Where(e => e.Ip.Length == 16))
+                (endpoint.GossipPort, endpoint.Ipv6GossipPort) = (0, endpoint.GossipPort);
+        return node;
+    }
+
+    /// <summary>Assumes IPv4 connectivity unless peers have seen this node over IPv6 only.</summary>
+    private bool HasIPv4(NodeSelfDescription self) =>
+        self.Endpoints.Any(e => e.Ip.AddressFamily == AddressFamily.InterNetwork) &&
+        (reachability.IPv4.ObservedAddress is not null || reachability.IPv6.ObservedAddress is null);
+
+    private V1.Endpoint? ToEndpoint((IPAddress Ip, int GossipPort, int TorrentPort) own)
+    {
+        var path = reachability.GetForFamily(own.Ip);
+        // A node that listens on all addresses learns its visible address from its peers.
+        var seen = own.Ip.Equals(IPAddress.Any) || own.Ip.Equals(IPAddress.IPv6Any) ? path.ObservedAddress : own.Ip;
+        return seen is null ? null : new V1.Endpoint
+        {
+            Ip = ByteString.CopyFrom(seen.GetAddressBytes()),
+            // Port 0 tells other nodes not to dial a node behind NAT or choose it as a monitor.
+            GossipPort = path.IsBehindNat ? 0 : (uint)own.GossipPort,
+            TorrentPort = (uint)own.TorrentPort,
+        };
+    }
+}

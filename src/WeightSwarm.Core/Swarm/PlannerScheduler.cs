@@ -1,0 +1,118 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>
+/// Decides when to run the planner and the logic that deletes replicas. A plan depends only on the network view, the
+/// local state and the time, so it is not recomputed until one of them could change it.
+/// </summary>
+internal sealed class PlannerScheduler(SwarmComponents parts)
+{
+    private OutageCircuitBreaker? _breaker;
+    private int _seen;
+    private long? _seenMs;
+
+    // The inputs of the latest plan.
+    private bool _ownChanged = true, _wasQuiet, _wasDegraded;
+    private long _version = -1, _plannedLiveness = -1, _validUntilMs = long.MinValue;
+    private long _livenessSeen = -1;
+
+    /// <summary>Whether any node's liveness has changed since the last tick.</summary>
+    public bool HasLivenessChanged => _livenessSeen != parts.Liveness.Version;
+
+    private Timings Timings => parts.Records.Timings;
+
+    /// <summary>
+    /// Flags the planner's local input as changed if the event can affect stored slices, fetches or free space.
+    /// </summary>
+    public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
+        or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
+        or CoreInput.Bootstrap or CoreInput.PeersRestored or CoreInput.AddressesDiscovered or CoreInput.DialBackEnded
+        or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.ModelsWanted
+        or CoreInput.TimedEnded or CoreInput.ProgressEnded or CoreInput.OriginSeen);
+
+    /// <summary>
+    /// Runs the planner if a pass is due and could give a different plan, and advances pending replica deletions.
+    /// </summary>
+    /// <returns>Whether there is a new plan.</returns>
+    public bool Update(Instant now)
+    {
+        // Liveness verdicts depend on which nodes this node monitors.
+        parts.Watch.SyncMembership();
+        _livenessSeen = parts.Liveness.Version;
+        var isDue = parts.Replication.IsPlanDue(now) && MayDiffer(now);
+        if (isDue) Plan(parts.View.Get(), now);
+        if (isDue || parts.Releases.IsBusy) UpdateReleases(parts.View.Get(), isDue, now);
+        return isDue;
+    }
+
+    /// <summary>Returns the time (monotonic) at which the next pass is due.</summary>
+    public long GetNextDueMs(Instant now) =>
+        Math.Max(parts.Replication.PlanDueMs, MayDiffer(now) ? long.MinValue : _validUntilMs);
+
+    /// <summary>Returns the local conditions that determine whether this node may release (delete) replicas.</summary>
+    public ReplicaReleaseConditions GetReleaseConditions(Instant now)
+    {
+        var clock = parts.Trust.ExplainClockSuspect(now);
+        var monitors = parts.Watch.GetMonitors(parts.Self);
+        var reached = monitors.Count(parts.Gossip.HasSessionWith);
+        var health = parts.Replication.Health;
+        return new ReplicaReleaseConditions(
+            BlockedReason: parts.Trust.IsRecovering(now) ? "just started: still discovering peers"
+                : parts.Replication.CircuitBreakerOpen ? "the circuit breaker for mass outages is open"
+                : health >= LocalHealth.DegradedScore ? $"this node is degraded (local health score {health} of 8)"
+                : parts.Clones.IsCloned(now) ? "another node is using this node's key"
+                : clock is not null ? $"releases are suspended: {clock}"
+                : null,
+            ClockSuspect: clock is not null,
+            MonitorsUnreachable: 2 * reached < monitors.Count,
+            Neighbours: parts.Gossip.Peers.Count(p => p.Active));
+    }
+
+    private bool MayDiffer(Instant now) =>
+        _ownChanged || parts.Replication.IsCloned != parts.Clones.IsCloned(now) ||
+        _version != parts.Views.Version || _plannedLiveness != _livenessSeen ||
+        _wasQuiet != parts.Trust.IsRecovering(now) || _wasDegraded != parts.Trust.IsDegraded(now) ||
+        now.MonotonicMs >= _validUntilMs;
+
+    private void Plan(SwarmView view, Instant now)
+    {
+        UpdateBreaker(view, now);
+        parts.Replication.IsCloned = parts.Clones.IsCloned(now);
+        // Stay quiet until startup recovery has searched every folder, or slices already on disk would be fetched
+        // again.
+        (_ownChanged, _wasQuiet, _wasDegraded) = (false, parts.Trust.IsRecovering(now), parts.Trust.IsDegraded(now));
+        (_version, _plannedLiveness) = (view.Version, _livenessSeen);
+        parts.Replication.RunPlanner(view, _wasQuiet, now);
+        parts.Progress.SetClaimsToCheck(parts.Replication.Plan.ClaimChecks, now);
+    }
+
+    private void UpdateBreaker(SwarmView view, Instant now)
+    {
+        // The first reading seeds the average, so wait until this node has discovered the others.
+        if (parts.Trust.IsQuiet(now)) return;
+        _breaker ??= new OutageCircuitBreaker(view.Policy.Timings);
+        // The previous reading applied for as long as passes were skipped.
+        if (_seenMs is { } at && now.MonotonicMs - at > Timings.PlanMs)
+            _breaker.Observe(_seen, 0, 0, now.Plus(-Timings.PlanMs));
+        var (reached, watched) = parts.Watch.CountResponding(now, Timings);
+        (_seen, _seenMs) = (OutageCircuitBreaker.CountRecentlySeen(view, now), now.MonotonicMs);
+        parts.Replication.CircuitBreakerOpen = _breaker.Observe(_seen, reached, watched, now).Open;
+    }
+
+    private void UpdateReleases(SwarmView view, bool planned, Instant now)
+    {
+        var conditions = GetReleaseConditions(now);
+        if (planned) parts.Releases.Plan(view, conditions, now);
+        if (parts.Releases.IsBusy) parts.Releases.Update(view, conditions, planned, now);
+        if (planned)
+            _validUntilMs = parts.Replication.CircuitBreakerOpen || _wasQuiet || parts.Releases.MayChange
+                ? now.MonotonicMs : PlanValidity.GetValidUntilMs(view, parts.Replication.Plan, now);
+    }
+}

@@ -1,0 +1,72 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Holdings;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>
+/// Renews the leases of the records that describe this node and the slices it holds. Unchanged records are not
+/// republished, but listed in one renewal record, or in several if there are more than 1,024.
+/// </summary>
+internal sealed class RecordLeaseRenewer(
+    NodeId self, RecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
+    ReplicationState replication, ClonedNodeDetector clones, LocalReliabilityMonitor trust)
+{
+    private long _renewedMs = long.MinValue;
+    private bool _forceRenewal;
+
+    /// <summary>
+    /// Returns the monotonic time at which the oldest lease is due for renewal. All leases are renewed together.
+    /// </summary>
+    public long GetNextDueMs()
+    {
+        if (_forceRenewal) return long.MinValue;
+        var oldestMs = Math.Min(node.PublishedMs, replication.OldestPublishedMs);
+        return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Timings.LeaseRenewMs;
+    }
+
+    /// <summary>
+    /// Schedules a lease renewal for the next tick if other nodes may still hold an earlier one from this node.
+    /// </summary>
+    public void Republish() =>
+        _forceRenewal |= Enumerable.Range(0, LeaseRenewalCodec.MaxPages).Any(page => Find(page) is not null);
+
+    /// <summary>Renews the leases if they are due.</summary>
+    public void Update(Instant now)
+    {
+        if (now.MonotonicMs < GetNextDueMs()) return;
+        if (clones.IsCloned(now))
+        {
+            // Clones would overwrite each other's renewals, expiring the records that depend on them.
+            _forceRenewal = false;
+            node.Republish();
+            replication.Republish();
+            return;
+        }
+        (_renewedMs, _forceRenewal) = (now.MonotonicMs, false);
+        List<Record> current = [];
+        // Renew only records published by this run, or earlier ones that it has not replaced yet.
+        if (node.GetCurrentRecord() is { } own) current.Add(own);
+        current.AddRange(replication.GetCurrentHoldings(
+            LeaseRenewalCodec.MaxPages * LeaseRenewalCodec.MaxListed - current.Count, trust.IsRecovering(now)));
+        Publish(current);
+    }
+
+    private void Publish(IReadOnlyList<Record> current)
+    {
+        var pages = current.Select(r => r.Id.Prefix).Chunk(LeaseRenewalCodec.MaxListed).ToList();
+        for (var page = 0; page < LeaseRenewalCodec.MaxPages; page++)
+            if (page < pages.Count) Publish(page, pages[page]);
+            // Clear the page, so that records which are no longer listed expire.
+            else if (Find(page) is { } old && !LeaseRenewalCodec.GetListedIds(old).IsEmpty)
+                Publish(page, []);
+    }
+
+    private void Publish(int page, ulong[] listed) => publisher.Publish(
+        RecordKind.Renewal, LeaseRenewalCodec.GetSubject(page), LeaseRenewalCodec.Write(listed),
+        records.Timings.LeaseTtlMs);
+
+    private Record? Find(int page) => records.Find(LeaseRenewalCodec.GetKey(self, page));
+}

@@ -1,0 +1,45 @@
+using Grpc.Core;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Streams the progress and result of an <c>add</c> command to a control client.</summary>
+internal static class AddModelProgressStream
+{
+    /// <summary>Adds a model, reporting its progress and current phase.</summary>
+    public delegate Task<AddModelResult> AddModelOperation(IProgress<FileHashProgress> progress, Action<string> phase);
+
+    /// <summary>
+    /// Runs the operation that adds a model, and returns once its result has been sent to the client.
+    /// </summary>
+    public static async Task RunAsync(
+        IServerStreamWriter<AddEvent> client, SwarmInbox inbox, DownloadJobManager jobs, Clock clock,
+        AddModelOperation work, CancellationToken cancellation)
+    {
+        var phase = "scanning";
+        var stream = new ThrottledProgressStream<AddEvent>(client, clock.Time);
+        var progress = new InlineProgress(p => stream.Offer(new AddEvent { Progress = MapProgress(phase, p) }));
+        var outcome = await work(progress, next => phase = next);
+        var result = await inbox.QueryNetworkAsync(
+            core => AddModelReplyMapper.Map(core, outcome, jobs.Fetching, clock.Now), cancellation);
+        await stream.FinishAsync(new AddEvent { Result = result });
+    }
+
+    private static AddProgress MapProgress(string phase, FileHashProgress p) => new()
+    {
+        Phase = phase,
+        File = p.File,
+        BytesDone = (ulong)p.Bytes,
+        BytesTotal = (ulong)p.TotalBytes,
+    };
+
+    private sealed class InlineProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
+    {
+        public void Report(FileHashProgress value) => report(value);
+    }
+}

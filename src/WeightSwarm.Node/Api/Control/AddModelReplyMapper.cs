@@ -1,0 +1,33 @@
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps the result of an <c>add</c> to its control API reply.</summary>
+internal static class AddModelReplyMapper
+{
+    /// <param name="core">Provides the catalogue.</param>
+    /// <param name="outcome">The result to map.</param>
+    /// <param name="fetching">See <see cref="ModelDependencyMapper"/>.</param>
+    /// <param name="now">The current time.</param>
+    public static AddResult Map(SwarmCore core, AddModelResult outcome, IEnumerable<string> fetching, Instant now)
+    {
+        var entry = outcome.Entry;
+        var others = ModelSourcePeers.GetCompleteHolders(core, entry.ModelId).Count;
+        var result = new AddResult
+        {
+            Model = ModelReplyMapper.Map(core, entry),
+            Existing = outcome.Existing,
+            Held = outcome.AlreadyHeld,
+            Proposed = outcome.Proposed,
+            Holders = (uint)others + 1,
+            Facts = outcome.Facts is { } read ? ModelFactsMapper.Map(read) : ModelFactsMapper.Map(entry, outcome.Paths),
+        };
+        result.Notes.AddRange(outcome.Notes);
+        var related = (outcome.Facts?.Facts ?? entry.Facts)?.Related;
+        result.Needed.AddRange(new ModelDependencyMapper(core, fetching, now, related).Map(related));
+        return result;
+    }
+}

@@ -1,0 +1,78 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Audits;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Adds audit results to control API replies.</summary>
+internal static class AuditReplyMapper
+{
+    /// <summary>Adds the number of audited slices of each holder to a <c>show</c> reply.</summary>
+    public static void AddTo(ShowReply reply, SwarmCore core, ModelView model)
+    {
+        if (core.AuditFreshness is not { } freshness) return;
+        foreach (var info in reply.Holders)
+            if (model.Holders.FirstOrDefault(h => h.Node.ToString() == info.NodeId) is { } holder)
+                info.SlicesVerified = (uint)holder.Verified.Slices.Count(
+                    slice => freshness.IsVerified(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
+    }
+
+    /// <summary>
+    /// Adds each replica's audit status to a <c>why</c> reply, with an explanation for the replicas that count.
+    /// </summary>
+    public static void AddTo(WhyReply reply, SwarmCore core, ModelView model)
+    {
+        if (core.AuditFreshness is not { } freshness) return;
+        foreach (var slice in reply.Slices)
+        {
+            foreach (var copy in slice.Copies.Where(c => !c.Claim))
+                if (NodeId.TryParse(copy.NodeId, out var holder))
+                    AddEvidence(copy, core, freshness, new CopyKey(holder, model.Entry.ModelId, (int)slice.Slice));
+            slice.Verified = (uint)slice.Copies.Count(c => c.Counted && c.Verified);
+        }
+    }
+
+    private static void AddEvidence(WhyCopy copy, SwarmCore core, AuditFreshnessEvaluator freshness, CopyKey key)
+    {
+        var evidence = freshness.GetEvidence(key);
+        copy.Verified = evidence <= ReplicaEvidence.Audited;
+        if (!copy.Counted) return;
+        copy.Reason += DescribeEvidence(evidence);
+        if (core.TimedHashes.Get(key).WasSlow) copy.Reason += "; it was slow to answer its last timed challenge";
+    }
+
+    /// <summary>Adds the results of this node's own audits.</summary>
+    public static void AddTo(StatusReply reply, SwarmCore core, SwarmView view)
+    {
+        var since = core.Now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings);
+        var failed = AuditDiagnostics.GetFailedCopies(core, view);
+        reply.Audits = new AuditInfo
+        {
+            CopiesPassed = (uint)core.Audits.Copies.Values.Count(a => a.HasCredit && a.PassedMs > since),
+            CopiesFailed = (uint)failed.Count,
+            NodesFailed = (uint)failed.Select(c => c.Holder).Distinct().Count(),
+            LeavesAsked = (ulong)core.AuditsIssued.Leaves,
+            ClaimsAsked = (ulong)core.ProgressChallenges.Challenges,
+            ClaimsShown = (ulong)core.ProgressChallenges.Shown,
+            CopiesSlow = (uint)core.TimedHashes.Copies.Values.Count(t => t.WasSlow),
+            CopiesInTime = (uint)core.TimedHashes.Copies.Values.Count(t => t.InTime > 0 && !t.WasSlow),
+        };
+    }
+
+    /// <summary>
+    /// Describes a replica's audit status. Omits times, because the output groups slices with identical text.
+    /// </summary>
+    private static string DescribeEvidence(ReplicaEvidence evidence) => evidence switch
+    {
+        ReplicaEvidence.Own => "; this node's own",
+        ReplicaEvidence.Audited => "; audited recently",
+        ReplicaEvidence.Stale => "; not audited recently",
+        ReplicaEvidence.None => "; not audited yet",
+        ReplicaEvidence.NoAuditor => "; no node in another home can audit it yet",
+        _ => "",
+    };
+}

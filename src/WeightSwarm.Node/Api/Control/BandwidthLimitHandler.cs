@@ -1,0 +1,105 @@
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>limits</c>, <c>limits set</c> and <c>limits clear</c>.</summary>
+internal sealed class BandwidthLimitHandler(Clock clock, BandwidthLimiter bandwidth)
+{
+    private const ulong MinRate = SettingValueType.MinRate;
+
+    private const int MaxRules = 64;
+
+    public Task<LimitsReply> ShowLimitsAsync(ShowLimitsRequest request, CancellationToken cancellation) =>
+        Task.FromResult(BuildReply());
+
+    public async Task<LimitsReply> SetLimitsAsync(SetLimitsRequest request, CancellationToken cancellation)
+    {
+        if (!request.HasUp && !request.HasDown)
+            throw ControlException.Usage("no-rate", "no rate given: use --up RATE, --down RATE, or both");
+        var rule = new RateLimitRule(
+            [.. request.When.Select(ParseWindow).Distinct()],
+            request.HasUp ? ValidateRate(request.Up, "up") : null,
+            request.HasDown ? ValidateRate(request.Down, "down") : null);
+        var schedule = bandwidth.Commanded.With(rule);
+        if (schedule.Rules.Length > MaxRules)
+            throw ControlException.Usage(
+                "too-many-rules", $"there are already {MaxRules} rules: remove some with `limits clear`");
+        await bandwidth.SetAsync(schedule, cancellation);
+        return BuildReply();
+    }
+
+    public async Task<LimitsReply> ClearLimitsAsync(ClearLimitsRequest request, CancellationToken cancellation)
+    {
+        var rules = bandwidth.Commanded.Rules;
+        var kept = rules;
+        if (request.When.Count > 0)
+        {
+            var when = new RateLimitRule([.. request.When.Select(ParseWindow).Distinct()], null, null).When;
+            kept = rules.RemoveAll(r => r.When == when);
+            if (kept.Length == rules.Length)
+                throw new ControlException(
+                    ControlExit.NotFound, "no-such-rule",
+                    bandwidth.Configured.Rules.Any(r => r.When == when)
+                        ? $"the rule for '{when}' comes from the configuration: change it there, or set another rule " +
+                            "for these times; `weightswarm config show` shows where it is defined"
+                        : $"there is no rule for '{when}'; `weightswarm limits` lists them");
+        }
+        else kept = [];
+        await bandwidth.SetAsync(new RateLimitSchedule(kept), cancellation);
+        return BuildReply();
+    }
+
+    private LimitsReply BuildReply()
+    {
+        var reply = new LimitsReply { InForce = GetLimitsInForce() };
+        var commanded = bandwidth.Commanded.Rules;
+        foreach (var rule in bandwidth.Schedule.Rules)
+        {
+            var info = MapRule(rule);
+            info.IsConfigured = !commanded.Any(other => ReferenceEquals(other, rule));
+            reply.Rules.Add(info);
+        }
+        return reply;
+    }
+
+    /// <summary>Returns the bandwidth limits currently in force.</summary>
+    public LimitsInForce GetLimitsInForce()
+    {
+        var decision = bandwidth.GetCurrentDecision();
+        return new LimitsInForce
+        {
+            Up = (ulong)decision.Limits.Up,
+            Down = (ulong)decision.Limits.Down,
+            When = decision.When,
+            NextChangeMs = (ulong)(decision.NextChange?.ToUnixTimeMilliseconds() ?? 0),
+            TimeZone = clock.Time.LocalTimeZone.Id,
+        };
+    }
+
+    private static LimitRuleInfo MapRule(RateLimitRule rule)
+    {
+        var info = new LimitRuleInfo();
+        info.When.AddRange(rule.Windows.Select(w => w.ToString()));
+        if (rule.Up is { } up) info.Up = (ulong)up;
+        if (rule.Down is { } down) info.Down = (ulong)down;
+        return info;
+    }
+
+    private static WeeklyTimeWindow ParseWindow(string text) => WeeklyTimeWindow.Parse(text)
+        ?? throw ControlException.Usage(
+            "bad-when",
+            $"'{text}' is not a valid time window; examples: 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'");
+
+    private static int ValidateRate(ulong rate, string direction)
+    {
+        if (rate == 0 || rate is >= MinRate and <= int.MaxValue) return (int)rate;
+        throw ControlException.Usage(
+            "bad-rate",
+            $"--{direction} {rate} bytes per second is out of range: use {ByteSize.Format((long)MinRate)} to " +
+            $"{ByteSize.Format(int.MaxValue)}, or unlimited");
+    }
+}

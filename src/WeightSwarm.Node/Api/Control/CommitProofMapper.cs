@@ -1,0 +1,123 @@
+using System.IO.Compression;
+using Google.Protobuf;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps the results of checking that a model's files match its Git commit to control API replies.</summary>
+internal static class CommitProofMapper
+{
+    // Small files are included, up to these limits, so that git finds no missing objects.
+    private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
+
+    /// <summary>Maps a commit proof that the client explicitly requested; throws if it is missing or invalid.</summary>
+    /// <param name="entry">The model.</param>
+    /// <param name="found">The result of checking the proof.</param>
+    /// <param name="getPath">Returns the path of a complete local file; null unless the git objects are wanted
+    /// too.</param>
+    /// <exception cref="ControlException">There is no valid proof.</exception>
+    public static ProofInfo Map(Entry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
+    {
+        if (found.IsRejected)
+            throw new ControlException(
+                ControlExit.VerificationFailed, "proof-refused",
+                $"{entry.Model} could not be proven to be the original: {found.Problem}. The model itself is " +
+                "unchanged since it was catalogued");
+        if (found.Problem.Length > 0)
+            throw new ControlException(
+                ControlExit.Incomplete, "proof-not-here", $"{entry.Model}: {found.Problem}; try again later");
+        if (found.Proof is not { } proof)
+            throw new ControlException(
+                ControlExit.NotFound, "no-proof",
+                $"no proof of {entry.Model}@{entry.Revision} was stored when it was added: its files match the " +
+                "catalogue, but there is no record of where they came from");
+        var info = Map(found);
+        if (getPath is not null)
+            info.Objects.AddRange([.. ListObjects(proof), .. ListSmallFiles(proof.Chain, getPath)]);
+        return info;
+    }
+
+    /// <summary>
+    /// Maps a commit proof that accompanies another result; a failed check is reported instead of thrown.
+    /// </summary>
+    public static ProofInfo Map(CommitProofResult found)
+    {
+        if (found.Proof is not { Chain: var chain }) return new ProofInfo { Problem = found.Problem };
+        var (commit, byHash) = (chain.Commit, chain.Files.Where(file => file.IsPointer).ToList());
+        return new ProofInfo
+        {
+            Commit = chain.Id,
+            Title = commit.Title,
+            Author = commit.Author.Name,
+            AuthoredMs = (ulong)commit.Author.UnixS * 1000,
+            Committer = commit.Committer.Name,
+            CommittedMs = (ulong)commit.Committer.UnixS * 1000,
+            Signed = commit.IsSigned,
+            Parents = (uint)commit.Parents,
+            Files = (uint)chain.Files.Length,
+            Bytes = (ulong)chain.Files.Sum(file => file.File.Bytes),
+            FilesBySha256 = (uint)byHash.Count,
+            BytesBySha256 = (ulong)byHash.Sum(file => file.File.Bytes),
+            FilesCompared = (uint)found.Compared.Files,
+            BytesCompared = (ulong)found.Compared.Bytes,
+        };
+    }
+
+    /// <summary>
+    /// Lists the Git objects and LFS pointers that a user needs to verify the files against the commit with git.
+    /// </summary>
+    private static IEnumerable<StoredObject> ListObjects(VerifiedCommitProof proof) =>
+    [
+        ToStoredObject("commit", proof.Proof.Commit.Span),
+        .. proof.Proof.Trees.Select(tree => ToStoredObject("tree", tree.Span)),
+        .. proof.Proof.Links.Select(link => ToStoredObject("blob", link.Span)),
+        .. proof.Chain.Files.Where(file => file.IsPointer)
+            .Select(file => ToStoredObject("blob", GitObject.CreateLfsPointer(file.File.Sha256, file.File.Bytes))),
+    ];
+
+    private static IEnumerable<StoredObject> ListSmallFiles(VerifiedCommit chain, Func<ManifestFile, string?> getPath)
+    {
+        var bytesLeft = MaxTotalBytes;
+        foreach (var file in chain.Files.Where(file => !file.IsPointer && file.File.Bytes <= MaxFileBytes))
+        {
+            bytesLeft -= file.File.Bytes;
+            if (bytesLeft < 0) yield break;
+            // An empty file may not exist on disk.
+            var bytes = file.File.Bytes == 0 ? [] : Read(getPath(file.File));
+            if (bytes is not null && ToStoredObject("blob", bytes) is var blob && blob.Id == file.Id)
+                yield return blob;
+        }
+    }
+
+    private static byte[]? Read(string? path)
+    {
+        try
+        {
+            return path is null ? null : File.ReadAllBytes(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private static StoredObject ToStoredObject(string type, ReadOnlySpan<byte> content)
+    {
+        using var stored = new MemoryStream();
+        using (var zlib = new ZLibStream(stored, CompressionLevel.Optimal, leaveOpen: true))
+        {
+            zlib.Write(GitObject.CreateHeader(type, content.Length));
+            zlib.Write(content);
+        }
+        return new StoredObject
+        {
+            Id = GitObject.ComputeId(type, content),
+            Content = ByteString.CopyFrom(stored.GetBuffer().AsSpan(0, (int)stored.Length)),
+        };
+    }
+}

@@ -1,0 +1,89 @@
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>network curator</c> (add, remove, list), <c>proposals</c> and <c>withdraw</c>.</summary>
+internal sealed class CuratorCommandHandler(
+    SwarmInbox inbox, Clock clock, NetworkService network, CatalogueService catalogue, CuratorService curators,
+    ModelProposalService proposals, NodeStore store)
+{
+    public Task<CuratorsReply> ListCuratorsAsync(ListCuratorsRequest request, CancellationToken cancellation) =>
+        BuildCuratorsReplyAsync(default, cancellation);
+
+    public async Task<CuratorsReply> AddCuratorAsync(AddCuratorRequest request, CancellationToken cancellation)
+    {
+        if (request.Scope.Length > 256 || request.Scope.Any(char.IsControl))
+            throw ControlException.Usage(
+                "bad-scope",
+                $"--scope has {request.Scope.Length} characters; it must be at most 256 printable characters");
+        if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
+            throw ControlException.Usage("bad-limit", "a budget is at most 1 EiB, and a term at most 100 years");
+        await curators.AddAsync(
+            request.Node, request.Scope, (long)request.BudgetBytes, (long)request.TermS * 1000,
+            cancellation);
+        return await BuildCuratorsReplyAsync(default, cancellation);
+    }
+
+    public async Task<CuratorsReply> RemoveCuratorAsync(RemoveCuratorRequest request, CancellationToken cancellation)
+    {
+        var succession = await curators.RemoveAsync(
+            request.Node, (long)Math.Min(request.SinceMs, 1UL << 53), cancellation);
+        return await BuildCuratorsReplyAsync(succession, cancellation);
+    }
+
+    public Task<ProposalsReply> ListProposalsAsync(ProposalsRequest request, CancellationToken cancellation) =>
+        ListProposalsAsync(cancellation);
+
+    public async Task<ProposalsReply> AcceptProposalAsync(AcceptProposalRequest request, CancellationToken cancellation)
+    {
+        await proposals.AcceptAsync(request.Model, (int)Math.Min(request.Copies, 64), cancellation);
+        return await ListProposalsAsync(cancellation);
+    }
+
+    public async Task<ProposalsReply> RefuseProposalAsync(RefuseProposalRequest request, CancellationToken cancellation)
+    {
+        if (request.Reason.Length is 0 or > 256)
+            throw ControlException.Usage(
+                "bad-reason", $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
+        await proposals.RejectAsync(request.Model, request.Reason, cancellation);
+        return await ListProposalsAsync(cancellation);
+    }
+
+    public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
+    {
+        var entry = await inbox.QueryAsync(core => ModelLookup.FindWithdrawable(core, request.Model), cancellation);
+        var (withdrawn, others) = await catalogue.WithdrawAsync(entry, cancellation);
+        return new WithdrawReply
+        {
+            Name = withdrawn.Model,
+            Revision = withdrawn.Revision,
+            Others = (uint)others,
+        };
+    }
+
+    private Task<CuratorsReply> BuildCuratorsReplyAsync(
+        CuratorHandoverResult succession, CancellationToken cancellation) =>
+        inbox.QueryNetworkAsync(core =>
+        {
+            var reply = new CuratorsReply
+            {
+                TakenOver = (uint)succession.TakenOver,
+                Dropped = (uint)succession.Dropped,
+            };
+            reply.Curators.AddRange(CuratorReplyMapper.ListCurators(core, network.IsFounder, clock.Now));
+            return reply;
+        }, cancellation);
+
+    private Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)
+    {
+        var offers = store.Offers.List();
+        return inbox.QueryNetworkAsync(
+            core => new ProposalsReply { Proposals = { CuratorReplyMapper.ListProposals(core, offers) } },
+            cancellation);
+    }
+}

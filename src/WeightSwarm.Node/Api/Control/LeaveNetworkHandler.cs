@@ -1,0 +1,73 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>
+/// Handles <c>network leave</c>, and previews the consequences for any command that leaves a network.
+/// </summary>
+internal sealed class LeaveNetworkHandler(
+    NetworkService network, NetworkMembershipManager membership, SwarmInbox inbox, NodeStore store,
+    DownloadJobManager jobs)
+{
+    public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
+    {
+        await membership.LeaveAsync(cancellation);
+        return new NetworkReply();
+    }
+
+    public async Task<LeavePreview> PreviewAsync(CancellationToken cancellation)
+    {
+        var isFounder = network.IsFounder;
+        var preview = await inbox.QueryNetworkAsync(core => new LeavePreview
+        {
+            NetworkId = core.Network.ToString(),
+            Name = core.Charter?.Name ?? "",
+            LastCopies = { NetworkDeparture.FindLastCopies(core).Select(ModelReferenceResolver.FormatShortName)
+                .Order(StringComparer.Ordinal) },
+            Warnings = { GetNetworkWarnings(core) },
+            Curators = { core.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
+            CaughtUp = core.HasReconciled || isFounder && !KnowsOthers(core),
+            Private = core.Charter?.Policy.IsPrivate ?? false,
+        }, cancellation);
+        preview.Invite = (await network.CreateInviteAsync(cancellation)).ToString();
+        preview.Warnings.AddRange(GetLocalWarnings());
+        return preview;
+    }
+
+    private static bool KnowsOthers(SwarmCore core) => core.Nodes.Keys.Any(node => node != core.Self);
+
+    private static IEnumerable<string> GetNetworkWarnings(SwarmCore core)
+    {
+        if (core.View is not { } view) yield break;
+        var held = core.Held;
+        var incomplete = view.Models.Select(model => model.Entry)
+            .Where(entry => held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices)
+            .Select(entry => entry.Model).ToList();
+        if (incomplete.Count > 0)
+            yield return $"Without the other members, this node cannot restore {SentenceText.JoinFirst(incomplete)}.";
+        if (KnowsOthers(core) && !core.Peers.Any())
+            yield return "No member is connected, so the network will keep counting this node's copies for up to "
+                + $"{DurationText.Format(view.Policy.Timings.LeaseTtlMs)}.";
+    }
+
+    private IEnumerable<string> GetLocalWarnings()
+    {
+        if (network.IsFounder)
+            yield return "The founder's key stays on this node. Nobody can change that network's rules or curators "
+                + "unless this node joins it again.";
+        var offered = store.Offers.List().Where(o => o.RejectionReason is null).Select(o => o.Entry.Model).ToList();
+        if (offered.Count > 0) yield return $"This node stops proposing {SentenceText.JoinFirst(offered)}.";
+        if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
+            yield return $"This node stops downloading {SentenceText.JoinFirst(fetching)}; the same 'add' resumes it.";
+        if (store.Drain.Get() is not null) yield return "The drain ends, and the remaining data stays on this node.";
+    }
+}

@@ -1,0 +1,62 @@
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
+internal sealed class LocateModelFilesHandler(
+    SwarmInbox inbox, NodeStore store, ReplicaTable replica, ServedModelLibrary library, IHeldModelSource held)
+{
+    public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
+    {
+        var (entry, reply) = await inbox.QueryAsync(core =>
+        {
+            var found = ModelLookup.FindEntry(core, store, request.Model);
+            return (found, new LocateReply { Model = ModelReplyMapper.Describe(core, found, replica) });
+        }, cancellation);
+        var revisions = CataloguedRevision.FindAll(entry.Model, await library.GetCatalogueAsync(cancellation));
+        reply.Commit = CataloguedRevision.GetCommit(entry);
+        reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;
+        reply.Architecture = entry.Facts?.Architecture ?? "";
+        var content = replica.GetContent(entry.ModelId) ?? throw new ControlException(
+            ControlExit.Incomplete, "not-here",
+            $"this node has no part of {entry.Model}: `weightswarm restore {ShellText.Quote(entry.Model)} DIR` " +
+            "downloads it to a folder that programs can load it from");
+        var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var getPath = LocalModelFileLocator.CreatePathResolver(held, entry.ModelId);
+        var isDonated = replica.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
+        reply.Files.AddRange((await library.GetFilesAsync(content, holders, cancellation)).Select(file =>
+            new LocatedFileInfo
+            {
+                Path = file.File.Path,
+                Bytes = (ulong)file.File.Bytes,
+                Sha256 = file.File.Sha256.ToString(),
+                Place = ResolvePath(getPath(file.File)),
+                Blob = file.Tag,
+                Donated = isDonated,
+            }));
+        return reply;
+    }
+
+    /// <summary>Resolves symbolic links, because a hard link must be made to the file itself.</summary>
+    private static string ResolvePath(string? path)
+    {
+        try
+        {
+            return path is null ? "" : Posix.RealPath(path);
+        }
+        catch (IOException)
+        {
+            // Deleted since it was last checked.
+            return "";
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using Google.Protobuf;
+using Grpc.Core;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>add</c> for local files, <c>ls</c> and <c>show</c>.</summary>
+internal sealed class ModelCommandHandler(
+    SwarmInbox inbox, Clock clock, ModelAdder adder, ModelMetadataProvider contents, IHeldModelSource held,
+    ScrubProgressTracker scrub, TorrentLinkBuilder links, DownloadJobManager jobs, CommitProofProvider proofs,
+    NodeStore store, ReplicaTable table)
+{
+    public Task AddAsync(
+        AddRequest request, UnixUser caller, IServerStreamWriter<AddEvent> responseStream,
+        CancellationToken cancellation)
+    {
+        var addRequest = ToAddModelRequest(request, caller);
+        return AddModelProgressStream.RunAsync(
+            responseStream, inbox, jobs, clock,
+            (progress, phase) => adder.AddAsync(addRequest, progress, phase, cancellation), cancellation);
+    }
+
+    public async Task<PreviewReply> PreviewAsync(AddRequest request, UnixUser caller, CancellationToken cancellation)
+    {
+        var previews = await adder.PreviewAsync(ToAddModelRequest(request, caller), cancellation);
+        var reply = await inbox.QueryAsync(
+            core => AddModelPreviewMapper.Map(
+                previews,
+                new ModelDependencyMapper(
+                    core!, jobs.Fetching, clock.Now, previews.Select(preview => preview.Related))),
+            cancellation);
+        reply.PrivateNetwork = await inbox.IsPrivateAsync(cancellation);
+        return reply;
+    }
+
+    private static AddModelRequest ToAddModelRequest(AddRequest request, UnixUser caller)
+    {
+        if (!Path.IsPathRooted(request.Path))
+            throw ControlException.Usage("bad-path", $"{request.Path} is not an absolute path");
+        if (ServiceSandbox.Detect().ExplainNotReadable(request.Path) is { } reason)
+            throw ControlException.NotReadable(reason);
+        return new AddModelRequest(
+            request.Path, request.Name, request.Licence, request.Revision, (int)request.Copies, request.Force,
+            request.Origin)
+        { Include = request.Include, Exclude = request.Exclude, Caller = caller };
+    }
+
+    public Task<ListReply> ListAsync(ListRequest request, CancellationToken cancellation) =>
+        inbox.QueryAsync(core =>
+    {
+        var unlisted = ModelLookup.ListUnlisted(core, store).ToList();
+        if (core is null && unlisted.Count == 0) throw SwarmInbox.NoNetwork();
+        var reply = new ListReply();
+        reply.Models.AddRange((core?.View?.Models ?? []).Select(m => m.Entry).Concat(unlisted)
+            .Select(entry => ModelReplyMapper.Describe(core, entry, table))
+            .OrderBy(m => m.Name, StringComparer.Ordinal));
+        return reply;
+    }, cancellation);
+
+    public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
+    {
+        var (entry, reply) = await inbox.QueryAsync(core => ShowFromCore(core, request.Model), cancellation);
+        var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
+        reply.Read = ScrubStatusMapper.Map(held, scrub, entry.ModelId);
+        reply.ProofKept = entry.ProofHash is not null;
+        reply.Facts = ModelFactsMapper.Map(entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
+        if (content is null)
+            return request.WithMetainfo || request.WithProof
+                ? throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem)
+                : reply;
+        reply.Files.AddRange(content.Manifest.Files.Select(ModelReplyMapper.Map));
+        var hints = await links.GetHintsAsync(content, cancellation);
+        reply.Magnet = TorrentLinkBuilder.BuildMagnetLink(content, hints, request.Version1);
+        if (request.WithMetainfo) reply.Metainfo = ByteString.CopyFrom(request.Version1
+            ? content.Metainfo.ToVersion1Bytes(hints) : content.Metainfo.ToEngineBytes(hints));
+        if (request.WithProof)
+        {
+            var pathOf = LocalModelFileLocator.CreatePathResolver(held, entry.ModelId);
+            var found = await proofs.VerifyAsync(content, holders, pathOf, isHashed: false, cancellation);
+            reply.Proof = CommitProofMapper.Map(entry, found, request.WithObjects ? pathOf : null);
+        }
+        return reply;
+    }
+
+    private (Core.Content.Models.Entry Entry, ShowReply Reply) ShowFromCore(SwarmCore? core, string name)
+    {
+        var entry = ModelLookup.FindEntry(core, store, name);
+        var reply = new ShowReply { Model = ModelReplyMapper.Describe(core, entry, table) };
+        if (core?.View?.Find(entry.ModelId) is not { } view) return (entry, reply);
+        reply.Holders.AddRange(ModelReplyMapper.MapHolders(core, view, clock.Now));
+        AuditReplyMapper.AddTo(reply, core, view);
+        var related = entry.Facts?.Related;
+        reply.Needed.AddRange(new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related));
+        return (entry, reply);
+    }
+}

@@ -1,0 +1,68 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.V1;
+using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps the state of a model's dependencies to control API replies.</summary>
+internal sealed class ModelDependencyMapper
+{
+    private readonly Dictionary<string, string> _states;
+
+    /// <param name="core">Provides the catalogue.</param>
+    /// <param name="fetching">Names (ORG/MODEL) of the models this node is downloading.</param>
+    /// <param name="now">The time at which replicas are counted.</param>
+    /// <param name="relatedModels">The related models of every model that will be mapped.</param>
+    public ModelDependencyMapper(
+        SwarmCore core, IEnumerable<string> fetching, Instant now, params IEnumerable<RelatedModels?> relatedModels)
+    {
+        _states = relatedModels.SelectMany(GetNeeded).Select(needed => needed.Model)
+            .Distinct(StringComparer.OrdinalIgnoreCase)
+            .ToDictionary(name => name, _ => "none", StringComparer.OrdinalIgnoreCase);
+        if (_states.Count == 0) return;
+        // Later states override earlier ones: a catalogued model may also be proposed or downloading in another
+        // revision.
+        foreach (var proposal in core.Proposals.Where(proposal => proposal.RejectionReason is null))
+            Set(proposal.Entry.Model, "proposed");
+        foreach (var name in fetching) Set(name, "fetching");
+        if (core.View is not { } view) return;
+        var known = view with { Models = [.. view.Models.Where(model => _states.ContainsKey(model.Entry.Model))] };
+        foreach (var model in known.Models.Where(model => !model.IsWatched)) Set(model.Entry.Model, "unwatched");
+        foreach (var health in HealthReport.FromView(known, now).Models.OrderByDescending(GetRank))
+            if (health.Risk != Risk.Lost || _states[health.Entry.Model] == "none")
+                Set(health.Entry.Model, IsPartial(health) ? "partial" : HealthReport.FormatRisk(health.Risk));
+    }
+
+    /// <summary>
+    /// Maps the models that a model depends on; empty if <paramref name="related"/> is null because the model's files
+    /// were never inspected.
+    /// </summary>
+    public IEnumerable<NeededInfo> Map(RelatedModels? related) => GetNeeded(related).Select(needed => new NeededInfo
+    {
+        Model = needed.Model,
+        Parts = { needed.Parts },
+        State = _states[needed.Model],
+    });
+
+    private static IEnumerable<RequiredModel> GetNeeded(RelatedModels? related) =>
+        related is null ? [] : related.Needed;
+
+    private void Set(string model, string state)
+    {
+        if (_states.ContainsKey(model)) _states[model] = state;
+    }
+
+    /// <summary>
+    /// Ranks a model revision by health; lower is better. Complete revisions beat partial ones, which beat lost ones.
+    /// </summary>
+    private static int GetRank(ModelHealth health) =>
+        (int)health.Risk + (health.Risk == Risk.Lost ? 100 : IsPartial(health) ? 10 : 0);
+
+    /// <summary>
+    /// Whether the entry covers only some of a repository's files, shown by a "+" suffix on its revision.
+    /// </summary>
+    private static bool IsPartial(ModelHealth health) => health.Risk != Risk.Lost
+        && health.Entry.Revision.Contains('+', StringComparison.Ordinal);
+}

@@ -1,0 +1,145 @@
+using Grpc.Core;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>
+/// Handles <c>add</c> for models downloaded from Hugging Face or a torrent, and the <c>jobs</c> command.
+/// </summary>
+internal sealed class ModelDownloadHandler(
+    DownloadJobManager jobs, CommitCatalogueMatcher entries, CommitProofBackfill proofs, LocalHttpPort web,
+    SwarmInbox inbox, Clock clock)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
+
+    public async Task<PreviewReply> PreviewAsync(AddRequest request, CancellationToken cancellation) => new()
+    {
+        Models =
+        {
+            request.FromTorrent is null
+                ? await PreviewAsync(ToHubRequest(request), cancellation)
+                : AddModelPreviewMapper.Map(await jobs.PlanAsync(ToTorrentRequest(request), cancellation)),
+        },
+        PrivateNetwork = await inbox.QueryAsync(core => core?.Charter?.Policy.IsPrivate == true, cancellation),
+    };
+
+    private async Task<PreviewInfo> PreviewAsync(HuggingFaceAddRequest hubRequest, CancellationToken cancellation)
+    {
+        var plan = await jobs.PlanAsync(hubRequest, web.Number, cancellation);
+        var related = await jobs.GetRelatedAsync(plan, hubRequest.Token, cancellation);
+        var info = AddModelPreviewMapper.Map(plan);
+        info.Needed.AddRange(await inbox.QueryNetworkAsync(
+            core => new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related).ToList(),
+            cancellation));
+        return info;
+    }
+
+    /// <summary>Returns once the model is added. Cancelling the call does not stop the job.</summary>
+    public async Task AddAsync(
+        AddRequest request, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
+    {
+        if (request.FromTorrent is not null)
+        {
+            var torrent = ToTorrentRequest(request);
+            var found = await jobs.PlanAsync(torrent, cancellation);
+            if (found.Preserved is { } earlier)
+            {
+                var held = await inbox.QueryNetworkAsync(
+                    core => BuildPreservedResult(core, request, earlier, []), cancellation);
+                await responseStream.WriteAsync(new AddEvent { Result = held }, cancellation);
+                return;
+            }
+            await FollowAsync(
+                await jobs.StartAsync(found, torrent, cancellation), request, [], responseStream, cancellation);
+            return;
+        }
+        var hubRequest = ToHubRequest(request);
+        var plan = await entries.RecordAsync(await jobs.PlanAsync(hubRequest, web.Number, cancellation), cancellation);
+        if (plan is { IsPreserved: true, Known: { } known })
+        {
+            var proof = await proofs.AddAsync(plan, plan.Choice.FilterToken(hubRequest.Token), cancellation);
+            IEnumerable<string> notes = proof.Length > 0 ? [.. plan.Notes, proof] : plan.Notes;
+            var result = await inbox.QueryNetworkAsync(
+                core => BuildPreservedResult(core, request, known, notes), cancellation);
+            await responseStream.WriteAsync(new AddEvent { Result = result }, cancellation);
+            return;
+        }
+        await FollowAsync(
+            await jobs.StartAsync(plan, hubRequest, cancellation), request, plan.Notes, responseStream, cancellation);
+    }
+
+    private async Task FollowAsync(
+        DownloadJob job, AddRequest request, IEnumerable<string> notes, IServerStreamWriter<AddEvent> responseStream,
+        CancellationToken cancellation)
+    {
+        await responseStream.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
+        while (!job.Done.IsCompleted)
+        {
+            await Task.WhenAny(job.Done, Task.Delay(_pollInterval, clock.Time, cancellation));
+            cancellation.ThrowIfCancellationRequested();
+            await responseStream.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
+        }
+        var outcome = await job.Done;
+        var added = await inbox.QueryNetworkAsync(
+            core => AddModelReplyMapper.Map(core, outcome, jobs.Fetching, clock.Now), cancellation);
+        added.Notes.AddRange(notes);
+        // An earlier command may have started the job with a different number of copies.
+        if (job.Stored.Copies != request.Copies)
+            added.Notes.AddRange(
+                await inbox.QueryNetworkAsync(core => GetCopiesNotes(core, request, outcome.Entry), cancellation));
+        await responseStream.WriteAsync(new AddEvent { Result = added }, cancellation);
+    }
+
+    public Task<JobsReply> ListAsync()
+    {
+        var reply = new JobsReply();
+        reply.Jobs.AddRange(jobs.List().Select(DownloadJobMapper.Map));
+        return Task.FromResult(reply);
+    }
+
+    public async Task<JobsReply> CancelAsync(CancelJobRequest request)
+    {
+        await jobs.CancelAsync(request.Job);
+        return await ListAsync();
+    }
+
+    private static IReadOnlyList<string> GetCopiesNotes(SwarmCore core, AddRequest request, Entry entry) =>
+        IgnoredAddOptionNotes.Format(entry, core.Charter?.Policy.Copies ?? 0, (int)request.Copies, origin: "");
+
+    private AddResult BuildPreservedResult(SwarmCore core, AddRequest request, Entry entry, IEnumerable<string> notes)
+    {
+        var isHeld = core.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
+        var result = new AddResult
+        {
+            Model = ModelReplyMapper.Map(core, entry),
+            Existing = true,
+            Preserved = true,
+            Held = isHeld,
+            Holders = (uint)(ModelSourcePeers.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
+            Facts = ModelFactsMapper.Map(entry, []),
+        };
+        result.Notes.AddRange([.. notes, .. GetCopiesNotes(core, request, entry)]);
+        var related = entry.Facts?.Related;
+        result.Needed.AddRange(new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related));
+        return result;
+    }
+
+    private static TorrentAddRequest ToTorrentRequest(AddRequest request) => new(
+        request.Name, request.Licence, request.Revision, (int)request.Copies, request.Force,
+        request.FromTorrent.Magnet, request.FromTorrent.Metainfo.ToByteArray());
+
+    private static HuggingFaceAddRequest ToHubRequest(AddRequest request)
+    {
+        var source = request.FromHub;
+        return new HuggingFaceAddRequest(
+            source.Model, request.Revision, source.Hub, source.Endpoint, source.Files, request.Licence,
+            (int)request.Copies, request.Force, source.Token);
+    }
+}

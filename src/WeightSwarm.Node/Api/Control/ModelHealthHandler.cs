@@ -1,0 +1,134 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Durability;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>
+/// Handles <c>health</c>: each model's replica count, its probability of loss within a year, and the basis for both.
+/// </summary>
+internal sealed class ModelHealthHandler(
+    SwarmInbox inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreStore drills,
+    DownloadJobManager jobs)
+{
+    private const string Basis =
+        "counted: the holder has hashed every piece and signed that it holds them, and no audit by this node " +
+        "contradicts that; verified: counted copies that are this node's own or recently passed an audit of random " +
+        "samples by a node in another failure domain; claimed: the other counted copies";
+    private const string NoEstimate =
+        "not estimated: this network uses --pace drill, and repairs that take seconds say nothing about a year";
+
+    public Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
+    {
+        var lastDrills = drills.GetLatest().ToDictionary(d => d.Model);
+        var lifetime = NodeLifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, clock.Now.UnixMs));
+        return inbox.QueryNetworkAsync(core =>
+        {
+            var only = request.Model.Length > 0 ? FindCatalogued(core, request.Model) : (Hash256?)null;
+            var reply = core.View is { } view ? Read(core, view, only, lifetime, lastDrills)
+                : new HealthReply { Basis = Basis };
+            if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(core, store).Count();
+            return reply;
+        }, cancellation);
+    }
+
+    private Hash256 FindCatalogued(SwarmCore core, string name)
+    {
+        var entry = ModelLookup.FindEntry(core, store, name);
+        var state = ModelListing.Find(core, entry.ModelId).State;
+        return state == ModelListingState.Catalogued ? entry.ModelId : throw new ControlException(
+            ControlExit.NotFound, "no-such-model",
+            $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are neither "
+                + $"tracked nor repaired; `weightswarm show {ShellText.Quote(name)}` shows what this node has of it");
+    }
+
+    private HealthReply Read(
+        SwarmCore core, SwarmView view, Hash256? only, NodeLifetimeEstimate lifetime,
+        Dictionary<Hash256, TestRestoreRecord> lastDrills)
+    {
+        var now = clock.Now;
+        var isEstimated = view.Policy.Timings == Timings.Real;
+        var reply = new HealthReply
+        {
+            Basis = Basis,
+            Lifetime = isEstimated ? Map(lifetime) : new LifetimeInfo { Words = NoEstimate },
+            WatchedByOthers = view.WatchesAll ? 0 : (uint)view.Models.Count(m => !m.IsWatched && IsRequested(m)),
+            CutOff = !core.Peers.Any() && view.Nodes.Keys.Any(node => node != view.Self),
+        };
+        var models = view.Models.ToDictionary(m => m.Entry.ModelId);
+        var verified = core.AuditFreshness?.CountMinVerified(view.Watched.Where(IsRequested));
+        var unwanted = new UnplaceableSliceFinder(view, now);
+        var needed = new ModelDependencyMapper(
+            core, jobs.Fetching, now, view.Watched.Where(IsRequested).Select(model => model.Entry.Facts?.Related));
+        var next = new NextCopyEstimator(view, now);
+        var loss = isEstimated ? new ModelLossEstimator(view, now, lifetime.Days) : null;
+        foreach (var health in HealthReport.FromView(view, now).Models)
+        {
+            var model = models[health.Entry.ModelId];
+            if (!IsRequested(model)) continue;
+            var info = Map(health);
+            info.Verified = (uint)(verified?.GetValueOrDefault(health.Entry.ModelId) ?? 0);
+            info.Origin = DownloadOriginMapper.Map(model, view.Policy);
+            info.WantedByNobody = unwanted.Explain(model) ?? "";
+            info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
+            if (health.Risk != Risk.Safe && info.WantedByNobody.Length == 0 && next.Estimate(model) is { } copy)
+                info.NextCopy = Map(copy, now);
+            info.Needed.AddRange(needed.Map(model.Entry.Facts?.Related));
+            if (loss is not null) info.LossWithinAYear = loss.Compute(model);
+            info.LastDrill =
+                lastDrills.TryGetValue(health.Entry.ModelId, out var drill) ? TestRestoreMapper.Map(drill) : null;
+            reply.Models.Add(info);
+        }
+        return reply;
+
+        bool IsRequested(ModelView model) => only is null || model.Entry.ModelId == only;
+    }
+
+    private static V1.ModelHealth Map(ModelHealth health) => new()
+    {
+        Name = health.Entry.Model,
+        Revision = health.Entry.Revision,
+        InfoHashV2 = health.Entry.ModelId.ToString(),
+        Bytes = (ulong)health.Entry.Bytes,
+        Slices = (uint)health.Entry.Slices,
+        TargetCopies = (uint)health.Target,
+        Counted = (uint)health.Counted,
+        Fetching = (uint)health.Fetching,
+        Online = (uint)health.Online,
+        Risk = HealthReport.FormatRisk(health.Risk),
+        SlicesBelowTarget = (uint)health.SlicesBelowTarget,
+        Missing = ModelFactsMapper.MapMissingFiles(health.Entry),
+        Extent = ModelReplyMapper.FormatExtent(health.Entry),
+    };
+
+    private static NextCopyInfo Map(NextCopyEstimate copy, Instant now) => new()
+    {
+        Bytes = (ulong)copy.Bytes,
+        BytesDone = (ulong)copy.BytesDone,
+        BeginsMs = copy.StartsInMs > 0 ? (ulong)(now.UnixMs + copy.StartsInMs) : 0,
+        ExpectedMs = copy.EndsInMs is { } ends ? (ulong)(now.UnixMs + ends) : 0,
+        WaitsFor = copy.WaitReason,
+    };
+
+    private static LifetimeInfo Map(NodeLifetimeEstimate lifetime) => new()
+    {
+        Days = lifetime.Days,
+        Measured = lifetime.IsMeasured,
+        Nodes = (uint)lifetime.Record.Nodes,
+        Departed = (uint)lifetime.Record.Departed,
+        ObservedDays = lifetime.Record.Days,
+        Words = lifetime.Describe(),
+    };
+}

@@ -1,0 +1,109 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps models to control API replies.</summary>
+internal static class ModelReplyMapper
+{
+    /// <summary>
+    /// Describes a model that may not be in the catalogue, in which case its stored slices are read from the table.
+    /// </summary>
+    public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
+    {
+        var info = Map(core, entry);
+        if (core?.View?.Find(entry.ModelId) is not null) return info;
+        info.TargetCopies = 0;
+        if (!table.Models.TryGetValue(entry.ModelId, out var replica)) return info;
+        var held = replica.Held;
+        (info.SlicesHeld, info.BytesHeld) = ((uint)held.Count, (ulong)held.Slices.Sum(replica.Entry.GetSliceBytes));
+        info.InPlace = replica.InPlace;
+        return info;
+    }
+
+    /// <summary>Formats a model's catalogue listing state for <see cref="ModelInfo.State"/>.</summary>
+    public static string FormatState(ModelListingState state) => state switch
+    {
+        ModelListingState.Catalogued => "active",
+        ModelListingState.Proposed => "proposed",
+        ModelListingState.Local => "local",
+        _ => "withdrawn",
+    };
+
+    /// <summary>Returns the value for <see cref="ModelInfo.Extent"/>.</summary>
+    public static string FormatExtent(Core.Content.Models.Entry entry) => entry.Extent switch
+    {
+        Core.Content.Models.Extent.Commit => "commit",
+        Core.Content.Models.Extent.Selection => "selection",
+        Core.Content.Models.Extent.Unconfirmed => "unconfirmed",
+        // Version 0.1 marked a selection in its revision only.
+        _ => GitCommitProofVerifier.GetCommitId(entry.Revision) is { } commit && commit != entry.Revision
+            ? "selection" : "",
+    };
+
+    public static ModelInfo Map(SwarmCore? core, Core.Content.Models.Entry entry)
+    {
+        // Just after the slice size changes, the core still has the old slice numbers.
+        var held = SliceSet.FromBitmap(core?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
+        var view = core?.View?.Find(entry.ModelId);
+        var listing = ModelListing.Find(core, entry.ModelId);
+        return new ModelInfo
+        {
+            Name = entry.Model,
+            Revision = entry.Revision,
+            InfoHashV1 = Convert.ToHexStringLower(entry.InfoHashV1.AsSpan()),
+            InfoHashV2 = entry.ModelId.ToString(),
+            Bytes = (ulong)entry.Bytes,
+            Files = (uint)entry.Files,
+            Slices = (uint)entry.Slices,
+            PieceLength = (ulong)entry.PieceLength,
+            PiecesPerSlice = (uint)entry.PiecesPerSlice,
+            Licence = entry.Licence,
+            Source = entry.Source,
+            Origin = entry.Origin,
+            TargetCopies = (uint)(view?.GetTarget(core!.View!.Policy)
+                ?? (entry.Copies > 0 ? entry.Copies : core?.Charter?.Policy.Copies ?? 0)),
+            State = FormatState(listing.State),
+            Seeded = listing.IsSeeded,
+            SlicesHeld = (uint)held.Count,
+            BytesHeld = (ulong)held.Slices.Sum(entry.GetSliceBytes),
+            InPlace = view?.Holders.Any(h => h.Node == core!.Self && h.InPlace) ?? false,
+            AddedMs = (ulong)(view?.AddedMs ?? core?.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0),
+            Missing = ModelFactsMapper.MapMissingFiles(entry),
+            Extent = FormatExtent(entry),
+        };
+    }
+
+    public static V1.FileInfo Map(Core.Content.Models.ManifestFile file) => new()
+    {
+        Path = file.Path,
+        Bytes = (ulong)file.Bytes,
+        Sha256 = file.Sha256.ToString(),
+    };
+
+    public static IEnumerable<HolderInfo> MapHolders(SwarmCore core, ModelView view, Instant now) =>
+        view.Holders.Select(holder =>
+    {
+        var node = core.View!.Nodes.GetValueOrDefault(holder.Node);
+        var counted = Enumerable.Range(0, view.Entry.Slices)
+            .Where(holder.Verified.Contains)
+            .Any(s =>
+                SliceReplicaCounter.Explain(view, s, core.View, now)
+                    .Copies.Any(c => c.Node == holder.Node && c.Counted));
+        return new HolderInfo
+        {
+            NodeId = holder.Node.ToString(),
+            Slices = (uint)holder.Verified.Count,
+            Online = holder.Node == core.Self || node is { AbsentSinceMs: null },
+            Counted = counted,
+            InPlace = holder.InPlace,
+            AbsentS = (ulong)((node?.GetAbsentMs(now) ?? 0) / 1000),
+        };
+    });
+}

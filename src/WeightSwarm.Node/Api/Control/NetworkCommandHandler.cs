@@ -1,0 +1,155 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+using Policy = WeightSwarm.Core.Common.Policies.Policy;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>network</c> (create, join, set, show) and <c>invite</c>.</summary>
+internal sealed class NetworkCommandHandler(
+    SwarmInbox inbox, Clock clock, NodeKey key, NodeStore store, NetworkService network,
+    NetworkMembershipManager membership, NetworkRuleEditor rules, OfferModelsHandler offers)
+{
+    public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
+    {
+        if (request.Name.Length is 0 or > 64 || request.Name.Any(char.IsControl))
+            throw ControlException.Usage("bad-name",
+                $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
+        await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
+        return await GetEnteredReplyAsync(cancellation);
+    }
+
+    public async Task<NetworkReply> JoinNetworkAsync(JoinNetworkRequest request, CancellationToken cancellation)
+    {
+        var changed = await membership.JoinAsync(request.Invite, request.LeaveCurrent, request.Offer, cancellation);
+        if (!changed && request.Offer is { } selection) await offers.OfferAsync(selection, cancellation);
+        return await GetEnteredReplyAsync(cancellation);
+    }
+
+    public async Task<NetworkReply> SetNetworkAsync(SetNetworkRequest request, CancellationToken cancellation)
+    {
+        var before = await rules.SetPolicyAsync(policy => Apply(request.Copies, request.Domains, policy), cancellation);
+        var reply = await BuildReplyAsync(cancellation);
+        if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeTrimming(before.Timings.SurplusMs));
+        var exceptions = await inbox.QueryNetworkAsync(
+            core => ModelLookup.GetModels(core).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model).ToList(),
+            cancellation);
+        if (request.Copies > 0 && exceptions.Count > 0)
+            reply.Notes.Add(
+                $"These models keep their own number of copies: {SentenceText.JoinFirst(exceptions)}. To change that: "
+                    + "`weightswarm network set --model MODEL --copies default`");
+        return reply;
+    }
+
+    public async Task<ModelCopiesReply> SetModelCopiesAsync(
+        SetModelCopiesRequest request, CancellationToken cancellation)
+    {
+        var copies = CheckCopies(request.Copies);
+        var before = await rules.SetCopiesAsync(core => ModelLookup.Find(core, request.Model), copies, cancellation);
+        var (after, policy) = await inbox.QueryNetworkAsync(
+            core => (ModelLookup.Find(core, before.Entry.ModelId.ToString()), core.View!.Policy), cancellation);
+        var reply = new ModelCopiesReply
+        {
+            Name = after.Entry.Model,
+            Revision = after.Entry.Revision,
+            TargetCopies = (uint)after.GetTarget(policy),
+            FollowsNetwork = after.Entry.Copies == 0,
+        };
+        if (after.Entry.Copies != copies)
+            reply.Notes.Add("Another curator's entry for this model takes precedence; the founder can overrule it");
+        if (after.Origin.HasChanged) reply.Notes.Add(
+            "This number includes extra copies, because the model has changed or is unavailable at its origin");
+        if (after.IsFounderEntry && !before.IsFounderEntry)
+            reply.Notes.Add("The model's catalogue entry now belongs to the founder, so its curator can no longer " +
+                "change or withdraw it");
+        if (after.GetTarget(policy) < before.GetTarget(policy))
+            reply.Notes.Add(
+                DescribeTrimming(after.IsFounderEntry ? policy.Timings.EntrySettleMs : policy.Timings.CuratorSettleMs));
+        return reply;
+    }
+
+    public Task<NetworkReply> ShowNetworkAsync(ShowNetworkRequest request, CancellationToken cancellation) =>
+        BuildReplyAsync(cancellation);
+
+    public async Task<InviteReply> InviteAsync(InviteRequest request, CancellationToken cancellation) => new()
+    {
+        Invite = (await network.CreateInviteAsync(cancellation)).ToString(),
+        Secret = await inbox.IsPrivateAsync(cancellation),
+    };
+
+    private static Policy Apply(CreateNetworkRequest request, Policy defaults)
+    {
+        var timings = request.Pace.Length == 0 ? defaults.Timings : Timings.FindByName(request.Pace)
+            ?? throw ControlException.Usage("bad-pace", $"--pace {request.Pace} is unknown; use real or drill");
+        var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
+        if (slice is < 1 << 20 or > 1L << 40)
+            throw ControlException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
+        return Apply(request.Copies, request.Domains, defaults) with
+        {
+            Timings = timings,
+            SliceBytes = slice,
+            IsPrivate = defaults.IsPrivate || request.Private,
+        };
+    }
+
+    private static Policy Apply(uint copies, string domains, Policy policy) => policy with
+    {
+        Copies = copies == 0 ? policy.Copies : CheckCopies(copies),
+        Domains = domains switch
+        {
+            "" => policy.Domains,
+            "subnet" => FailureDomainRule.Subnet,
+            "node" => FailureDomainRule.Node,
+            _ => throw ControlException.Usage("bad-domains", $"--domains {domains} is unknown; use subnet or node"),
+        },
+    };
+
+    private static int CheckCopies(uint copies) => copies <= 64
+        ? (int)copies : throw ControlException.Usage("bad-copies", $"--copies {copies} is over the limit of 64");
+
+    private static string DescribeTrimming(long settleMs) =>
+        $"Nodes wait at least {DurationText.Format(settleMs)} before deleting surplus copies, and keep two spares";
+
+    private async Task<NetworkReply> GetEnteredReplyAsync(CancellationToken cancellation)
+    {
+        var reply = await BuildReplyAsync(cancellation);
+        reply.HasLocalModels = store.Entries.List().Count > 0;
+        return reply;
+    }
+
+    private async Task<NetworkReply> BuildReplyAsync(CancellationToken cancellation) => new()
+    {
+        Network = await GetInfoAsync(cancellation) ?? throw SwarmInbox.NoNetwork(),
+        Notes = { await inbox.QueryAsync(core => FailureDomainWarnings.Build(core?.View), cancellation) },
+    };
+
+    /// <summary>Describes this node's network; null if it has none.</summary>
+    public async Task<NetworkInfo?> GetInfoAsync(CancellationToken cancellation)
+    {
+        if (network.Network is not { } id) return null;
+        var charter = await inbox.QueryAsync(core => core?.Charter, cancellation);
+        var info = new NetworkInfo
+        {
+            NetworkId = id.ToString(),
+            Founder = network.IsFounder,
+            Curator = network.IsFounder || charter is not null && IsCurator(charter),
+            CharterKnown = charter is not null,
+        };
+        if (charter is null) return info;
+        info.Name = charter.Name;
+        info.Copies = (uint)charter.Policy.Copies;
+        info.Pace = charter.Policy.Timings.Name;
+        info.Domains = charter.Policy.Domains == FailureDomainRule.Node ? "node" : "subnet";
+        info.SliceBytes = (ulong)charter.Policy.SliceBytes;
+        info.Private = charter.Policy.IsPrivate;
+        return info;
+    }
+
+    private bool IsCurator(Core.Common.Policies.Charter charter) =>
+        charter.FindCurator(key.Id) is { } curator && charter.IsCurator(key.Id, curator.Scope, clock.Now.UnixMs);
+}

@@ -1,0 +1,106 @@
+using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>notify</c>, which manages the recipients of notifications.</summary>
+internal sealed class NotificationCommandHandler(
+    NodeStore store, NotificationReceivers receivers, NotificationSender messenger,
+    NotificationFailureTracker deliveries)
+{
+    private const int MaxReceivers = 32;
+
+    public ReceiversReply Show() => BuildReply(receivers.GetAll().Select(MapReceiver));
+
+    /// <param name="request">The recipient to add.</param>
+    /// <param name="user">The requesting user's ID.</param>
+    public ReceiversReply Add(AddReceiverRequest request, uint? user)
+    {
+        var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw ControlException.Usage(
+            "bad-receiver",
+            $"cannot send notifications to '{request.Address}': give a mail address, a webhook that starts with " +
+            "https://, or the absolute path of a program");
+        if (request.ForLife && receiver.Kind != NotificationChannel.Webhook)
+            throw ControlException.Usage(
+                "bad-receiver", "heartbeats can only be sent to webhooks: give a URL that starts with https://");
+        if (receiver.Kind == NotificationChannel.Command && user is not 0 && user != FileOwner.CurrentUserId)
+            throw new ControlException(
+                ControlExit.Refused, "not-permitted",
+                $"the program would run as '{Environment.UserName}', so only that user and root may add it: use sudo");
+        if (messenger.GetFault(receiver) is { } fault) throw ControlException.Usage("bad-receiver", fault);
+        if (store.Notices.ListReceivers().Count(r => r.Address != receiver.Address) >= MaxReceivers)
+            throw new ControlException(
+                ControlExit.Refused, "too-many-receivers",
+                $"there are already {MaxReceivers} recipients: remove one with `weightswarm notify remove ADDRESS`");
+        store.Notices.Add(receiver);
+        return Show();
+    }
+
+    public ReceiversReply Remove(RemoveReceiverRequest request)
+    {
+        var receiver = Find(request.Address);
+        if (receivers.GetConfigured().Any(r => r.Address == receiver.Address))
+            throw new ControlException(
+                ControlExit.Refused, "is-configured",
+                $"{receiver.Address} comes from the configuration: remove it there; `weightswarm config` shows where " +
+                "it is defined");
+        store.Notices.Remove(receiver.Address);
+        deliveries.Forget(receiver.Address);
+        return Show();
+    }
+
+    public async Task<ReceiversReply> TestAsync(TestReceiversRequest request, CancellationToken cancellation)
+    {
+        var targets = request.Address.Length == 0 ? receivers.GetAll() : [Find(request.Address)];
+        return BuildReply(await Task.WhenAll(targets.Select(async receiver =>
+        {
+            var notice = receiver.IsHeartbeat
+                ? Notification.CreateHeartbeat(Environment.MachineName)
+                : Notification.CreateTest(Environment.MachineName);
+            var delivery = await messenger.SendAsync(receiver, notice, cancellation);
+            // Clear the backoff, so that pending notifications go out at the next check.
+            if (delivery.IsDelivered) deliveries.Forget(receiver.Address);
+            var info = MapReceiver(receiver);
+            info.Answer = delivery.Detail;
+            info.Problem = delivery.IsDelivered ? "" : delivery.Detail;
+            return info;
+        })));
+    }
+
+    private NotificationRecipient Find(string text)
+    {
+        var all = receivers.GetAll();
+        var found = all.Where(receiver => receiver.Address == text).ToList();
+        if (found.Count == 0)
+            found = [.. all.Where(r => r.Address.Contains(text, StringComparison.OrdinalIgnoreCase))];
+        return found.Count == 1 ? found[0] : throw new ControlException(
+            ControlExit.NotFound, "no-such-receiver",
+            $"{(found.Count == 0 ? "no" : "more than one")} recipient matches '{text}': `weightswarm notify` lists " +
+            "the addresses");
+    }
+
+    private ReceiverInfo MapReceiver(NotificationRecipient receiver) => new()
+    {
+        Address = receiver.Address,
+        Kind = receiver.Kind switch
+        {
+            NotificationChannel.Command => "command",
+            NotificationChannel.Webhook => "webhook",
+            _ => "mail",
+        },
+        ForLife = receiver.IsHeartbeat,
+        IsConfigured = receivers.GetConfigured().Any(r => r.Address == receiver.Address),
+        ToldMs = (ulong)store.Notices.GetHistory(receiver.Address).SentMs,
+        Problem = deliveries.FindFailure(receiver.Address)?.Problem ?? "",
+    };
+
+    private static ReceiversReply BuildReply(IEnumerable<ReceiverInfo> infos)
+    {
+        var reply = new ReceiversReply();
+        reply.Receivers.AddRange(infos);
+        return reply;
+    }
+}

@@ -1,0 +1,73 @@
+using WeightSwarm.Core.Gossip;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps peers to control API replies.</summary>
+internal static class PeerReplyMapper
+{
+    public static PeersReply Map(SwarmCore core, Instant now)
+    {
+        var reply = new PeersReply();
+        var sessions = core.Peers.GroupBy(p => p.Peer).ToDictionary(g => g.Key, g => g.First());
+        foreach (var (id, record) in core.Nodes)
+            if (id != core.Self)
+                reply.Peers.Add(Map(core, id, record, sessions.GetValueOrDefault(id), now));
+        reply.Bans.AddRange(core.Bans.Select(ban => new BanInfo
+        {
+            NodeId = ban.Peer.ToString(),
+            Address = ban.Remote.ToString(),
+            SecondsLeft = (uint)(Math.Max(0, ban.UntilMs - now.MonotonicMs) / 1000 + 1),
+            Times = (uint)ban.Times,
+            Reason = ban.Reason,
+        }));
+        return reply;
+    }
+
+    private static PeerInfo Map(SwarmCore core, NodeId id, V1.Node record, ConnectedPeerInfo? session, Instant now)
+    {
+        var seen = core.View?.Nodes.GetValueOrDefault(id);
+        // An isolated node marks no peer as absent, since the fault may be its own, but it must not show any as online.
+        var absentMs = core.Peers.Any() ? seen?.GetAbsentMs(now) ?? 0
+            : Math.Max(0, now.MonotonicMs - core.GetUnheardSinceMs(id));
+        return new PeerInfo
+        {
+            NodeId = id.ToString(),
+            Address = GetAddress(core, id, session),
+            Connected = session is not null,
+            Neighbour = session is { Active: true },
+            Liveness = ClassifyLiveness(core, absentMs),
+            AbsentS = (ulong)(absentMs / 1000),
+            DonatedBytes = record.DonatedBytes,
+            FreeBytes = record.FreeBytes,
+            Version = record.Version,
+            SlicesHeld =
+                (uint)(core.View?.Models.Sum(m => m.Holders.Where(h => h.Node == id).Sum(h => h.Verified.Count)) ?? 0),
+            RttMs = (uint)Math.Max(0, session?.RttMs ?? 0),
+            Score = core.GetPeerScore(id),
+            Operator = record.Operator,
+            Site = record.Site,
+            Asn = record.Asn,
+            Country = record.Country,
+        };
+    }
+
+    private static string GetAddress(SwarmCore core, NodeId id, ConnectedPeerInfo? session)
+    {
+        var addresses = PeerAddresses.GetGossipAddresses(core, id);
+        return session?.Remote.ToString() ?? (addresses.Count > 0 ? addresses[0].ToString() : "");
+    }
+
+    /// <summary>
+    /// Returns a node's liveness state from how long it has been unreachable, using the network's timeouts.
+    /// </summary>
+    private static string ClassifyLiveness(SwarmCore core, long absentMs)
+    {
+        var timings = core.Charter?.Policy.Timings;
+        if (absentMs == 0 || timings is null || absentMs <= timings.OnlineMs) return "online";
+        if (absentMs <= timings.GraceMs) return "away";
+        return absentMs <= timings.LostMs ? "missing" : "lost";
+    }
+}

@@ -1,0 +1,72 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Builds the reply of the <c>why</c> command, which explains the planner's decisions about a model.</summary>
+internal static class PlanExplanationMapper
+{
+    public static WhySlice Map(SwarmCore core, ModelView view, int slice, Instant now)
+    {
+        var count = SliceReplicaCounter.Explain(view, slice, core.View!, now);
+        var why = new WhySlice
+        {
+            Slice = (uint)slice,
+            Durable = (uint)count.Durable,
+            Recent = (uint)count.Recent,
+            Online = (uint)count.Online,
+            Claims = (uint)count.Claims,
+            Need = (uint)count.Need,
+            Next = DescribeNextStep(core, view, slice, count),
+        };
+        why.Copies.AddRange(count.Copies.Select(c => new WhyCopy
+        {
+            NodeId = c.Node.ToString(),
+            Counted = c.Counted,
+            Claim = !view.Holders.Any(h => h.Node == c.Node && h.Verified.Contains(slice)),
+            Reason = StripVerdict(c.Reason),
+        }));
+        return why;
+    }
+
+    /// <summary>
+    /// Removes the "counted:" or "not counted:" prefix from a reason; the reply has a separate field for it.
+    /// </summary>
+    private static string StripVerdict(string reason)
+    {
+        foreach (var verdict in new[] { "not counted: ", "counted: " })
+            if (reason.StartsWith(verdict, StringComparison.Ordinal))
+                return reason[verdict.Length..];
+        return reason;
+    }
+
+    public static string Format(PlanAction action) => action switch
+    {
+        PlanAction.Take => "take",
+        PlanAction.Fetch => "fetch",
+        PlanAction.Cancel => "cancel",
+        PlanAction.Wait => "wait",
+        PlanAction.Blocked => "blocked",
+        _ => "keep",
+    };
+
+    public static string Format(Urgency urgency) => urgency == Urgency.None ? "none" : $"U{(int)urgency}";
+
+    private static string DescribeNextStep(SwarmCore core, ModelView view, int slice, SliceReplicaCount count)
+    {
+        var step = core.Plan.Steps.FirstOrDefault(s => s.Model == view.Entry.ModelId && s.Slice == slice);
+        // A node that already holds the slice has nothing to do.
+        var hasNothingToDo = step?.Action == PlanAction.Keep || step?.Action == PlanAction.Blocked
+            && core.Held.GetValueOrDefault(view.Entry.ModelId)?.Contains(slice) == true;
+        if (step is not null && !hasNothingToDo) return $"here: {Format(step.Action)}: {step.Reason}";
+        if (count.Need == 0 && count.Claims == 0)
+            return count.Durable >= count.Target ? "nothing: all copies exist"
+                : "nothing while the absent copies may still return";
+        return count.Need == 0 ? $"{count.Claims} being fetched"
+            : $"{count.Need} more needed; other nodes decide independently";
+    }
+}

@@ -1,0 +1,36 @@
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>
+/// Reports in control API replies when each stored model was last re-read and checked against its hashes.
+/// </summary>
+internal static class ScrubStatusMapper
+{
+    /// <summary>
+    /// Maps the verification state of every model with slices that are stored, possibly corrupt or being repaired.
+    /// </summary>
+    public static IEnumerable<ModelReadInfo> MapAll(IHeldModelSource models, ScrubProgressTracker scrub)
+    {
+        var reads = scrub.GetReadTimes().ToLookup(read => read.Key);
+        return models.List().Where(model => !model.IsEmpty)
+            .Select(model => Map(model, reads[model.Key])).OrderBy(info => info.Name, StringComparer.Ordinal);
+    }
+
+    /// <summary>Maps when one model was last verified; null if this node stores none of it.</summary>
+    public static ModelReadInfo? Map(IHeldModelSource models, ScrubProgressTracker scrub, Hash256 model) =>
+        MapAll(models, scrub).FirstOrDefault(info => info.InfoHashV2 == model.ToString());
+
+    private static ModelReadInfo Map(HeldModel model, IEnumerable<SliceScrubTime> reads) => new()
+    {
+        Name = model.Content.Entry.Model,
+        Revision = model.Content.Entry.Revision,
+        InfoHashV2 = model.Key.Model.ToString(),
+        Slices = (uint)model.Held.Count,
+        SlicesDoubted = (uint)(model.Suspect.Count + model.Repairing.Count),
+        ReadMs = (ulong)reads.Where(read => model.Held.Contains(read.Slice))
+            .Select(read => Math.Max(read.VerifiedMs, read.ReadMs ?? 0)).DefaultIfEmpty(0).Min(),
+    };
+}

@@ -1,0 +1,17 @@
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps test restores to control API replies.</summary>
+internal static class TestRestoreMapper
+{
+    public static DrillInfo Map(TestRestoreRecord record) => new()
+    {
+        AtMs = (ulong)record.AtMs,
+        Milliseconds = (ulong)record.TookMs,
+        Bytes = (ulong)record.Bytes,
+        Ok = record.Ok,
+        Outcome = record.Outcome,
+    };
+}

@@ -1,0 +1,62 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Builds a model's magnet link and trackerless peer hints for standard BitTorrent clients.</summary>
+internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmInbox inbox, DownloadOriginTracker origins)
+{
+    // One reachable peer is enough, and a link must stay short enough to share.
+    private const int MaxPeers = 4, MaxDhtNodes = 16;
+
+    /// <summary>Returns hints that help a BitTorrent client find the nodes that currently hold the model.</summary>
+    public async Task<TorrentHints> GetHintsAsync(ModelContent content, CancellationToken cancellation)
+    {
+        var holders = await inbox.QueryAsync(
+            core => ModelSourcePeers.GetHolderAddresses(core, content.Entry.ModelId), cancellation);
+        // A loopback-only node joins no DHT, and a private network keeps its models off it.
+        var isInDht = !options.IsLoopbackOnly && !await inbox.IsPrivateAsync(cancellation);
+        return new TorrentHints
+        {
+            Peers = [.. holders.Take(MaxPeers)],
+            DhtNodes = isInDht ? [.. holders.Take(MaxDhtNodes)] : [],
+            WebSeed = GetWebSeed(content),
+        };
+    }
+
+    /// <summary>
+    /// Builds a BEP 9 magnet link with both hashes of the hybrid torrent (BEP 52: multihash 1220… for v2), or with only
+    /// the hash of the v1 torrent.
+    /// </summary>
+    public static string BuildMagnetLink(ModelContent content, TorrentHints hints, bool version1)
+    {
+        var link = new StringBuilder("magnet:?xt=urn:btih:").Append(version1
+            ? ComputeV1Hash(content.Metainfo)
+            : $"{Convert.ToHexStringLower(content.Entry.InfoHashV1.AsSpan())}&xt=urn:btmh:1220{content.Entry.ModelId}");
+        // Clients may use this as a folder name.
+        var name = content.Entry.Model.Replace("/", "--", StringComparison.Ordinal);
+        link.Append("&dn=").Append(Uri.EscapeDataString(name));
+        link.Append(CultureInfo.InvariantCulture, $"&xl={content.Entry.Bytes}");
+        foreach (var peer in hints.Peers) link.Append(CultureInfo.InvariantCulture, $"&x.pe={peer}");
+        if (hints.WebSeed is { } url) link.Append("&ws=").Append(Uri.EscapeDataString(url.AbsoluteUri));
+        return link.ToString();
+    }
+
+    private static string ComputeV1Hash(Metainfo metainfo)
+    {
+        // The info dictionary is between "d4:info" and the last "e".
+        var torrent = metainfo.ToVersion1Bytes();
+        return Convert.ToHexStringLower(Sha1.Compute(torrent.AsSpan(7..^1)).AsSpan());
+    }
+
+    /// <summary>
+    /// Returns the model's origin URL as a web seed; null if there is none or this daemon would not use it itself.
+    /// </summary>
+    private Uri? GetWebSeed(ModelContent content) =>
+        origins.IsUsable(content.Entry) && Origin.Parse(content.Entry.Origin, out _) is { } origin
+            && origins.GetRejectionReason(origin) is null ? origin.GetWebSeedUrl(content.Metainfo.Name) : null;
+}

@@ -1,0 +1,78 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Evaluates a what-if question and maps the result to a control API reply.</summary>
+internal static class WhatIfReplyMapper
+{
+    public static WhatIfReply Map(SwarmView view, WhatIfScenario question, ulong seed, Instant now)
+    {
+        var (report, assumption) = Evaluate(view, question, seed, now);
+        var reply = new WhatIfReply
+        {
+            Assumption = assumption,
+            Draws = (uint)report.Draws,
+            Seed = seed,
+            NodesGone = (uint)report.NodesGone,
+            Nodes = (uint)view.Nodes.Values.Count(
+                n => n.Id == view.Self || n.GetAbsentMs(now) <= view.Policy.Timings.GraceMs),
+            Median = Map(report.Median),
+            Worst = Map(report.Worst),
+        };
+        reply.Models.AddRange(report.Models.Select(Map));
+        return reply;
+    }
+
+    private static (WhatIfReport Report, string Assumption) Evaluate(
+        SwarmView view, WhatIfScenario question, ulong seed, Instant now)
+    {
+        switch (question)
+        {
+            case WhatIfScenario.Lose lose:
+                return (WhatIfReport.ForLoss(view, lose.Percent, seed, now),
+                    $"{lose.Percent} % of the nodes are permanently lost at the same time");
+            case WhatIfScenario.Copies copies:
+                return (WhatIfReport.ForCopies(view, copies.Wanted, now),
+                    $"the network's target is {copies.Wanted} copies for models without their own target");
+            default:
+                var node = NodeIdPrefixResolver.Find(
+                    ((WhatIfScenario.Leave)question).Node, view.Nodes.Keys, "node", "peers");
+                return (WhatIfReport.ForLeaving(view, node, now),
+                    $"node {node.ShortId}… leaves permanently without handing anything over");
+        }
+    }
+
+    private static WhatIfModel Map(ModelWhatIfResult model) => new()
+    {
+        Name = model.Worst.Entry.Model,
+        Revision = model.Worst.Entry.Revision,
+        InfoHashV2 = model.Worst.Entry.ModelId.ToString(),
+        CopiesNow = (uint)model.Now,
+        Median = Map(model.Median),
+        Worst = Map(model.Worst),
+    };
+
+    private static WhatIfOutcome Map(ModelForecast outlook) => new()
+    {
+        TargetCopies = (uint)outlook.Target,
+        Copies = (uint)outlook.Copies,
+        CopiesRepaired = (uint)outlook.Repaired,
+        Risk = HealthReport.FormatRisk(outlook.Risk),
+        BytesToCopy = (ulong)outlook.BytesToCopy,
+        BytesUnplaced = (ulong)outlook.BytesUnplaced,
+    };
+
+    private static WhatIfTotals Map(WhatIfTrialTotals total) => new()
+    {
+        Thin = (uint)total.Thin,
+        Endangered = (uint)total.Endangered,
+        Critical = (uint)total.Critical,
+        Lost = (uint)total.Lost,
+        BytesToCopy = (ulong)total.BytesToCopy,
+        BytesUnplaced = (ulong)total.BytesUnplaced,
+    };
+}

@@ -1,0 +1,44 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Api.Dashboard;
+
+/// <summary>A dashboard page: its content within the shared layout.</summary>
+/// <param name="Title">The browser tab's title, without the product name.</param>
+/// <param name="Main">Sections with headings; the first contains the page's h1.</param>
+internal sealed record DashboardPage(string Title, Html Main)
+{
+    /// <summary>Whether the user may make changes.</summary>
+    public bool IsOwner { get; init; }
+
+    /// <summary>Renders the complete document.</summary>
+    public Html Render() => Html.Of($"""
+        <!doctype html>
+        <html lang="en">
+        <head>
+        <meta charset="utf-8">
+        <meta name="viewport" content="width=device-width, initial-scale=1">
+        <meta name="color-scheme" content="light dark">
+        <title>{Title} · WeightSwarm</title>
+        <link rel="icon" href="{PageAssets.GetUrl("icon.svg")}" type="image/svg+xml">
+        <link rel="stylesheet" href="{PageAssets.GetUrl("page.css")}">
+        <script src="{PageAssets.GetUrl("page.js")}" defer></script>
+        </head>
+        <body>
+        <a class="skip" href="#main">Skip to content</a>
+        <header class="top">
+        <a class="brand" href="/"><img src="{PageAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
+            >WeightSwarm</a>
+        <p class="reader">{(IsOwner ? Html.Of($"Signed in. You can make changes")
+            : Html.Of($"Read-only. Run {ShellCommandMarkup.Inline("`weightswarm open`")} to make changes"))}</p>
+        </header>
+        <p class="silence" role="status" hidden>The node is not responding. This page may be out of date.</p>
+        <main id="main" tabindex="-1">
+        {Main}
+        </main>
+        <footer class="foot"><p>WeightSwarm {DaemonVersion.Text}. This page is served by your own machine.</p></footer>
+        </body>
+        </html>
+
+        """);
+}

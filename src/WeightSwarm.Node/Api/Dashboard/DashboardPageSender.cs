@@ -1,0 +1,95 @@
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Api.Dashboard;
+
+/// <summary>Sends pages with security headers that stop browsers from loading content from other origins.</summary>
+internal static class DashboardPageSender
+{
+    // No inline content, no other hosts, no framing.
+    private const string ContentSecurityPolicy =
+        "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; "
+        + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+
+    /// <summary>
+    /// Renders and sends a page, or an error page if rendering throws a <see cref="ControlException"/>.
+    /// </summary>
+    public static async Task SendAsync(HttpContext context, Func<CancellationToken, Task<DashboardPage>> page)
+    {
+        try
+        {
+            await SendAsync(context, StatusCodes.Status200OK, await page(context.RequestAborted));
+        }
+        catch (ControlException e)
+        {
+            await SendErrorAsync(context, e);
+        }
+    }
+
+    /// <summary>
+    /// Runs an action submitted from the dashboard and redirects to the overview page, or sends an error page.
+    /// </summary>
+    public static async Task ChangeAsync(HttpContext context, Func<CancellationToken, Task> work)
+    {
+        try
+        {
+            await work(context.RequestAborted);
+            SetSecurityHeaders(context.Response);
+            context.Response.StatusCode = StatusCodes.Status303SeeOther;
+            context.Response.Headers.Location = $"{context.Request.PathBase}/";
+        }
+        catch (ControlException e)
+        {
+            await SendErrorAsync(context, e);
+        }
+    }
+
+    /// <summary>Sends a rendered page.</summary>
+    public static Task SendAsync(HttpContext context, int status, DashboardPage page)
+    {
+        SetSecurityHeaders(context.Response);
+        context.Response.StatusCode = status;
+        context.Response.Headers.CacheControl = "no-store";
+        context.Response.ContentType = "text/html; charset=utf-8";
+        return context.Response.WriteAsync(
+            PrefixLinks(context.Request.PathBase, page.Render().ToString()), context.RequestAborted);
+    }
+
+    // Keep links under the path that the owner's cookie is scoped to. Untrusted text cannot match, because its quotes
+    // are escaped.
+    private static string PrefixLinks(PathString scope, string html) => !scope.HasValue ? html : html
+        .Replace(" href=\"/", $" href=\"{scope}/", StringComparison.Ordinal)
+        .Replace(" action=\"/", $" action=\"{scope}/", StringComparison.Ordinal);
+
+    /// <summary>Sets the security headers for every response to a browser.</summary>
+    public static void SetSecurityHeaders(HttpResponse response)
+    {
+        response.Headers.ContentSecurityPolicy = ContentSecurityPolicy;
+        response.Headers.XContentTypeOptions = "nosniff";
+        response.Headers.XFrameOptions = "DENY";
+        // With "no-referrer", browsers would also hide the origin of the dashboard's own form posts.
+        response.Headers["Referrer-Policy"] = "same-origin";
+        response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
+    }
+
+    private static Task SendErrorAsync(HttpContext context, ControlException reason) => SendAsync(
+        context,
+        reason.Exit switch
+        {
+            ControlExit.NotFound => StatusCodes.Status404NotFound,
+            ControlExit.Usage => StatusCodes.Status400BadRequest,
+            ControlExit.Refused => StatusCodes.Status403Forbidden,
+            _ => StatusCodes.Status409Conflict,
+        },
+        new DashboardPage("Error", Html.Of($"""
+            <section class="answer care"><h1>That did not work.</h1>
+            <p class="lead">{ShellCommandMarkup.Inline(ToSentence(reason.Message))}</p>
+            <p><a href="/">Back to the overview</a></p></section>
+            """)));
+
+    /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>
+    private static string ToSentence(string message) =>
+        message.Length == 0 ? "" : $"{char.ToUpperInvariant(message[0])}{message[1..].TrimEnd('.')}.";
+}

@@ -1,0 +1,32 @@
+namespace WeightSwarm.Node.Api.Dashboard.Markup;
+
+/// <summary>
+/// Renders controls for changing the node: buttons for users signed in through <c>weightswarm open</c>, and the
+/// equivalent commands for everyone else.
+/// </summary>
+/// <param name="IsOwner">Whether the user is signed in.</param>
+internal readonly record struct DashboardActionControls(bool IsOwner)
+{
+    /// <summary>Renders a button without fields.</summary>
+    /// <param name="action">The last segment of the form's URL.</param>
+    /// <param name="label">The button's text.</param>
+    /// <param name="command">The equivalent command.</param>
+    public Html Button(string action, string label, string command) => Form(action, label, command, Html.None);
+
+    /// <summary>Renders fields followed by a button.</summary>
+    public Html Form(string action, string label, string command, Html fields) =>
+        !IsOwner ? ShellCommandMarkup.Line(command)
+        : Html.Of($"""
+            <form method="post" action="/do/{action}">{fields}<button>{label}</button></form>
+            """);
+
+    /// <summary>Renders a hidden form value.</summary>
+    public static Html Hidden(string name, string value) =>
+        Html.Of($"""<input type="hidden" name="{name}" value="{value}">""");
+
+    /// <summary>Renders a labelled text field with an initial value and an example as its placeholder.</summary>
+    public static Html Field(string name, string label, string value = "", string example = "") => Html.Of($"""
+        <label>{label}<input name="{name}" value="{value}" placeholder="{example}" autocomplete="off"
+            spellcheck="false" required></label>
+        """);
+}

@@ -1,0 +1,109 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>Renders which nodes hold each slice of a model, grouped by location.</summary>
+internal static class ModelHoldersSection
+{
+    private const int MaxSeparateParts = 60, MaxNodes = 60;
+
+    /// <param name="why">The result of <c>why</c>.</param>
+    /// <param name="show">The result of <c>show</c>.</param>
+    /// <param name="places">All nodes that hold or are fetching the model.</param>
+    /// <param name="self">This node's id.</param>
+    public static Html Render(WhyReply why, ShowReply show, IReadOnlyList<NodeLocationGroup> places, string self) =>
+        Html.Of($"""
+        <section class="card holders" aria-labelledby="holders">
+        <h2 id="holders">Who holds which part</h2>
+        {(why.NotWatched.Length > 0 ? Html.Of($"<p>{SentenceText.Capitalise(why.NotWatched)}.</p>") : Html.Of($"""
+            <p class="small">{DescribeParts(why)} Copies at one location count as one.</p>
+            <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self))}</ul>
+            {RenderTotal(why)}
+            {RenderLegend()}
+            """))}
+        </section>
+        """);
+
+    private static string DescribeParts(WhyReply why) => why.Slices.Count == 1 ? "The model is stored as a single part."
+        : $"The model is stored in {Plural.Format(why.Slices.Count, "part")}, shown from left to right.";
+
+    private static IEnumerable<NodeLocationGroup> LimitNodes(IReadOnlyList<NodeLocationGroup> places)
+    {
+        var left = MaxNodes;
+        foreach (var place in places)
+        {
+            if (left <= 0) yield break;
+            yield return place with { Nodes = [.. place.Nodes.Take(left)] };
+            left -= place.Nodes.Length;
+        }
+    }
+
+    private static Html Render(NodeLocationGroup place, WhyReply why, ShowReply show, string self) => Html.Of($"""
+        <li data-key="{place.Nodes[0].ToString()}"><h3><bdi>{place.Name}</bdi></h3><ul>{Html.Each(place.Nodes, node =>
+        {
+            var id = node.ToString();
+            var row = SliceStateRow.FromWhyReply(why, id, id == self);
+            var holder = show.Holders.FirstOrDefault(holder => holder.NodeId == id);
+            return Html.Of($"""
+                <li class="holder" data-key="{id}"><span class="who">{(id == self ? "this node" : node.ShortId)}</span>
+                {RenderStrip(row, row.Describe())}
+                <span class="small">{DescribeHolder(row, holder, why, id)}</span></li>
+                """);
+        })}</ul></li>
+        """);
+
+    /// <summary>
+    /// Describes how many slices a node holds, whether it is offline, and why its copy is not counted, if so.
+    /// </summary>
+    private static string DescribeHolder(SliceStateRow row, HolderInfo? holder, WhyReply why, string node)
+    {
+        var has = row.Held == row.Kinds.Length ? "all parts"
+            : $"{row.Held} of {Plural.Format(row.Kinds.Length, "part")}";
+        var reason = why.Slices.SelectMany(slice => slice.Copies)
+            .FirstOrDefault(copy => copy.NodeId == node && copy is { Counted: false, Claim: false })?.Reason;
+        if (holder is { Online: false })
+            return $"{has}; offline for {DurationText.Format(TimeSpan.FromSeconds(holder.AbsentS))}, "
+                + (reason is null ? "still counted" : "no longer counted");
+        return reason is null ? has : $"{has}; not counted: {reason}";
+    }
+
+    /// <summary>Renders the row that totals all locations.</summary>
+    private static Html RenderTotal(WhyReply why)
+    {
+        if (why.Slices.Count < 2) return Html.None;
+        var target = why.Model.TargetCopies;
+        var row = new SliceStateRow([.. why.Slices.Select(slice => GetCssClass(slice.Durable, target))]);
+        var (min, max) = (why.Slices.Min(slice => slice.Durable), why.Slices.Max(slice => slice.Durable));
+        var label = min == max ? $"{FormatCopies(min)} of each part" : $"{min} to {FormatCopies(max)} of each part";
+        return Html.Of($"""
+            <p class="holder all"><span class="who">total</span>{RenderStrip(row, label)}
+            <span class="small">{label}, target {target}</span></p>
+            """);
+    }
+
+    private static string GetCssClass(uint copies, uint target) =>
+        copies == 0 ? "none" : copies >= target ? "enough" : copies == 1 ? "last" : "few";
+
+    private static string FormatCopies(uint count) => count == 1 ? "1 copy" : $"{count} copies";
+
+    private static Html RenderStrip(SliceStateRow row, string label)
+    {
+        var each = 100.0 / row.Kinds.Length;
+        return Html.Of($"""
+            <svg class="strip" role="img" aria-label="{label}" width="100%" height="16">{Html.Each(
+                row.GetRuns(MaxSeparateParts),
+                run => Html.Of($"""
+                    <rect class="{run.Kind}" x="{run.First * each}%" width="{run.Count * each}%" height="16"/>
+                    """))}</svg>
+            """);
+    }
+
+    private static Html RenderLegend() => Html.Of($"""
+        <ul class="legend" aria-hidden="true">{Html.Each(SliceStateRow.AllKinds, kind => Html.Of($"""
+            <li><svg class="strip" width="16" height="16"><rect class="{kind.Kind}" width="16" height="16"/></svg>
+            {kind.Words}</li>
+            """))}</ul>
+        """);
+}

@@ -1,0 +1,65 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>Renders a model's properties and dependencies.</summary>
+internal static class ModelRequirementsSection
+{
+    /// <param name="show">The result of <c>show</c>.</param>
+    public static Html Render(ShowReply show) => Html.Of($"""
+        <section class="card" aria-labelledby="needs">
+        <h2 id="needs">Requirements</h2>
+        {(show.Needed.Count == 0 ? Html.Of($"<p>{DescribeNoDependencies(show)}</p>")
+            : Html.Of($"<ul class=\"needed\">{Html.Each(show.Needed, Render)}</ul>"))}
+        {(show.Facts is { } facts ? Render(facts) : Html.None)}
+        </section>
+        """);
+
+    private static string DescribeNoDependencies(ShowReply show) => show.Facts is null
+        ? "This model's files have not been inspected." : "This model does not depend on any other model.";
+
+    private static Html Render(NeededInfo needed) => Html.Of($"""
+        <li><bdi>{needed.Model}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed.State)}</span>
+        {(needed.State is "none" or "lost"
+            ? ShellCommandMarkup.Line($"weightswarm add {ShellText.Quote(needed.Model)}") : Html.None)}</li>
+        """);
+
+    private static string FormatParts(NeededInfo needed) =>
+        string.Join(", ", needed.Parts.Select(part => part.Replace('-', ' ')));
+
+    private static string FormatState(string state) => state switch
+    {
+        "none" => "not preserved in this network",
+        "lost" => "all copies are lost",
+        "unwatched" => "preserved by other nodes",
+        "partial" => "only some of its files are preserved",
+        "proposed" => "proposed",
+        "fetching" => "being downloaded",
+        "safe" => "preserved",
+        _ => "preserved, but with too few copies",
+    };
+
+    private static Html Render(ModelFactsInfo facts) => Html.Of($"""
+        <dl class="facts">
+        {ModelOriginSection.RenderFact("Architecture", facts.Architecture)}
+        {ModelOriginSection.RenderFact("Size", facts.Parameters == 0 ? ""
+            : string.Create(CultureInfo.InvariantCulture, $"{facts.Parameters:N0} parameters"))}
+        {ModelOriginSection.RenderFact("Based on", string.Join(", ", facts.MadeFrom))}
+        {ModelOriginSection.RenderFact("Missing", facts.ShardsPresent == facts.ShardsExpected ? Html.None
+            : Html.Of($"""
+                {Plural.Format(facts.ShardsExpected - facts.ShardsPresent, "weight file")} never added:
+                <bdi>{SentenceText.JoinFirst(facts.MissingShards)}</bdi>
+                """))}
+        {ModelOriginSection.RenderFact("Warning", DescribeHazards(facts))}
+        </dl>
+        """);
+
+    private static string DescribeHazards(ModelFactsInfo facts) =>
+        facts.Hazards.Contains("dangerous-pickle")
+            ? "Loading this model's files can run code on your machine, and some of them appear to do so."
+        : facts.Hazards.Contains("contains-pickle") ? "Loading some of this model's files can run code on your machine."
+        : facts.Hazards.Contains("contains-code") ? "This model includes its own code." : "";
+}

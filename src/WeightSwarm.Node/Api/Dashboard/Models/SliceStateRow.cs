@@ -1,0 +1,53 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>The state of each slice of a model, for one node or for all nodes combined.</summary>
+/// <param name="Kinds">One state per slice: "here", "checked", "unchecked", "coming", "idle" (held but not counted) or
+/// "missing".</param>
+internal sealed record SliceStateRow(string[] Kinds)
+{
+    /// <summary>All slice states with their display labels.</summary>
+    public static IReadOnlyList<(string Kind, string Words)> AllKinds { get; } =
+    [
+        ("here", "here"), ("checked", "audited"), ("unchecked", "unaudited"), ("coming", "downloading"),
+        ("idle", "not counted"), ("missing", "not held"),
+    ];
+
+    /// <summary>Adjacent slices in the same state.</summary>
+    internal readonly record struct SliceRun(string Kind, int First, int Count);
+
+    /// <summary>Number of slices held, including those that do not count towards the model's copies.</summary>
+    public int Held => Kinds.Count(kind => kind is not ("missing" or "coming"));
+
+    /// <summary>Builds one node's slice states from the reply to the <c>why</c> command.</summary>
+    public static SliceStateRow FromWhyReply(WhyReply why, string node, bool isHere) => new(
+        [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
+
+    /// <summary>
+    /// Groups adjacent slices in the same state. Up to <paramref name="maxSeparate"/> slices are left ungrouped.
+    /// </summary>
+    public List<SliceRun> GetRuns(int maxSeparate)
+    {
+        var runs = new List<SliceRun>();
+        for (var part = 0; part < Kinds.Length; part++)
+        {
+            if (Kinds.Length > maxSeparate && runs.Count > 0 && runs[^1].Kind == Kinds[part])
+                runs[^1] = runs[^1] with { Count = runs[^1].Count + 1 };
+            else runs.Add(new SliceRun(Kinds[part], part, 1));
+        }
+        return runs;
+    }
+
+    /// <summary>Returns alt text for the row, such as "3 parts audited, 1 part downloading".</summary>
+    public string Describe() => string.Join(", ", AllKinds
+        .Select(kind => (Count: Kinds.Count(k => k == kind.Kind), kind.Words)).Where(kind => kind.Count > 0)
+        .Select(kind => $"{Plural.Format(kind.Count, "part")} {kind.Words}"));
+
+    private static string GetKind(WhyCopy? copy, bool isHere) =>
+        copy is null ? "missing"
+        : copy.Claim ? "coming"
+        : !copy.Counted ? "idle"
+        : isHere ? "here"
+        : copy.Verified ? "checked" : "unchecked";
+}

@@ -1,0 +1,65 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>Renders the donated folders, their usage and the controls for changing them.</summary>
+internal static class DonatedSpaceSection
+{
+    /// <param name="donations">All donated folders.</param>
+    /// <param name="change">The controls available to the user.</param>
+    public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls change) =>
+        Html.Of($"""
+        <section class="card disks" aria-labelledby="disk">
+        <h2 id="disk">Your disk</h2>
+        {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, change)) : Html.Of($"""
+            <p>You have not donated any space yet. The network fills donated space with copies, and you can take
+            it back at any time.</p>
+            {change.Form(
+                "donate", "Donate", "weightswarm donate 500GB",
+                DashboardActionControls.Field("size", "Size", "", "500 GB"))}
+            """))}
+        </section>
+        """);
+
+    private static Html Render(DonationInfo donation, DashboardActionControls change)
+    {
+        var (quota, used) = (donation.QuotaBytes, donation.UsedBytes);
+        var percent = quota == 0 ? 100 : Math.Min(100, 100.0 * used / quota);
+        return Html.Of($"""
+            <div class="disk" data-key="{donation.Path}">
+            <p class="figure">{ByteSize.Format(quota)} <span>donated, {ByteSize.Format(used)} used</span></p>
+            <svg class="bar" width="100%" height="10" aria-hidden="true"><rect width="100%" height="10" rx="5"/><rect
+                class="full" width="{percent}%" height="10" rx="5"/></svg>
+            <p class="path"><bdi>{donation.Path}</bdi></p>
+            <p class="small">{DescribeState(donation)}</p>
+            {(donation.State == "returning" ? Html.None : RenderActions(donation, change))}
+            </div>
+            """);
+    }
+
+    private static Html RenderActions(DonationInfo donation, DashboardActionControls change) => Html.Of($"""
+        <details><summary>Change</summary>
+        {change.Form("donate", "Change", $"weightswarm donate SIZE {ShellText.Quote(donation.Path)}", Html.Of($"""
+            {DashboardActionControls.Hidden("path", donation.Path)}
+            {DashboardActionControls.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
+            """))}
+        </details>
+        <details><summary>Take back</summary>
+        <p>Its copies move to other nodes first, and are deleted here once the new copies have been audited. How
+        long that takes depends on those nodes.</p>
+        {change.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellText.Quote(donation.Path)}",
+            DashboardActionControls.Hidden("path", donation.Path))}
+        </details>
+        """);
+
+    private static string DescribeState(DonationInfo donation) => donation.State switch
+    {
+        "present" => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
+            $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
+        "returning" => "You are taking this space back; its copies move to other nodes first.",
+        "draining" => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
+        _ => $"This folder is currently unavailable. {donation.Reason}",
+    };
+}

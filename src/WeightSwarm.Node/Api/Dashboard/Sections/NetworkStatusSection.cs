@@ -1,0 +1,30 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>Renders the network's nodes, this node's reachability and the invite button.</summary>
+internal static class NetworkStatusSection
+{
+    /// <param name="node">The result of <c>status</c>, which must include a network.</param>
+    /// <param name="change">The controls available to the user.</param>
+    public static Html Render(StatusReply node, DashboardActionControls change) => Html.Of($"""
+        <section class="card network" aria-labelledby="network">
+        <h2 id="network">Your network</h2>
+        <p class="small"><bdi>{node.Network.Name}</bdi></p>
+        <p class="figure">{node.NodesOnline + 1}
+            <span>of {Plural.Format(node.NodesKnown + 1, "node")} online</span></p>
+        {NetworkNodesDiagram.Render((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
+        <p>{DescribeReachability(node)}</p>
+        {change.Button("invite", "Invite someone", "weightswarm invite")}
+        </section>
+        """);
+
+    private static string DescribeReachability(StatusReply node) =>
+        node.Reach is null ? "This node can only connect within this machine, for testing."
+        : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)
+            ? "Other nodes cannot connect to you. Your outgoing connections are enough."
+        : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
+        : "Other nodes can connect to you.";
+}

@@ -1,0 +1,100 @@
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>Renders the overview's headline: whether anything needs the owner's attention.</summary>
+internal static class OverviewHeadlineSection
+{
+    private const string Note = "note", Danger = "danger";
+
+    /// <summary>Returns the headline, which gives the number of problems that need attention.</summary>
+    public static string GetTitle(StatusReply node) => (node.Network, GetActionItems(node).Count) switch
+    {
+        (null, _) => "Welcome",
+        (_, 0) => "No problems",
+        (_, 1) => "1 problem needs attention",
+        var (_, count) => $"{count} problems need attention",
+    };
+
+    /// <param name="node">The result of <c>status</c>.</param>
+    /// <param name="models">The result of <c>health</c>.</param>
+    /// <param name="change">The controls available to the user.</param>
+    /// <param name="now">The local time.</param>
+    public static Html Render(StatusReply node, HealthReply models, DashboardActionControls change, DateTimeOffset now)
+    {
+        var needs = GetActionItems(node);
+        var notes = node.Troubles.Where(diagnostic => diagnostic.Gravity == Note).ToList();
+        var cssClass = needs.Count == 0 ? "well" : needs.Any(need => need[0].Gravity == Danger) ? "danger" : "care";
+        return Html.Of($"""
+            <section class="answer split {cssClass}" aria-labelledby="answer">
+            <div>
+            <h1 id="answer"><span role="status">{GetTitle(node)}{RenderSummaries(needs)}</span></h1>
+            <p class="lead">{DescribeContribution(node)}</p>
+            {(needs.Count == 0 ? Html.None : Html.Of($"""
+                <ol class="troubles">{Html.Each(needs, need => Render(need, change, now))}</ol>
+                """))}
+            {(notes.Count == 0 ? Html.None : Html.Of($"""
+                <details id="notes"><summary>Notes ({notes.Count})</summary>
+                <ul class="troubles">{Html.Each(notes, note => Render([note], change, now))}</ul></details>
+                """))}
+            </div>
+            {(node.Network is null ? Html.None : HeldModelsDiagram.Render(GetHeldModelRisks(node, models)))}
+            </section>
+            """);
+    }
+
+    /// <summary>
+    /// Returns the problems that need attention, except "no network", which the getting-started section covers.
+    /// </summary>
+    private static IReadOnlyList<IReadOnlyList<TroubleInfo>> GetActionItems(StatusReply node) =>
+        ProblemGrouper.Group(node.Troubles.Where(diagnostic => diagnostic.Name != DiagnosticKinds.NoNetwork.Name));
+
+    /// <summary>Renders the problem summaries, worded as in the first line of <c>status</c>.</summary>
+    private static Html RenderSummaries(IReadOnlyList<IReadOnlyList<TroubleInfo>> needs)
+    {
+        var briefs = needs.Select(need => need[0].Brief).Where(brief => brief.Length > 0).ToList();
+        return briefs.Count == 0
+            ? Html.None : Html.Of($" <small>{SentenceText.Capitalise(SentenceText.JoinFirst(briefs))}</small>");
+    }
+
+    /// <summary>Describes what this node contributes.</summary>
+    private static string DescribeContribution(StatusReply node)
+    {
+        if (node.Network is null) return "Help keep open models alive in three steps.";
+        if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node holds no catalogued model.";
+        if (node.ModelsHeld == 0)
+            return "This node holds no models yet. It will fetch one as soon as a model needs a copy.";
+        return $"You keep {Plural.Format(node.ModelsHeld, "model")} alive. {LastCopyNoticeFormatter.Format(node)}"
+            .TrimEnd();
+    }
+
+    private static List<string> GetHeldModelRisks(StatusReply node, HealthReply models)
+    {
+        var held = node.Reads.Select(read => read.InfoHashV2).ToHashSet();
+        return [.. models.Models.Where(model => held.Contains(model.InfoHashV2)).Select(HeldModelsSection.GetRisk)
+            .OrderBy(HeldModelsSection.GetRiskOrder)];
+    }
+
+    private static Html Render(IReadOnlyList<TroubleInfo> need, DashboardActionControls change, DateTimeOffset now)
+    {
+        var first = need[0];
+        return Html.Of($"""
+            <li class="{first.Gravity}" data-key="{first.Name} {first.About}">
+            <p class="what">{string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}."))}</p>
+            <p class="remedy">{ShellCommandMarkup.Inline(first.Remedy.Length == 0 ? "" : $"{first.Remedy}.")}</p>
+            {(change.IsOwner ? RenderButton(first, change) : Html.None)}
+            <p class="since">{(first.SinceMs == 0 ? "" : $"First seen {DisplayTime.FormatAge(first.SinceMs, now)}")}</p>
+            </li>
+            """);
+    }
+
+    /// <summary>Renders a button for problems that one click can fix.</summary>
+    private static Html RenderButton(TroubleInfo diagnostic, DashboardActionControls change) =>
+        diagnostic.Command == "weightswarm invite" ? change.Button("invite", "Create an invite", diagnostic.Command)
+        : diagnostic.Name == DiagnosticKinds.Paused.Name && diagnostic.About == "owner"
+            ? change.Button("resume", "Resume now", diagnostic.Command)
+        : Html.None;
+}

@@ -1,0 +1,49 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>Renders the results of local verification and of the last test restore.</summary>
+internal static class VerificationSection
+{
+    /// <param name="models">The result of <c>health</c>.</param>
+    /// <param name="reads">The verification times of the models held here.</param>
+    /// <param name="isTestRunning">Whether a test restore is running.</param>
+    /// <param name="change">The controls available to the user.</param>
+    /// <param name="now">The local time.</param>
+    public static Html Render(
+        HealthReply models, IReadOnlyCollection<ModelReadInfo> reads, bool isTestRunning,
+        DashboardActionControls change, DateTimeOffset now) => Html.Of($"""
+        <section class="card checks" aria-labelledby="checks">
+        <h2 id="checks">Checks</h2>
+        <dl>
+        <div><dt>Files on your disk</dt><dd>{DescribeVerification(reads, now)}</dd></div>
+        <div><dt>Test restore</dt><dd>{DescribeTestRestore(models, isTestRunning, now)}</dd></div>
+        </dl>
+        {(isTestRunning ? Html.None
+            : change.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
+        </section>
+        """);
+
+    private static string DescribeVerification(IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)
+    {
+        if (reads.Count == 0) return "Nothing is stored yet.";
+        var suspect = reads.Sum(read => read.SlicesDoubted);
+        if (suspect > 0) return $"{Plural.Format(suspect, "part")} may be damaged; verifying or downloading again.";
+        var oldest = reads.Min(read => read.ReadMs);
+        return oldest == 0 ? "Verification is in progress; some files have not been checked yet."
+            : $"All verified; oldest check {DisplayTime.FormatAge(oldest, now)}.";
+    }
+
+    private static string DescribeTestRestore(HealthReply models, bool isTestRunning, DateTimeOffset now)
+    {
+        if (isTestRunning) return "Running now.";
+        var last = models.Models.Where(model => model.LastDrill is not null).MaxBy(model => model.LastDrill.AtMs);
+        if (last is null)
+            return "None yet. A test restore downloads a model from other nodes, verifies it and deletes it.";
+        var when = DisplayTime.FormatAge(last.LastDrill.AtMs, now);
+        var took = DurationText.Format(TimeSpan.FromMilliseconds(Math.Max(1000, last.LastDrill.Milliseconds)));
+        return last.LastDrill.Ok ? $"{last.Name} was restored successfully {when}, in {took}."
+            : $"{last.Name} could not be restored {when}: {last.LastDrill.Outcome}.";
+    }
+}

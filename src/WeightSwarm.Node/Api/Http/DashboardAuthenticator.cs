@@ -1,0 +1,113 @@
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>
+/// Authorises changes made through a browser. Users sign in with a link that only those who may control the daemon can
+/// get. A link works once, within ten minutes, and sets a cookie valid for 12 hours. Both carry their expiry time,
+/// signed with a secret in the state folder. Thread-safe. <para> Browsers send a cookie to every port of its host, and
+/// any local user can listen on one. The cookie is therefore limited to a random path that no other server can guess,
+/// under which the same pages are served. </para>
+/// </summary>
+internal sealed class DashboardAuthenticator(StateFolder state, LocalHttpPort port, Clock clock)
+{
+    /// <summary>Name of the query parameter that carries the one-time key in a sign-in link.</summary>
+    public const string KeyName = "key";
+
+    private const int SecretBytes = 32, ScopeDigits = 32;
+
+    // No model name starts with a tilde.
+    private const string ScopePrefix = "/~", PassPurpose = "scoped-pass";
+    private const long LinkMs = 10 * 60_000, PassMs = 12 * 3_600_000;
+
+    private readonly Lazy<byte[]> _secret = new(() => ReadOrCreateSecret(Path.Combine(state.FolderPath, "web.key")));
+    // Invalidates links from earlier runs, since there is no record of which were used.
+    private readonly string _run = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
+    private readonly Dictionary<string, long> _used = [];
+    private readonly Lock _lock = new();
+
+    // Browsers share cookies among a host's ports, and there may be several daemons.
+    private string CookieName => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{port.Number}");
+
+    /// <summary>Creates a sign-in link.</summary>
+    public string CreateLink() => string.Create(CultureInfo.InvariantCulture,
+        $"http://127.0.0.1:{port.Number}/?{KeyName}={Sign($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
+
+    /// <summary>Validates the one-time key from a sign-in link and sets the session cookie.</summary>
+    /// <returns>The path that the cookie is scoped to; null if the key is invalid, expired or already used.</returns>
+    public string? SignIn(HttpContext context, string key)
+    {
+        if (!IsValid($"link-{_run}", key, LinkMs) || !IsFirstUse(key)) return null;
+        var scope = ScopePrefix + RandomNumberGenerator.GetHexString(ScopeDigits, lowercase: true);
+        var pass = Sign(PassPurpose, clock.Now.UnixMs + PassMs);
+        // Scripts post to /do/ directly, and no page can redirect them to another port.
+        foreach (var path in CrossSiteRequestDetector.IsBrowser(context.Request) ? [scope] : new[] { scope, "/do" })
+            context.Response.Cookies.Append(CookieName, pass, new CookieOptions
+            {
+                HttpOnly = true,
+                SameSite = SameSiteMode.Strict,
+                MaxAge = TimeSpan.FromMilliseconds(PassMs),
+                Path = path,
+            });
+        return scope;
+    }
+
+    /// <summary>
+    /// Moves the random prefix that the session cookie is restricted to from the request path to its path base, so that
+    /// routes match without it. Call before routing.
+    /// </summary>
+    public static void SplitScope(HttpRequest request)
+    {
+        var (path, end) = (request.Path.Value ?? "", ScopePrefix.Length + ScopeDigits);
+        if (path.Length <= end || path[end] != '/' || !path.StartsWith(ScopePrefix, StringComparison.Ordinal)
+            || !path[ScopePrefix.Length..end].All(char.IsAsciiHexDigitLower)) return;
+        (request.PathBase, request.Path) = (new PathString(path[..end]), new PathString(path[end..]));
+    }
+
+    /// <summary>Whether a request comes from a signed-in user.</summary>
+    public bool IsOwner(HttpRequest request) =>
+        request.Cookies.TryGetValue(CookieName, out var pass) && IsValid(PassPurpose, pass, PassMs);
+
+    private bool IsFirstUse(string key)
+    {
+        var now = clock.Now.UnixMs;
+        lock (_lock)
+        {
+            foreach (var (old, _) in _used.Where(used => used.Value < now).ToList()) _used.Remove(old);
+            return _used.TryAdd(key, now + LinkMs);
+        }
+    }
+
+    private string Sign(string purpose, long untilMs)
+    {
+        var text = untilMs.ToString(CultureInfo.InvariantCulture);
+        return $"{text}.{Convert.ToHexStringLower(ComputeMac(purpose, text))}";
+    }
+
+    private bool IsValid(string purpose, string signed, long lifetimeMs)
+    {
+        var dot = signed.IndexOf('.', StringComparison.Ordinal);
+        if (dot < 0 || !long.TryParse(signed[..dot], CultureInfo.InvariantCulture, out var untilMs)) return false;
+        var mac = Encoding.ASCII.GetBytes(signed[(dot + 1)..]);
+        var expected = Encoding.ASCII.GetBytes(Convert.ToHexStringLower(ComputeMac(purpose, signed[..dot])));
+        // The upper bound rejects tokens issued with the clock ahead, and tolerates small corrections.
+        var leftMs = untilMs - clock.Now.UnixMs;
+        return CryptographicOperations.FixedTimeEquals(mac, expected) && leftMs > 0 && leftMs <= lifetimeMs + LinkMs;
+    }
+
+    private byte[] ComputeMac(string purpose, string text) =>
+        HMACSHA256.HashData(_secret.Value, Encoding.ASCII.GetBytes($"{purpose} {text}"));
+
+    private static byte[] ReadOrCreateSecret(string path)
+    {
+        if (FileMetadata.Read(path) is { Bytes: SecretBytes }) return File.ReadAllBytes(path);
+        var secret = RandomNumberGenerator.GetBytes(SecretBytes);
+        AtomicFile.Write(path, secret, UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
+        return secret;
+    }
+}

@@ -1,0 +1,53 @@
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>Defines all Prometheus metrics. Each is documented in the manual, and their names never change.</summary>
+internal static class MetricDefinitions
+{
+    /// <summary>Node metrics.</summary>
+    public static readonly MetricDefinition
+        BuildInfo = new("weightswarm_build_info", "always 1", "the running version") { Label = "version" },
+        NeedAttention = new("weightswarm_things_need_owner", "count",
+            "problems that need attention; absent in the first minute"),
+        Diagnostics = new("weightswarm_troubles", "count",
+            "current problems; absent if there are none")
+        { Label = "name, gravity" },
+        Paused = new("weightswarm_paused", "0 or 1", "whether transfers and verification are paused");
+
+    /// <summary>Model and network metrics.</summary>
+    public static readonly MetricDefinition
+        Models = new("weightswarm_models", "count", "models in the network, by risk level") { Label = "risk" },
+        MinCopies = new("weightswarm_fewest_copies", "copies",
+            "lowest copy count of any part of any model"),
+        Nodes = new("weightswarm_nodes", "count", "other nodes in the network, online or absent") { Label = "state" },
+        Peers = new("weightswarm_peers", "count", "nodes connected to this one");
+
+    /// <summary>Disk metrics.</summary>
+    public static readonly MetricDefinition
+        Donated = new("weightswarm_disk_pledged_bytes", "bytes", "donated disk space"),
+        Used = new("weightswarm_disk_used_bytes", "bytes", "donated space in use"),
+        Free = new("weightswarm_disk_free_bytes", "bytes",
+            "donated space still available, excluding your reserve"),
+        Held = new("weightswarm_slices_held", "count", "model parts held by this node"),
+        Fetching = new("weightswarm_slices_fetching", "count", "model parts being downloaded"),
+        LastCheck = new("weightswarm_last_check_timestamp_seconds", "Unix time",
+            "last successful verification of a part; 0 if none"),
+        OldestCheck = new("weightswarm_oldest_check_timestamp_seconds", "Unix time",
+            "last verification of the least recently verified part");
+
+    /// <summary>Counters since the daemon started.</summary>
+    public static readonly MetricDefinition
+        Received = new(
+            "weightswarm_torrent_received_bytes_total", "bytes", "received over BitTorrent, including wasted bytes"),
+        Sent = new("weightswarm_torrent_sent_bytes_total", "bytes", "sent over BitTorrent"),
+        ProofRead = new("weightswarm_proof_read_bytes_total", "bytes",
+            "read from disk for audits by other nodes");
+
+    /// <summary>All metrics, in output order.</summary>
+    public static ImmutableArray<MetricDefinition> All { get; } =
+    [
+        BuildInfo, NeedAttention, Diagnostics, Paused,
+        Models, MinCopies, Nodes, Peers,
+        Donated, Used, Free, Held, Fetching, LastCheck, OldestCheck,
+        Received, Sent, ProofRead,
+    ];
+}

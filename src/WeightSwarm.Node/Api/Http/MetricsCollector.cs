@@ -1,0 +1,77 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>Collects the daemon's metrics for Prometheus.</summary>
+internal sealed class MetricsCollector(
+    SwarmInbox inbox, DonationLedger ledger, TorrentEngineHost engine, ReplicaTable replica, ScrubProgressTracker scrub,
+    LatestDiagnostics diagnostics, WorkPauseGate gate, Clock clock)
+{
+    /// <summary>Returns all metrics in the text exposition format.</summary>
+    public async Task<string> WriteAsync(CancellationToken cancellation)
+    {
+        var page = new PrometheusTextBuilder();
+        page.Add(MetricDefinitions.BuildInfo, [([DaemonVersion.Text], 1)]);
+        if (diagnostics.All is { } all) AddDiagnostics(page, all);
+        page.Add(MetricDefinitions.Paused, gate.IsPaused ? 1 : 0);
+        var (peers, held, fetching, view) = await inbox.QueryAsync(core => (
+            core?.Peers.Count() ?? 0, CountSlices(core?.Held.Values), CountSlices(core?.Fetching.Values), core?.View),
+            cancellation);
+        // Counting a large catalogue is slow, so do it off the core's thread.
+        if (view is not null) AddNetwork(page, view, clock.Now);
+        page.Add(MetricDefinitions.Peers, peers);
+        page.Add(MetricDefinitions.Donated, ledger.DonatedBytes);
+        var donations = ledger.GetStatus();
+        page.Add(MetricDefinitions.Used, donations.Sum(d => d.UsedBytes));
+        page.Add(MetricDefinitions.Free, donations.Sum(d => d.AvailableBytes));
+        page.Add(MetricDefinitions.Held, held);
+        page.Add(MetricDefinitions.Fetching, fetching);
+        AddChecks(page);
+        var counters = await engine.Engine.GetCountersAsync(cancellation);
+        page.Add(MetricDefinitions.Received, counters.GetValueOrDefault("net.recv_payload_bytes"));
+        page.Add(MetricDefinitions.Sent, counters.GetValueOrDefault("net.sent_payload_bytes"));
+        page.Add(MetricDefinitions.ProofRead, replica.BytesProved);
+        return page.ToString();
+    }
+
+    private static int CountSlices(IEnumerable<SliceSet>? sets) => sets?.Sum(set => set.Count) ?? 0;
+
+    private static void AddDiagnostics(PrometheusTextBuilder page, IReadOnlyList<Diagnostic> all)
+    {
+        page.Add(MetricDefinitions.NeedAttention, all.Count(diagnostic => diagnostic.Kind.Severity > Severity.Note));
+        page.Add(MetricDefinitions.Diagnostics, all.GroupBy(diagnostic => diagnostic.Kind)
+            .Select(kind => (new[] { kind.Key.Name, SeverityText.Format(kind.Key.Severity) },
+                (long)kind.Sum(diagnostic => Math.Max(1, diagnostic.Items.Count)))));
+    }
+
+    private static void AddNetwork(PrometheusTextBuilder page, SwarmView view, Instant now)
+    {
+        var report = HealthReport.FromView(view, now);
+        page.Add(MetricDefinitions.Models, Enum.GetValues<Risk>()
+            .Select(risk => (new[] { HealthReport.FormatRisk(risk) }, (long)report.Count(risk))));
+        var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
+        if (models.Count > 0) page.Add(MetricDefinitions.MinCopies, models.Min(model => model.Counted));
+        var others = view.Nodes.Values.Where(node => node.Id != view.Self).ToList();
+        var online = others.Count(node => node.AbsentSinceMs is null);
+        page.Add(MetricDefinitions.Nodes, [(["online"], online), (["absent"], others.Count - online)]);
+    }
+
+    private void AddChecks(PrometheusTextBuilder page)
+    {
+        var reads = scrub.GetReadTimes();
+        page.Add(MetricDefinitions.LastCheck, reads.Select(read => read.ReadMs ?? 0).DefaultIfEmpty(0).Max() / 1000);
+        if (reads.Count > 0)
+            page.Add(
+                MetricDefinitions.OldestCheck, reads.Min(read => Math.Max(read.VerifiedMs, read.ReadMs ?? 0)) / 1000);
+    }
+}

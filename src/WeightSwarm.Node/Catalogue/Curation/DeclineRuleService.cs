@@ -1,0 +1,108 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>
+/// Manages the owner's rules for which models this node refuses to store, and publishes every change to the network.
+/// </summary>
+internal sealed class DeclineRuleService(NodeStore store, NetworkService network, Clock clock)
+{
+    private static readonly string[] _hazards =
+    [
+        ModelSafetyLabels.ContainsPickle, ModelSafetyLabels.DangerousPickle, ModelSafetyLabels.ContainsCode,
+        ModelSafetyLabels.Unknown, ModelSafetyLabels.SafeFormatsOnly,
+    ];
+
+    private readonly Lock _lock = new();
+
+    /// <summary>The rules for which models this node refuses to store, ordered by rule number.</summary>
+    public IReadOnlyList<StoredDeclineRule> Rules => store.Declines.Load();
+
+    /// <summary>Adds a rule unless an identical one exists, and returns its number.</summary>
+    /// <exception cref="ControlException">The rule is empty, can never match, or exceeds the limit on
+    /// rules.</exception>
+    public int Decline(ModelDeclineRule rule) => TryDecline(rule) ?? throw new ControlException(
+        ControlExit.Refused, "too-many-rules",
+        $"there are already {Rules.Count} rules; the limit is {ModelDeclineRule.MaxRules} rules and " +
+        $"{ModelDeclineRule.MaxBytes} " +
+        "bytes in total: remove some with `weightswarm accept N`");
+
+    /// <summary>Adds a rule like <see cref="Decline"/>; returns null if the limit of rules is reached.</summary>
+    public int? TryDecline(ModelDeclineRule rule)
+    {
+        Check(rule);
+        lock (_lock)
+        {
+            var rules = store.Declines.Load();
+            if (rules.FirstOrDefault(stored => stored.Rule == rule) is { } existing) return existing.Number;
+            if (!DeclineRuleCodec.AreWithinLimits([.. rules.Select(stored => stored.Rule), rule])) return null;
+            var number = store.Declines.Add(rule, clock.Now.UnixMs);
+            network.RefreshDescription();
+            return number;
+        }
+    }
+
+    /// <summary>
+    /// Removes the decline rule with the given number, so that the models it matched may be stored again.
+    /// </summary>
+    /// <exception cref="ControlException">No rule has that number.</exception>
+    public void Accept(int number)
+    {
+        lock (_lock)
+        {
+            if (!store.Declines.Remove(number))
+                throw new ControlException(
+                    ControlExit.NotFound, "no-such-rule",
+                    $"there is no rule {number}; `weightswarm declined` lists them");
+            network.RefreshDescription();
+        }
+    }
+
+    private static void Check(ModelDeclineRule rule)
+    {
+        if (rule.IsEmpty)
+            throw CreateUsageError("no-criterion",
+                "specify which models to decline with --licence, --larger-than, --name or --hazard");
+        CheckText("licence", rule.Licence, ModelDeclineRule.MaxLicenceLength);
+        CheckText("name", rule.Name, ModelDeclineRule.MaxNameLength);
+        CheckText("reason", rule.Reason, ModelDeclineRule.MaxReasonLength);
+        if (rule.LargerThan is < 0 or > 1L << 60)
+            throw CreateUsageError(
+                "bad-size", $"--larger-than {rule.LargerThan} is out of range: the maximum is 1 EiB");
+        if (rule.Name.Length > 0 && !rule.Name.Contains('/', StringComparison.Ordinal) && rule.Name != "**")
+            throw CreateUsageError("bad-name",
+                $"--name '{rule.Name}' cannot match any model: use ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
+        if (rule.Hazard.Length > 0 && !_hazards.Contains(rule.Hazard))
+            throw CreateUsageError(
+                "bad-hazard", $"unknown hazard '{rule.Hazard}': use one of {string.Join(", ", _hazards)}");
+        CheckLicence(rule.Licence);
+    }
+
+    /// <summary>Rejects an unknown licence without wildcards as a probable typo.</summary>
+    private static void CheckLicence(string licence)
+    {
+        if (licence.Length == 0 || licence.AsSpan().ContainsAny('*', '?')) return;
+        var known = SpdxLicenceValidator.Check(licence);
+        if (known.Licence is null)
+            throw CreateUsageError("bad-licence", $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
+        if (licence.Contains(" AND ", StringComparison.OrdinalIgnoreCase) ||
+            licence.Contains(" OR ", StringComparison.OrdinalIgnoreCase))
+            throw CreateUsageError(
+                "bad-licence", $"'{licence}' combines several licences: decline each one separately");
+    }
+
+    private static void CheckText(string option, string text, int maxLength)
+    {
+        if (text.Length > maxLength || text.Any(char.IsControl))
+            throw CreateUsageError($"bad-{option}",
+                $"--{option} must be at most {maxLength} printable characters (it has {text.Length})");
+    }
+
+    private static ControlException CreateUsageError(string code, string message) =>
+        new(ControlExit.Usage, code, message);
+}

@@ -1,0 +1,107 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>
+/// Handles proposals: a node without a curator's key proposes a model, and a curator accepts or rejects it.
+/// </summary>
+internal sealed class ModelProposalService(
+    CatalogueKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
+    SwarmInbox inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
+{
+    /// <summary>Queues a proposal for a local model. The caller holds <see cref="NetworkService.LockAsync"/>.</summary>
+    public async Task ProposeAsync(Entry entry, CancellationToken cancellation) => await offers.AddAsync(
+        await inbox.QueryNetworkAsync(
+            core => CatalogueOfferPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
+        cancellation);
+
+    /// <summary>
+    /// Checks that this node is below its limit of pending proposals. Called before a model is downloaded or read.
+    /// </summary>
+    /// <exception cref="ControlException">This node has the maximum number of open proposals.</exception>
+    public async Task CheckProposalLimitAsync(CancellationToken cancellation)
+    {
+        var open = await inbox.QueryNetworkAsync(
+            core => core.Proposals.Count(p => p.Proposer == core.Self && p.RejectionReason is null), cancellation);
+        if (open >= CatalogueProposal.MaxPerProposer)
+            throw new ControlException(
+                ControlExit.Refused, "too-many-proposals",
+                $"this node has {open} proposals that no curator has accepted yet, and the limit is " +
+                $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted (`weightswarm proposals` lists " +
+                $"them)");
+    }
+
+    /// <summary>Catalogues a proposed model after checking the proposer's manifest and .torrent.</summary>
+    /// <exception cref="ControlException">The proposal does not exist, this node may not accept it, it exceeds the
+    /// budget, or its content is unavailable or does not match.</exception>
+    public async Task AcceptAsync(string model, int copies, CancellationToken cancellation)
+    {
+        var proposals = await FindAsync(model, cancellation);
+        var entry = proposals[0].Entry;
+        if (copies > 0) entry = entry with { Copies = copies };
+        using var key = await keys.FindForModelAsync(entry.Model, cancellation)
+            ?? throw CatalogueService.CreateNoCuratorError(entry.Model);
+        await catalogue.CheckBudgetAsync(key, entry, cancellation);
+        var proposers = proposals.Select(p => p.Proposer).ToList();
+        var (content, problem) = await contents.GetAsync(entry, proposers, cancellation);
+        if (content is null)
+            throw new ControlException(
+                ControlExit.Incomplete, "no-content",
+                $"cannot accept {entry.Model}: {problem}; is the node that proposed it online?");
+        await proofs.GetAsync(content, proposers, cancellation);
+        // An invalid commit proof is no reason to reject the model.
+        if (proofs.FindRejection(entry) is not null) entry = entry with { ProofHash = null };
+        await catalogue.WriteAsync(key, entry, cancellation);
+    }
+
+    /// <summary>Rejects a proposed model and publishes the reason for its proposers.</summary>
+    /// <exception cref="ControlException">The proposal does not exist, or this node may not reject it.</exception>
+    public async Task RejectAsync(string model, string reason, CancellationToken cancellation)
+    {
+        var proposals = await FindAsync(model, cancellation);
+        var entry = proposals[0].Entry;
+        using var key = await keys.FindForModelAsync(entry.Model, cancellation)
+            ?? throw CatalogueService.CreateNoCuratorError(entry.Model);
+        foreach (var proposal in proposals)
+        {
+            var now = clock.Now;
+            // A rejection applies only to earlier proposals, so date it after the proposal regardless of clock skew.
+            var at = now with { UnixMs = Math.Max(now.UnixMs, proposal.ProposedMs + 1) };
+            await inbox.PublishAsync(key.Author.Create(
+                RecordKind.Refusal, RecordBodies.CreateRefusalSubject(entry.ModelId, proposal.Proposer),
+                new V1.Refusal { Model = entry.Model, Reason = reason }, RecordSet.ProposalTtlMs, at), cancellation);
+        }
+    }
+
+    private async Task<IReadOnlyList<CatalogueProposal>> FindAsync(string model, CancellationToken cancellation)
+    {
+        var (found, near) = await inbox.QueryAsync(
+            core =>
+            {
+                var proposals = core?.Proposals ?? throw SwarmInbox.NoNetwork();
+                List<Entry> entries = [.. proposals.Select(p => p.Entry)];
+                var matches = ModelReferenceResolver.Find(model, entries);
+                return (proposals.Where(p => matches.Contains(p.Entry)).ToList(),
+                    ModelReferenceResolver.Suggest(model, entries));
+            }, cancellation);
+        if (found.Count == 0)
+            throw new ControlException(
+                ControlExit.NotFound, "no-such-proposal",
+                $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
+                "lists the " +
+                "proposed models");
+        List<Entry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
+        if (distinct.Count == 1) return found;
+        throw new ControlException(
+            ControlExit.Usage, "ambiguous",
+            $"'{model}' is ambiguous; specify one of " +
+            $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct))}");
+    }
+}

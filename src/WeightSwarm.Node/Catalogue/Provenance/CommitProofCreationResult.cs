@@ -1,0 +1,46 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Catalogue.Provenance;
+
+/// <summary>The result of creating a commit proof, the Git objects that tie a model's files to a commit.</summary>
+/// <param name="Hash">The hash under which the proof is stored, or null if there is none.</param>
+/// <param name="Note">A message for the owner, or empty.</param>
+internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
+{
+    /// <summary>
+    /// Creates the result for a proof that could not be made for a reason other than a file mismatch.
+    /// </summary>
+    public static CommitProofCreationResult None(string reason) => new(null, $"no proof kept: {reason}");
+
+    /// <summary>
+    /// Stores a commit proof if the local data shows that every file of the model belongs to the Git commit.
+    /// </summary>
+    /// <param name="proof">The gathered git objects.</param>
+    /// <param name="revision">The model's revision.</param>
+    /// <param name="manifest">The model's manifest.</param>
+    /// <param name="getPath">Returns the path of a complete local file, or null.</param>
+    /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
+    /// <param name="store">The store for the proof.</param>
+    /// <param name="cancellation">Checked between files.</param>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    public static CommitProofCreationResult VerifyAndStore(
+        GitCommitProof proof, string revision, Manifest manifest, Func<ManifestFile, string?> getPath, bool isHashed,
+        ContentAddressedStore store, CancellationToken cancellation)
+    {
+        var bytes = proof.ToBytes();
+        if (bytes.Length > GitCommitProof.MaxBytes) return None($"it would be too large ({bytes.Length} bytes)");
+        var (found, problem) = CommitProofProvider.Check(bytes, revision, manifest);
+        if (found is null) return Mismatch(problem);
+        var compared = CommitFileCheck.Run(found.Chain, getPath, isHashed, cancellation);
+        if (compared.Fault.Length > 0) return Mismatch(compared.Fault);
+        var needed = isHashed ? manifest.Files.Length : found.Chain.Files.Count(file => !file.IsPointer);
+        return compared.Files == needed
+            ? new CommitProofCreationResult(store.Put(bytes), $"proof kept: all files match commit {found.Chain.Id}")
+            : None($"{needed - compared.Files} of the files needed to check it are missing or incomplete on this node");
+    }
+
+    // Warn, because the files do not match their stated commit. That is more serious than a busy server.
+    private static CommitProofCreationResult Mismatch(string reason) => new(null, $"warning: no proof kept: {reason}");
+}

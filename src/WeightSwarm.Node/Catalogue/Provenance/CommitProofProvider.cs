@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
+
+namespace WeightSwarm.Node.Catalogue.Provenance;
+
+/// <summary>
+/// A commit proof whose hash chain has been verified, from the Git commit through its trees to every file.
+/// </summary>
+/// <param name="Proof">The git objects.</param>
+/// <param name="Chain">The files that they resolve to.</param>
+internal sealed record VerifiedCommitProof(GitCommitProof Proof, VerifiedCommit Chain);
+
+/// <summary>The result of checking a model's commit proof and comparing its files with it.</summary>
+/// <param name="Proof">The verified proof, or null if there is none.</param>
+/// <param name="Compared">The result of comparing the files.</param>
+/// <param name="Problem">Why there is no proof; empty if there is one, or if the entry has none.</param>
+internal sealed record CommitProofResult(VerifiedCommitProof? Proof, CommitComparisonResult Compared, string Problem)
+{
+    /// <summary>Whether a proof exists but is invalid.</summary>
+    public bool IsRejected { get; init; }
+}
+
+/// <summary>
+/// Obtains commit proofs, which bind models to git commits, from this node or its peers and verifies them before use.
+/// An invalid proof is neither stored nor passed on, and the model is treated as having none.
+/// </summary>
+internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILogger<CommitProofProvider> log)
+{
+    // Keyed by proof and entry, because a proof that is invalid for one model may be valid for another.
+    private readonly ConcurrentDictionary<(Hash256 Proof, Hash256 Model, string Revision), string> _rejected = new();
+
+    /// <summary>Obtains and verifies a model's commit proof, and compares the local files with it.</summary>
+    /// <param name="content">The model.</param>
+    /// <param name="holders">Nodes that should have the proof.</param>
+    /// <param name="getPath">Returns the path of a complete local file, or null.</param>
+    /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
+    public async Task<CommitProofResult> VerifyAsync(
+        ModelContent content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath, bool isHashed,
+        CancellationToken cancellation)
+    {
+        var nothing = new CommitComparisonResult(0, 0, "");
+        if (content.Entry.ProofHash is null) return new CommitProofResult(null, nothing, "");
+        var proof = await GetAsync(content, holders, cancellation);
+        if (proof is not null)
+        {
+            var compared = await Task.Run(
+                () => CommitFileCheck.Run(proof.Chain, getPath, isHashed, cancellation), cancellation);
+            if (compared.Fault.Length == 0) return new CommitProofResult(proof, compared, "");
+            Reject(content.Entry, compared.Fault);
+        }
+        return FindRejection(content.Entry) is { } rejection
+            ? new CommitProofResult(null, nothing, $"its commit proof is invalid: {rejection}") { IsRejected = true }
+            : new CommitProofResult(null, nothing, "no reachable node has its commit proof at the moment");
+    }
+
+    /// <summary>
+    /// Obtains a commit proof from this node or a peer and verifies it. Returns null if no valid one is available.
+    /// </summary>
+    public async Task<VerifiedCommitProof?> GetAsync(
+        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+    {
+        var entry = content.Entry;
+        if (entry.ProofHash is not { } hash || FindRejection(entry) is not null) return null;
+        VerifiedCommitProof? found = null;
+        await fetcher.GetAsync(hash, GitCommitProof.MaxBytes, holders, cancellation, bytes =>
+        {
+            (found, var problem) = Check(bytes, entry.Revision, content.Manifest);
+            if (found is null) Reject(entry, problem);
+            return found is not null;
+        });
+        return found;
+    }
+
+    /// <summary>Returns why a model's commit proof was rejected, or null if it was not.</summary>
+    public string? FindRejection(Entry entry) =>
+        entry.ProofHash is { } hash ? _rejected.GetValueOrDefault((hash, entry.ModelId, entry.Revision)) : null;
+
+    /// <summary>Parses and verifies a commit proof. On failure, returns null and the reason.</summary>
+    public static (VerifiedCommitProof? Proof, string Problem) Check(byte[] bytes, string revision, Manifest manifest)
+    {
+        if (GitCommitProof.Parse(bytes) is not { } proof) return (null, "the data is not a commit proof");
+        var (chain, problem) = GitCommitProofVerifier.Verify(proof, revision, manifest);
+        return chain is null ? (null, problem) : (new VerifiedCommitProof(proof, chain), "");
+    }
+
+    private void Reject(Entry entry, string problem)
+    {
+        if (_rejected.TryAdd((entry.ProofHash!.Value, entry.ModelId, entry.Revision), problem))
+            LogRejected(entry.Model, problem);
+    }
+
+    [LoggerMessage(2501, LogLevel.Warning, "Rejected the commit proof of {Model}: {Problem}")]
+    private partial void LogRejected(string model, string problem);
+}

@@ -1,0 +1,85 @@
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Catalogue.Provenance;
+
+/// <summary>A git server from which a commit can be fetched.</summary>
+/// <param name="Repository">An http or https URL without user information or a query.</param>
+/// <param name="Token">A bearer token for the server, or empty.</param>
+/// <param name="Addresses">The resolved addresses of the host. Git connects only to these.</param>
+internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPAddress> Addresses);
+
+/// <summary>Uses git to obtain a commit's objects from a server or a local clone.</summary>
+internal sealed class GitCommitFetcher(Clock clock)
+{
+    // A commit without blobs is small, but a server that cannot filter them also sends the small files.
+    private const long MaxFetchedBytes = 256 << 20;
+
+    // The overall timeout, as a multiple of the stall timeout.
+    private const int TimeoutFactor = 5;
+
+    /// <summary>Fetches one commit without its history, and without blobs if the server supports filtering.</summary>
+    /// <param name="remote">The server.</param>
+    /// <param name="commit">40 hexadecimal digits.</param>
+    /// <param name="paths">The model's files.</param>
+    /// <param name="folder">A scratch folder for git on a disk with some free space. It is deleted afterwards.</param>
+    /// <param name="stallTimeout">The fetch fails if the server sends nothing for this long.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
+    /// <exception cref="GitException">The commit cannot be fetched.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    public async Task<GitCommitProof> FetchAsync(
+        GitRemote remote, string commit, IReadOnlyList<string> paths, string folder, TimeSpan stallTimeout,
+        CancellationToken cancellation)
+    {
+        using var repository = new ScratchGitRepository(folder, clock.Time);
+        await repository.RunAsync(
+            [
+                "fetch", "--quiet", "--depth=1", "--filter=blob:none", "--no-tags", "--no-write-fetch-head",
+                "--no-auto-maintenance", "--no-recurse-submodules", remote.Repository.AbsoluteUri, commit,
+            ],
+            GetSettings(remote, stallTimeout), stallTimeout * TimeoutFactor, MaxFetchedBytes, cancellation);
+        // Hugging Face serves a symbolic link as the blob that git stores for it.
+        return await Task.Run(() => Gather(repository, commit, paths, followsLinks: false), cancellation);
+    }
+
+    /// <summary>Reads one commit from a clone, ignoring the clone's configuration.</summary>
+    /// <param name="objects">The clone's objects folder.</param>
+    /// <param name="commit">40 hexadecimal digits.</param>
+    /// <param name="paths">The model's files.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
+    /// <exception cref="GitException">The commit cannot be read.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    public async Task<GitCommitProof> ReadAsync(
+        string objects, string commit, IReadOnlyList<string> paths, CancellationToken cancellation)
+    {
+        var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
+        using var repository = new ScratchGitRepository(folder, clock.Time) { Objects = objects };
+        return await Task.Run(() => Gather(repository, commit, paths, followsLinks: true), cancellation);
+    }
+
+    private static GitCommitProof Gather(
+        ScratchGitRepository repository, string commit, IReadOnlyList<string> paths, bool followsLinks)
+    {
+        using var objects = new GitObjectReader(repository);
+        if (objects.Read("commit", commit) is not { } bytes)
+            throw new GitException($"git did not find commit {commit} in the repository");
+        return GitCommitProof.Gather(
+            bytes, paths, id => objects.Read("tree", id), id => followsLinks ? objects.Read("blob", id) : null);
+    }
+
+    private static IEnumerable<(string Name, string Value)> GetSettings(GitRemote remote, TimeSpan stallTimeout)
+    {
+        var url = remote.Repository;
+        yield return ("protocol.version", "2");
+        yield return ("http.proxy", "");
+        // A redirect would leak the token to another host.
+        yield return ("http.followRedirects", "false");
+        yield return ("http.lowSpeedLimit", "1");
+        yield return ("http.lowSpeedTime", FormattableString.Invariant($"{Math.Ceiling(stallTimeout.TotalSeconds):0}"));
+        if (Uri.CheckHostName(url.IdnHost) == UriHostNameType.Dns)
+            yield return (
+                "http.curloptResolve",
+                FormattableString.Invariant($"{url.IdnHost}:{url.Port}:{string.Join(',', remote.Addresses)}"));
+        if (remote.Token.Length > 0) yield return ("http.extraHeader", $"Authorization: Bearer {remote.Token}");
+    }
+}

@@ -1,0 +1,24 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Catalogue.Provenance;
+
+/// <summary>Locates the files of a model that this node holds completely.</summary>
+internal static class LocalModelFileLocator
+{
+    /// <summary>
+    /// Returns a function that gives a file's local path, or null if the file is missing or incomplete.
+    /// </summary>
+    public static Func<ManifestFile, string?> CreatePathResolver(IHeldModelSource held, Hash256 model)
+    {
+        var paths = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var local in held.List().Where(one => one.Key.Model == model))
+        {
+            bool IsHeld(int piece) => local.Held.Contains(local.Content.Entry.GetSliceIndex(piece));
+            foreach (var file in local.Files.All)
+                if (Enumerable.Range(file.FirstPiece, file.Pieces).All(IsHeld))
+                    paths[file.Path] = Path.Combine(local.Root, file.Path);
+        }
+        return file => paths.GetValueOrDefault(file.Path);
+    }
+}

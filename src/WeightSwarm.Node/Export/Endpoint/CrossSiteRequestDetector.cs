@@ -1,0 +1,31 @@
+using Microsoft.AspNetCore.Http;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>Recognises requests that a web page on another site makes through the user's browser.</summary>
+internal static class CrossSiteRequestDetector
+{
+    private const string FetchSite = "Sec-Fetch-Site";
+
+    /// <summary>
+    /// Whether the headers show that a web page on another origin sent the request. Another port on this host counts as
+    /// another origin.
+    /// </summary>
+    public static bool IsCrossSite(HttpRequest request)
+    {
+        var (headers, own) = (request.Headers, $"{request.Scheme}://{request.Host}");
+        return headers[FetchSite].Any(site => site is not ("same-origin" or "none"))
+            || headers.Origin.Any(origin => !own.Equals(origin, StringComparison.OrdinalIgnoreCase))
+            || headers.Referer.Any(page => !$"{page}/".StartsWith($"{own}/", StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>
+    /// Whether a browser sent the request without identifying its initiator. Over plain HTTP, browsers send
+    /// Sec-Fetch-Site only to loopback, and a page can suppress the Referer.
+    /// </summary>
+    public static bool HasUnknownSource(HttpRequest request) =>
+        IsBrowser(request) && !request.Headers.ContainsKey(FetchSite);
+
+    public static bool IsBrowser(HttpRequest request) => request.Headers.ContainsKey(FetchSite)
+        || request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal);
+}

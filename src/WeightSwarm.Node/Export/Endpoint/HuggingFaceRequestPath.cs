@@ -1,0 +1,53 @@
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>A parsed Hugging Face URL.</summary>
+/// <param name="Operation">The operation, such as resolve, raw, revision, tree or refs; empty for the model
+/// itself.</param>
+/// <param name="Model">ORG/MODEL, or just MODEL; empty if the URL names none.</param>
+/// <param name="Revision">Empty if the URL names none.</param>
+/// <param name="Path">The '/'-separated path within the model; may be empty.</param>
+internal sealed record HuggingFaceRequestPath(string Operation, string Model, string Revision, string Path)
+{
+    private static readonly string[] _fileOperations = ["resolve", "raw"];
+    private static readonly string[] _apiOperations =
+        ["revision", "tree", "paths-info", "commits", "xet-read-token", "refs"];
+
+    /// <summary>Whether the path is a metadata request under /api/models rather than a file download.</summary>
+    public bool IsApi => !_fileOperations.Contains(Operation);
+
+    /// <summary>
+    /// Parses an undecoded request path; returns null if it names no model. It must be undecoded because the slashes in
+    /// a revision such as refs/pr/1 would otherwise look like path separators.
+    /// </summary>
+    public static HuggingFaceRequestPath? Parse(string target)
+    {
+        var parts = GetSegments(target);
+        if (parts is ["api", "models", .. var named]) return ParseOperation(named, _apiOperations) ?? ParseModel(named);
+        return ParseOperation(parts, _fileOperations);
+    }
+
+    /// <summary>Splits a request path into URL-decoded segments, ignoring the query string.</summary>
+    public static string[] GetSegments(string target)
+    {
+        var end = target.IndexOf('?', StringComparison.Ordinal);
+        return [.. (end < 0 ? target : target[..end]).Trim('/').Split('/').Select(Uri.UnescapeDataString)];
+    }
+
+    private static HuggingFaceRequestPath? ParseModel(string[] parts) =>
+        parts is [_] or [_, _] && parts[0].Length > 0 ? new HuggingFaceRequestPath("", string.Join('/', parts), "", "")
+            : null;
+
+    // A model name has one or two segments, followed by the operation.
+    private static HuggingFaceRequestPath? ParseOperation(string[] parts, string[] operations)
+    {
+        foreach (var at in new[] { 2, 1 })
+        {
+            if (parts.Length <= at || !operations.Contains(parts[at])) continue;
+            var model = string.Join('/', parts[..at]);
+            if (parts[at] == "refs") return new HuggingFaceRequestPath("refs", model, "", "");
+            if (parts.Length > at + 1)
+                return new HuggingFaceRequestPath(parts[at], model, parts[at + 1], string.Join('/', parts[(at + 2)..]));
+        }
+        return null;
+    }
+}

@@ -1,0 +1,52 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>Writes JSON, error and short text responses, always with the Content-Length that clients expect.</summary>
+internal static class HuggingFaceResponseWriter
+{
+    private static readonly JsonWriterOptions _jsonOptions =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static Task WriteJsonAsync(HttpContext context, Action<Utf8JsonWriter> write)
+    {
+        var body = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(body, _jsonOptions)) write(json);
+        return WriteBytesAsync(context, "application/json; charset=utf-8", body.WrittenMemory);
+    }
+
+    public static Task WriteBytesAsync(HttpContext context, string type, ReadOnlyMemory<byte> body)
+    {
+        context.Response.ContentType = type;
+        context.Response.ContentLength = body.Length;
+        return HttpMethods.IsHead(context.Request.Method)
+            ? Task.CompletedTask
+            : context.Response.Body.WriteAsync(body, context.RequestAborted).AsTask();
+    }
+
+    public static Task WriteErrorAsync(HttpContext context, ModelEndpointException error)
+    {
+        var headers = context.Response.Headers;
+        var commit = headers["X-Repo-Commit"];
+        // Discard the headers set for the file that is not being sent.
+        context.Response.Clear();
+        if (commit.Count > 0) headers["X-Repo-Commit"] = commit;
+        context.Response.StatusCode = error.Status;
+        if (error.Code.Length > 0) headers["X-Error-Code"] = error.Code;
+        if (error.Status == StatusCodes.Status503ServiceUnavailable) headers.RetryAfter = "30";
+        headers["X-Error-Message"] = ToHeaderValue(error.Message);
+        return WriteJsonAsync(context, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("error", error.Message);
+            json.WriteEndObject();
+        });
+    }
+
+    /// <summary>Replaces the characters that are not allowed in a header.</summary>
+    private static string ToHeaderValue(string text) =>
+        string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'));
+}

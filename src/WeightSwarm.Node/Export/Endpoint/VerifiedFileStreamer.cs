@@ -1,0 +1,147 @@
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>
+/// Streams a file: held data from disk, and the rest as it arrives from peers. Each piece is verified in memory before
+/// any of it is sent; a corrupt one is repaired from peers, or the response fails.
+/// </summary>
+internal sealed partial class VerifiedFileStreamer(
+    ReplicaTable table, OnDemandFetcher missing, IHeldModelSource held, Func<IScrubReader> readers, Clock clock,
+    ILogger<VerifiedFileStreamer> log)
+{
+    private const int BlockBytes = 1 << 20, MaxMismatches = 2;
+
+    // Clients time out after 10 s without data, so the last available bytes are held back and trickled out one at a
+    // time while waiting for more.
+    private const int ReserveBytes = 64 << 10;
+    private const long StallTimeoutMs = 15 * 60_000, FirstByteTimeoutMs = 25_000;
+    private static readonly TimeSpan _trickleInterval = TimeSpan.FromSeconds(3);
+
+    /// <summary>Sends a range of a file. Completes when the last byte has been written.</summary>
+    /// <exception cref="ModelEndpointException">Data is missing or corrupt, and cannot be fetched now.</exception>
+    internal async Task SendAsync(ServedModelFile file, ByteRange range, HttpContext context)
+    {
+        var cancellation = context.RequestAborted;
+        using var wanted = await missing.RequestAsync(file, range, context);
+        using var source = new VerifiedPieceReader(file, file.GetPieceAt(range.Last));
+        var (offset, end) = (range.First, range.Last + 1);
+        var (lastProgress, damaged, mismatches) = (clock.Now, -1, 0);
+        while (offset < end)
+        {
+            var ready = FindReadyEnd(file, offset, end);
+            var sendLimit = ready == end ? end : ready - ReserveBytes;
+            var before = offset;
+            if (offset < sendLimit) offset = await CopyAsync(file, source, offset, sendLimit, context);
+            if (offset > before) lastProgress = clock.Now;
+            if (offset > before || offset == end) continue;
+            // The engine may not have written all received pieces to the file yet.
+            var awaited = file.GetPieceAt(offset < sendLimit ? offset : Math.Min(ready, end - 1));
+            if (offset < sendLimit && table.FindShared(file.Content.Entry) is { } replica
+                && replica[replica.Entry.GetSliceIndex(awaited)] == SliceState.Held)
+            {
+                (damaged, mismatches) = (awaited, awaited == damaged ? mismatches + 1 : 1);
+                if (mismatches > MaxMismatches) throw CreateFailure(file, offset, "repeatedly fails verification");
+                await ReportDamageAsync(replica, awaited, cancellation);
+                continue;
+            }
+            if (missing.IsUnobtainable(file, awaited))
+                throw CreateFailure(file, offset, "is damaged, changed or not shared");
+            if (clock.Now.Since(lastProgress) > StallTimeoutMs) throw CreateFailure(file, offset, "has stalled");
+            // A holder may return while the client waits, but a repair without a source is not worth waiting for.
+            await missing.CheckAsync(file, awaited, !context.Response.HasStarted || awaited == damaged, cancellation);
+            if (!context.Response.HasStarted && clock.Now.Since(lastProgress) > FirstByteTimeoutMs)
+                throw ModelEndpointException.Unavailable(
+                    $"{file.File.Path} is being fetched, but no data has arrived yet");
+            var hasArrived = await missing.WaitForPieceAsync(file, awaited, _trickleInterval, cancellation);
+            if (!hasArrived && offset < ready) offset = await CopyAsync(file, source, offset, offset + 1, context);
+        }
+    }
+
+    /// <summary>
+    /// Returns the offset of the first byte at or after <paramref name="offset"/> that is not yet on this node, or
+    /// <paramref name="end"/> if there is none.
+    /// </summary>
+    private long FindReadyEnd(ServedModelFile file, long offset, long end)
+    {
+        if (table.FindShared(file.Content.Entry) is not { } replica) return offset;
+        var entry = file.Content.Entry;
+        while (offset < end)
+        {
+            var piece = file.GetPieceAt(offset);
+            var slice = entry.GetSliceIndex(piece);
+            var (first, count) = entry.GetPieceRange(slice);
+            if (replica[slice] == SliceState.Held) offset = file.GetPieceOffset(first + count);
+            else if (replica.Pieces.Has(piece)) offset = file.GetPieceOffset(piece + 1);
+            else return offset;
+        }
+        return end;
+    }
+
+    /// <summary>
+    /// Sends bytes until <paramref name="end"/> or the first piece that fails verification; returns the offset reached.
+    /// </summary>
+    private async Task<long> CopyAsync(
+        ServedModelFile file, VerifiedPieceReader source, long offset, long end, HttpContext context)
+    {
+        var output = context.Response.BodyWriter;
+        while (offset < end && table.FindShared(file.Content.Entry) is { } replica)
+        {
+            var piece = file.GetPieceAt(offset);
+            var verified = await source.GetAsync(replica, piece);
+            if (verified.IsEmpty) break;
+            var rest = verified[(int)(offset - file.GetPieceOffset(piece))..];
+            var sent = (int)Math.Min(end - offset, Math.Min(rest.Length, BlockBytes));
+            rest.Span[..sent].CopyTo(output.GetSpan(sent));
+            output.Advance(sent);
+            offset += sent;
+            if ((await output.FlushAsync(context.RequestAborted)).IsCompleted) return end;
+        }
+        return offset;
+    }
+
+    /// <summary>
+    /// Verifies a piece on disk again. If it is corrupt, its slice is no longer advertised and is repaired.
+    /// </summary>
+    private async Task ReportDamageAsync(LocalReplica replica, int piece, CancellationToken cancellation)
+    {
+        var model = replica.ToHeldModel();
+        var reading = new SliceVerifier(model, replica.Entry.GetSliceIndex(piece), piece, readers(), clock.Now.UnixMs);
+        if ((await Task.Run(reading.VerifyNextPiece, cancellation)).Bad is not null)
+        {
+            await RepairAsync(model, reading.Finding).WaitAsync(cancellation);
+            return;
+        }
+        // That read bypassed the page cache, so the bad bytes may be there.
+        using var cached = File.OpenHandle(Path.Combine(model.Root, model.Files.GetFile(piece).Path));
+        LinuxFiles.DropCached(cached, 0, 0);
+    }
+
+    /// <summary>
+    /// Reports a slice as damaged and verifies all of it, which starts its repair without waiting up to a minute for
+    /// the idle-priority scrub. Continues if the request is cancelled, so that the client's retry finds it repaired.
+    /// </summary>
+    private async Task RepairAsync(HeldModel model, SliceVerificationResult damage)
+    {
+        await held.ReportFindingAsync(damage with { IsComplete = false });
+        var slice = SliceVerifier.Resume(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);
+        while (!slice.IsDone) await Task.Run(slice.VerifyNextPiece);
+        await held.ReportFindingAsync(slice.Finding);
+    }
+
+    private ModelEndpointException CreateFailure(ServedModelFile file, long offset, string problem)
+    {
+        var model = file.Content.Entry.Model;
+        LogSendFailed(model, file.File.Path, offset);
+        return ModelEndpointException.Unavailable(
+            $"{file.File.Path} of {model} {problem} on this node; see `weightswarm status`");
+    }
+
+    [LoggerMessage(2901, LogLevel.Warning, "{Model}: cannot send {File} beyond byte {Bytes}")]
+    private partial void LogSendFailed(string model, string file, long bytes);
+}

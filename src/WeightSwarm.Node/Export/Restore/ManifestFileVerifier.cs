@@ -1,0 +1,103 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>The outcome of verifying a file.</summary>
+internal enum FileVerificationStatus
+{
+    /// <summary>The SHA-256 matches the manifest.</summary>
+    Intact,
+    /// <summary>The size matches but the SHA-256 does not.</summary>
+    Corrupt,
+    /// <summary>The file does not exist.</summary>
+    Missing,
+    /// <summary>The file exists but cannot be read.</summary>
+    Unreadable,
+    /// <summary>The size differs from the manifest.</summary>
+    WrongSize,
+}
+
+/// <summary>
+/// The result of verifying a file. <c>Detail</c> describes the problem and names the path; it is empty for an intact
+/// file.
+/// </summary>
+internal sealed record FileVerificationResult(ManifestFile File, FileVerificationStatus Outcome, string Detail);
+
+/// <summary>Verifies a folder's files against the SHA-256 hashes in a manifest. Modifies nothing.</summary>
+internal static class ManifestFileVerifier
+{
+    /// <summary>Verifies files in parallel, and returns the verdicts in the same order.</summary>
+    /// <param name="folder">The folder that the paths are relative to.</param>
+    /// <param name="files">The expected files.</param>
+    /// <param name="progress">Called by one thread at a time, with a byte count that never decreases.</param>
+    /// <param name="cancellation">Checked after every megabyte.</param>
+    public static async Task<ImmutableArray<FileVerificationResult>> VerifyAsync(
+        string folder, ImmutableArray<ManifestFile> files, IProgress<FileHashProgress>? progress = null,
+        CancellationToken cancellation = default)
+    {
+        var verdicts = new FileVerificationResult[files.Length];
+        var meter = new Meter(files.Sum(f => f.Bytes), progress);
+        var options = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = Environment.ProcessorCount,
+            CancellationToken = cancellation,
+        };
+        // Each iteration blocks while it reads an entire file, so keep them off the caller's thread.
+        await Task.Run(() => Parallel.For(0, verdicts.Length, options, i =>
+        {
+            verdicts[i] = Verify(folder, files[i], meter, cancellation);
+        }), cancellation).ConfigureAwait(false);
+        return [.. verdicts];
+    }
+
+    private static FileVerificationResult Verify(
+        string folder, ManifestFile file, Meter meter, CancellationToken cancellation)
+    {
+        var path = Path.Combine(folder, file.Path);
+        if (LinuxFiles.Stat(path, followLinks: true, out var error) is not { } stamp)
+        {
+            var outcome = error == LinuxFiles.NotFound
+                ? FileVerificationStatus.Missing : FileVerificationStatus.Unreadable;
+            return new FileVerificationResult(file, outcome, $"'{path}': {LinuxFiles.Describe(error)}");
+        }
+        if (stamp.Kind != FileKind.File)
+            return new FileVerificationResult(
+                file, FileVerificationStatus.Unreadable, $"'{path}' is not a regular file");
+        if (stamp.Bytes != file.Bytes)
+            return new FileVerificationResult(
+                file, FileVerificationStatus.WrongSize, $"'{path}' has {stamp.Bytes} bytes, not {file.Bytes}");
+        try
+        {
+            using var handle = FileHasher.Open(path);
+            var sha256 = FileHasher.Compute(
+                handle, file.Bytes, (block, _) => meter.Add(block.Length, file.Path), cancellation);
+            return sha256 == file.Sha256
+                ? new FileVerificationResult(file, FileVerificationStatus.Intact, "")
+                : new FileVerificationResult(
+                    file, FileVerificationStatus.Corrupt, $"'{path}' has SHA-256 {sha256}, not {file.Sha256}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return new FileVerificationResult(
+                file, FileVerificationStatus.Unreadable, $"'{path}' cannot be read: {e.Message}");
+        }
+    }
+
+    private sealed class Meter(long totalBytes, IProgress<FileHashProgress>? progress)
+    {
+        private readonly object _lock = new();
+        private long _bytes;
+
+        public void Add(long bytes, string path)
+        {
+            if (progress is null) return;
+            lock (_lock)
+            {
+                _bytes += bytes;
+                progress.Report(new FileHashProgress(_bytes, totalBytes, path));
+            }
+        }
+    }
+}

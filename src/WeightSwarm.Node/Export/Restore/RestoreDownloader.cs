@@ -1,0 +1,198 @@
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>The peers from which a restore can download, and whether it also needs the model's original URL.</summary>
+/// <param name="Peers">BitTorrent addresses.</param>
+/// <param name="NeedsOrigin">Whether some slices have so few online holders that the origin should be used too.</param>
+internal sealed record RestoreSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
+
+/// <summary>
+/// Downloads the files selected for a restore into a staging folder, using a separate BitTorrent engine, until it
+/// completes, the disk fails or it stalls. Periodically saves which pieces are verified.
+/// </summary>
+internal sealed class RestoreDownloader(
+    ITorrentEngine engine, RestoreFileSelection selection, RestoreStagingFolder staging, Clock clock,
+    Action<RestoreProgress> report)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200),
+        _saveTimeout = TimeSpan.FromSeconds(3);
+    private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
+
+    private readonly PeerBanLiftMonitor _bans = new();
+    private string _key = "";
+    private bool _isChecked;
+    private long _connectAtMs, _saveAtMs, _saveGapMs = FirstSaveMs;
+
+    private enum RoundEnd { Done, Stalled, LiftBans }
+
+    /// <summary>
+    /// Connects this download to the model's origin (the URL it came from); null if the origin must not be used.
+    /// </summary>
+    public OriginWebSeedAttachment? Origin { get; init; }
+
+    /// <summary>Whether the network is private.</summary>
+    public bool IsPrivate { get; init; }
+
+    /// <summary>Payload bytes received, including data that was discarded.</summary>
+    public long FetchedBytes { get; private set; }
+
+    /// <summary>The number of connected peers at the last poll.</summary>
+    public int Peers { get; private set; }
+
+    /// <summary>Whether a source recently sent a piece that failed its hash check.</summary>
+    public bool ReceivedCorruptPiece => _bans.MayHaveBans;
+
+    /// <summary>
+    /// Returns true when every wanted piece is written, or false if no data arrives within <paramref name="timeout"/>.
+    /// Verified pieces are saved on cancellation.
+    /// </summary>
+    /// <exception cref="ControlException">The disk is full or faulty.</exception>
+    public async Task<bool> RunAsync(
+        Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
+        CancellationToken cancellation)
+    {
+        var poller = new TorrentPoller(engine, clock, CreateError, _bans.OnPieceFailed);
+        RoundEnd end;
+        do end = await RunRoundAsync(poller, sources, timeout, cancellation);
+        while (end == RoundEnd.LiftBans);
+        return end == RoundEnd.Done;
+    }
+
+    /// <summary>
+    /// Runs one download attempt, from adding the torrent to the BitTorrent engine until removing it.
+    /// </summary>
+    private async Task<RoundEnd> RunRoundAsync(
+        TorrentPoller poller, Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
+        CancellationToken cancellation)
+    {
+        _isChecked = false;
+        _key = await engine.AddAsync(new TorrentSpec
+        {
+            Metainfo = selection.Content.Metainfo.ToEngineBytes(),
+            SaveFolder = staging.Files,
+            PiecePriorities = selection.GetPriorities(),
+            VerifiedPieces = staging.LoadVerified(selection.Content.Metainfo) ?? [],
+            Private = IsPrivate,
+        }, cancellation);
+        try
+        {
+            return await PollUntilDoneAsync(poller, sources, new StallDetector(clock, timeout), cancellation);
+        }
+        finally
+        {
+            await SaveAtEndAsync();
+            await engine.RemoveAsync(_key, CancellationToken.None);
+            Origin?.Dispose();
+        }
+    }
+
+    private async Task<RoundEnd> PollUntilDoneAsync(
+        TorrentPoller poller, Func<CancellationToken, Task<RestoreSources>> sources, StallDetector stall,
+        CancellationToken cancellation)
+    {
+        _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
+        var earlier = FetchedBytes;
+        await foreach (var status in poller.PollAsync(_key, _pollInterval, cancellation))
+        {
+            (FetchedBytes, Peers) = (earlier + status.TotalDownloadedBytes, status.Peers);
+            _isChecked = status.State is not TorrentState.Checking;
+            report(new RestoreProgress(
+                _isChecked ? "fetching" : "checking", status.TotalWantedDoneBytes, status.TotalWantedBytes,
+                status.Peers, status.DownloadBytesPerSecond, ""));
+            if (TorrentPoller.IsComplete(status)) break;
+            if (_bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
+                return RoundEnd.LiftBans;
+            // No data arrives while the folder is being hashed, however long that takes.
+            if (_isChecked && stall.IsStalled(status.TotalDownloadedBytes)) return RoundEnd.Stalled;
+            await ConnectAsync(sources, cancellation);
+            await SaveIfDueAsync(cancellation);
+        }
+        return RoundEnd.Done;
+    }
+
+    private async Task ConnectAsync(
+        Func<CancellationToken, Task<RestoreSources>> sources, CancellationToken cancellation)
+    {
+        if (clock.Now.MonotonicMs < _connectAtMs) return;
+        _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
+        var now = await sources(cancellation);
+        foreach (var peer in now.Peers) await engine.ConnectPeerAsync(_key, peer, cancellation);
+        if (Origin is not null)
+            await Origin.UpdateAsync(_key, selection.Content, _isChecked && now.NeedsOrigin, cancellation);
+    }
+
+    /// <summary>
+    /// Saves progress at intervals that grow to 20 seconds, which limits how much is downloaded again after a crash.
+    /// </summary>
+    private async Task SaveIfDueAsync(CancellationToken cancellation)
+    {
+        if (!_isChecked || clock.Now.MonotonicMs < _saveAtMs) return;
+        try
+        {
+            await SaveAsync(cancellation);
+        }
+        catch (TorrentEngineException)
+        {
+            // A file error occurred. The last saved progress is still valid, and the engine's status reports the error.
+            return;
+        }
+        _saveGapMs = Backoff.Compute(_saveGapMs, 1, MaxSaveIntervalMs);
+        _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
+    }
+
+    private async Task SaveAsync(CancellationToken cancellation)
+    {
+        // Get the verified pieces before flushing, so that the saved progress never claims unwritten data.
+        var verified = await engine.GetPiecesAsync(_key, cancellation);
+        await engine.FlushAsync(_key, cancellation);
+        if (verified is not null) staging.SaveVerified(verified);
+    }
+
+    private async Task SaveAtEndAsync()
+    {
+        if (!_isChecked) return;
+        using var timeout = new CancellationTokenSource(_saveTimeout, clock.Time);
+        try
+        {
+            await SaveAsync(timeout.Token);
+        }
+        catch (Exception e) when (e is IOException or TorrentEngineException or OperationCanceledException)
+        {
+            // The disk is full or faulty. The last saved progress is still valid, and the first failure reports the
+            // cause.
+        }
+    }
+
+    private ControlException CreateError(TorrentFileError error)
+    {
+        var (model, path) = (selection.Content.Entry.Model, error.File.Length > 0 ? error.File : "a file");
+        var description = $"{model}: cannot write {path}: {error.Message}";
+        return error.NoSpace
+            ? new ControlException(
+                ControlExit.NoSpace, "no-space",
+                $"{description}; free some space and run the same command again: the partial download is kept in " +
+                $"{staging.Folder}")
+            : new ControlException(
+                ControlExit.Failure, "disk",
+                $"{description}; check the volume and run the same command again: the partial download is kept in " +
+                $"{staging.Folder}");
+    }
+
+    /// <summary>Detects that no data has arrived for too long.</summary>
+    private sealed class StallDetector(Clock clock, TimeSpan timeout)
+    {
+        private long _bytes = -1;
+        private long _sinceMs;
+
+        public bool IsStalled(long bytes)
+        {
+            var now = clock.Now.MonotonicMs;
+            if (bytes != _bytes) (_bytes, _sinceMs) = (bytes, now);
+            return now - _sinceMs > timeout.TotalMilliseconds;
+        }
+    }
+}

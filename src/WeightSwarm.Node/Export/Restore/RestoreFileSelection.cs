@@ -1,0 +1,58 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>
+/// The files of a model to restore. Files start on piece boundaries, so each piece belongs to one file.
+/// </summary>
+/// <param name="Content">The model.</param>
+/// <param name="Indexes">File indexes in the manifest and the .torrent, ascending.</param>
+internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<int> Indexes)
+{
+    /// <summary>The selected files.</summary>
+    public ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
+
+    /// <summary>Total size of the selected files.</summary>
+    public long Bytes => Files.Sum(f => f.Bytes);
+
+    /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
+    /// <exception cref="ControlException">No file matches.</exception>
+    public static RestoreFileSelection Create(ModelContent content, ImmutableArray<FileGlob> globs)
+    {
+        var files = content.Manifest.Files;
+        var chosen = Enumerable.Range(0, files.Length)
+            .Where(i => globs.IsEmpty || globs.Any(glob => glob.Matches(files[i].Path)));
+        var selection = new RestoreFileSelection(content, [.. chosen]);
+        if (selection.Indexes.Length > 0) return selection;
+        throw new ControlException(
+            ControlExit.NotFound, "no-such-file",
+            $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
+            $"`weightswarm show {ShellText.Quote(content.Entry.Model)}` lists its files");
+    }
+
+    /// <summary>Returns the selection without the given files.</summary>
+    public RestoreFileSelection Except(IReadOnlySet<int> indexes) =>
+        new(Content, Indexes.RemoveAll(indexes.Contains));
+
+    /// <summary>Returns the slices that overlap the selected files, ascending.</summary>
+    public IEnumerable<int> GetSlices() => Indexes.Select(i => Content.Metainfo.Files[i])
+        .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces))
+        .Select(Content.Entry.GetSliceIndex).Distinct();
+
+    /// <summary>
+    /// Returns the BitTorrent download priority of each piece: 1 if it belongs to a selected file, otherwise 0.
+    /// </summary>
+    public byte[] GetPriorities()
+    {
+        var priorities = new byte[Content.Metainfo.Pieces];
+        foreach (var index in Indexes)
+        {
+            var file = Content.Metainfo.Files[index];
+            priorities.AsSpan(file.FirstPiece, file.Pieces).Fill(1);
+        }
+        return priorities;
+    }
+}

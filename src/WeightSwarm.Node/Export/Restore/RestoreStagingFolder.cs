@@ -1,0 +1,142 @@
+using System.Collections;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>
+/// The hidden folder inside the target where a restore is assembled. It holds the files as the engine writes them, a
+/// record of the verified pieces, and a lock. It is kept after a failure so that the next attempt resumes.
+/// </summary>
+internal sealed class RestoreStagingFolder : IDisposable
+{
+    private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+
+    private readonly Entry _entry;
+    private readonly string _target;
+    private readonly bool _createdTarget;
+    private readonly FileStream _lock;
+
+    private RestoreStagingFolder(Entry entry, string target, bool createdTarget, FileStream lockFile) =>
+        (_entry, _target, _createdTarget, _lock) = (entry, target, createdTarget, lockFile);
+
+    /// <summary>The path of the staging folder.</summary>
+    public string Folder => GetFolder(_entry, _target);
+
+    /// <summary>The subfolder into which the BitTorrent engine writes the downloaded files.</summary>
+    public string Files => Path.Combine(Folder, "files");
+
+    private string PiecesPath => Path.Combine(Folder, "pieces");
+
+    /// <summary>Returns the path of a model's staging folder inside the restore's target folder.</summary>
+    public static string GetFolder(Entry entry, string target) =>
+        Path.Combine(target, $".weightswarm-{entry.ModelId.ToString()[..16]}");
+
+    /// <summary>Creates the folder and takes its lock, which the kernel releases when the process exits.</summary>
+    /// <exception cref="ControlException">The folder is not writable, is full, or is in use by another
+    /// restore.</exception>
+    public static RestoreStagingFolder Open(Entry entry, string target)
+    {
+        try
+        {
+            var createdTarget = !Directory.Exists(target);
+            CreateTarget(target);
+            while (true)
+            {
+                Directory.CreateDirectory(Path.Combine(GetFolder(entry, target), "files"));
+                var path = Path.Combine(GetFolder(entry, target), "lock");
+                var lockFile = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+                // The previous holder may have deleted the folder, and a lock on an unlinked file excludes nobody.
+                if (FileChangeStamp.Read(path)?.Inode == FileChangeStamp.Read(lockFile.SafeFileHandle).Inode)
+                    return new RestoreStagingFolder(entry, target, createdTarget, lockFile);
+                lockFile.Dispose();
+            }
+        }
+        catch (IOException e) when (DiskErrorClassifier.IsLocked(e))
+        {
+            throw new ControlException(
+                ControlExit.Refused, "busy",
+                $"another restore of {entry.Model} into {target} is running; wait for it, or choose another folder");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException && !DiskErrorClassifier.IsNoSpace(e))
+        {
+            throw new ControlException(
+                ControlExit.Failure, "not-writable",
+                $"the daemon cannot write to {target}: {e.Message}; choose a folder that it can write to");
+        }
+    }
+
+    private static void CreateTarget(string folder)
+    {
+        if (Directory.Exists(folder)) return;
+        if (Path.GetDirectoryName(folder) is { } parent) CreateTarget(parent);
+        Directory.CreateDirectory(folder);
+        FileOwner.ShareWithGroup(folder);
+    }
+
+    /// <summary>Returns the disk space allocated to the staged files.</summary>
+    public long GetAllocatedBytes() => Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
+        .Sum(f => FileMetadata.Read(f)?.AllocatedBytes ?? 0);
+
+    /// <summary>
+    /// Returns the pieces that an earlier run verified and whose files are still long enough. Returns null if there is
+    /// no valid record, in which case the files must be hashed.
+    /// </summary>
+    public bool[]? LoadVerified(Metainfo metainfo)
+    {
+        if (!File.Exists(PiecesPath)) return null;
+        var bytes = File.ReadAllBytes(PiecesPath);
+        var (model, sum) = (_entry.ModelId.ToArray(), Hash256.Size);
+        if (bytes.Length != sum + (metainfo.Pieces + 7) / 8 + sum) return null;
+        if (!bytes.AsSpan(0, sum).SequenceEqual(model)) return null;
+        if (Hash256.Compute(bytes.AsSpan(..^sum)) != new Hash256(bytes.AsSpan(bytes.Length - sum))) return null;
+        var bits = new BitArray(bytes[sum..^sum]);
+        var verified = new bool[metainfo.Pieces];
+        foreach (var file in metainfo.Files)
+        {
+            var length = FileChangeStamp.Read(Path.Combine(Files, metainfo.Name, file.Path))?.Bytes ?? 0;
+            for (var n = 0; n < file.Pieces; n++)
+            {
+                var end = Math.Min(file.Bytes, (n + 1) * metainfo.PieceLength);
+                verified[file.FirstPiece + n] = bits[file.FirstPiece + n] && end <= length;
+            }
+        }
+        return verified;
+    }
+
+    /// <summary>Saves which pieces are verified. The caller must have flushed them first.</summary>
+    /// <exception cref="IOException">The disk is full or faulty.</exception>
+    public void SaveVerified(bool[] verified)
+    {
+        var bits = new byte[(verified.Length + 7) / 8];
+        new BitArray(verified).CopyTo(bits, 0);
+        byte[] body = [.. _entry.ModelId.ToArray(), .. bits];
+        AtomicFile.Write(PiecesPath, [.. body, .. Hash256.Compute(body).ToArray()], Mode0640, replace: true);
+    }
+
+    /// <summary>Deletes the record of verified pieces, which forces the files to be rehashed.</summary>
+    public void ForgetVerified() => File.Delete(PiecesPath);
+
+    /// <summary>Deletes the staging folder after its files have been moved to the target folder.</summary>
+    public void Delete() => Directory.Delete(Folder, recursive: true);
+
+    /// <summary>
+    /// Releases the lock. Removes the staging folder if it is empty, and the target folder if it is empty and this
+    /// restore created it.
+    /// </summary>
+    public void Dispose()
+    {
+        try
+        {
+            if (Directory.Exists(Folder) && !File.Exists(PiecesPath) && GetAllocatedBytes() == 0) Delete();
+            if (_createdTarget && !Directory.EnumerateFileSystemEntries(_target).Any()) Directory.Delete(_target);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // At worst an empty folder remains, and the restore itself reports the disk error.
+        }
+        _lock.Dispose();
+    }
+}

@@ -1,0 +1,126 @@
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>
+/// Runs test restores, one at a time: restores a model into a temporary folder, deletes it, and records the result.
+/// </summary>
+internal sealed class TestRestoreService(
+    ModelRestorer restorer, StateFolder state, TestRestoreStore drills, IVolumeInspector volumes, Clock clock)
+    : IHostedService, IDisposable
+{
+    private readonly SemaphoreSlim _running = new(1, 1);
+
+    /// <summary>
+    /// Picks a model uniformly at random from those that fit in the free space of <paramref name="into"/> (the state
+    /// folder if empty).
+    /// </summary>
+    /// <exception cref="ControlException">There are no models, or none fits.</exception>
+    public Entry PickRandom(IReadOnlyList<Entry> entries, string into)
+    {
+        if (entries.Count == 0)
+            throw new ControlException(
+                ControlExit.NotFound, "no-such-model", "no models are catalogued yet, so there is nothing to test");
+        var folder = into.Length > 0 ? into : state.FolderPath;
+        var free = volumes.GetVolume(folder)?.FreeBytes ?? long.MaxValue;
+        var fitting = entries.Where(e => e.Bytes <= free).ToArray();
+        if (fitting.Length == 0)
+            throw new ControlException(
+                ControlExit.NoSpace, "no-space",
+                $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free, and every model is larger; choose a " +
+                "folder on another volume with --into DIR");
+        return fitting[Random.Shared.Next(fitting.Length)];
+    }
+
+    /// <summary>
+    /// Test-restores a model in a temporary folder under <paramref name="into"/> (empty: the state folder). A failure
+    /// is recorded and rethrown; a cancelled run is not recorded.
+    /// </summary>
+    /// <exception cref="ControlException">The model cannot be restored now.</exception>
+    public async Task<TestRestoreRecord> RunAsync(
+        Entry entry, string into, Action<RestoreProgress> report, CancellationToken cancellation)
+    {
+        if (!_running.Wait(0, CancellationToken.None))
+            throw new ControlException(
+                ControlExit.Refused, "busy", "another test restore is running; wait for it to finish");
+        try
+        {
+            RemoveLeftovers();
+            return await RestoreAndRecordAsync(entry, GetTempFolder(into), report, cancellation);
+        }
+        finally
+        {
+            _running.Release();
+        }
+    }
+
+    /// <summary>Removes the files left behind if the daemon was killed during a test restore.</summary>
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            RemoveLeftovers();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Do not fail startup: the next drill will hit the same error and report it.
+        }
+        return Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void Dispose() => _running.Dispose();
+
+    private string OwnFolder => Path.Combine(state.FolderPath, "drill");
+
+    private void RemoveLeftovers()
+    {
+        if (Directory.Exists(OwnFolder)) Directory.Delete(OwnFolder, recursive: true);
+    }
+
+    private string GetTempFolder(string into) =>
+        into.Length == 0 ? OwnFolder : Path.Combine(into, $".weightswarm-drill-{Guid.NewGuid():N}");
+
+    private async Task<TestRestoreRecord> RestoreAndRecordAsync(
+        Entry entry, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
+    {
+        var started = clock.Now;
+        try
+        {
+            // The drill tests what would survive the loss of the origin.
+            var request = new RestoreJob(entry, folder, [], SwarmOnly: true);
+            var outcome = await restorer.RestoreAsync(request, report, cancellation);
+            return Record(entry, started, outcome.Bytes, ok: true, "ok");
+        }
+        catch (ControlException e) when (e.Code != "stopping")
+        {
+            Record(entry, started, 0, ok: false, e.Code);
+            throw;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
+        {
+            Record(entry, started, 0, ok: false, DiskErrorClassifier.IsNoSpace(e) ? "no-space" : "failure");
+            throw;
+        }
+        finally
+        {
+            if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private TestRestoreRecord Record(
+        Entry entry, Core.Common.Values.Instant started, long bytes, bool ok, string outcome)
+    {
+        var record = new TestRestoreRecord(
+            entry.ModelId, started.UnixMs, clock.Now.Since(started), bytes, ok, outcome);
+        drills.Add(record);
+        return record;
+    }
+}

@@ -1,0 +1,34 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Hosting.Driver;
+
+/// <summary>
+/// Detects when this node's timers or input queue run late, and tells the swarm core, so that peers are not penalised
+/// for responses that this node was slow to read.
+/// </summary>
+internal sealed class EventLoopLagMonitor(Clock clock, SwarmInbox inbox)
+{
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Measures the lag every second until cancelled.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(_interval, clock.Time);
+        var beforeMs = clock.Now.MonotonicMs;
+        while (await timer.WaitForNextTickAsync(stopping))
+        {
+            var atMs = clock.Now.MonotonicMs;
+            ReportLag(atMs - beforeMs - (long)_interval.TotalMilliseconds);
+            beforeMs = atMs;
+            inbox.PostMarker(() => ReportLag(clock.Now.MonotonicMs - atMs));
+        }
+    }
+
+    private void ReportLag(long lateMs)
+    {
+        if (lateMs >= Timings.Real.LagMs) inbox.Post(new CoreInput.Lagged(lateMs));
+    }
+}

@@ -1,0 +1,215 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Audits;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Hosting.Driver;
+
+/// <summary>
+/// The single-threaded event loop that drives the swarm core (the protocol state machine). It passes inputs to the core
+/// in order, persists the records that the core accepted, and only then executes its outputs. Nothing else accesses the
+/// core.
+/// </summary>
+internal sealed class SwarmEventLoop(
+    Clock clock, SwarmInbox inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
+    FetchQueue fetches,
+    ReplicaReleaseProofRequester releaseProofs, AuditChallengeSender audits, TimedChallengeSender timed,
+    FetchProgressChallengeSender progress, GossipAdmissionControl gate, BackgroundFailureHandler failure)
+    : BackgroundLoop(failure)
+{
+    private const int MaxInputsPerBatch = 256;
+    private const long ScoreSaveIntervalMs = 60_000;
+
+    // Maximum age of the core's state, in ticks, before a query forces a new tick.
+    private const int MaxAgeTicks = 10;
+
+    private long _scoresSavedMs, _tickedMs;
+    private bool _hasRecovered, _hasUnpublishedHoldings;
+    private CoreInput.CapacityChanged? _space;
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        await using var tick = new SwarmCoreTimer(clock, inbox, new CoreInput.Tick());
+        await using var broadcast = new SwarmCoreTimer(clock, inbox, new CoreInput.BroadcastDue());
+        var lagMonitor = new EventLoopLagMonitor(clock, inbox).RunAsync(stopping);
+        await await Task.WhenAny(lagMonitor, RunLoopAsync(tick, broadcast, stopping));
+    }
+
+    private async Task RunLoopAsync(SwarmCoreTimer tick, SwarmCoreTimer broadcast, CancellationToken stopping)
+    {
+        SwarmCore? core = null;
+        while (await inbox.Reader.WaitToReadAsync(stopping))
+        {
+            core = ProcessBatch(core);
+            if (core is null) continue;
+            broadcast.Set(core.NextBroadcastMs);
+            tick.Set(Math.Max(core.NextWakeMs, _tickedMs + GetTickMs(core)));
+        }
+    }
+
+    /// <summary>
+    /// Returns the minimum interval between timer ticks. Uses the fastest timing profile until the network's charter,
+    /// which sets the profile, is known.
+    /// </summary>
+    private static long GetTickMs(SwarmCore core) => (core.Charter?.Policy.Timings ?? Timings.Drill).TickMs;
+
+    private SwarmCore? ProcessBatch(SwarmCore? core)
+    {
+        List<CoreOutput> outputs = [];
+        List<Action> after = [];
+        for (var i = 0; i < MaxInputsPerBatch && inbox.Reader.TryRead(out var work); i++)
+            core = Process(work, core, outputs, after);
+        Persist(outputs);
+        if (outputs.Any(ChangesCatalogue)) inbox.CatalogueVersion++;
+        foreach (var output in outputs) Execute(output);
+        foreach (var done in after) done();
+        SaveScores(core);
+        return core;
+    }
+
+    private SwarmCore? Process(SwarmInbox.Work work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
+    {
+        switch (work)
+        {
+            case SwarmInbox.Input { Value: CoreInput.SessionOpened opened } when core is null:
+                sessions.Close(opened.Session, "this node belongs to no network");
+                break;
+            case SwarmInbox.Input input:
+                if (core is not null && IsChanged(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
+                if (input.Value is CoreInput.Tick)
+                    (_tickedMs, _hasUnpublishedHoldings) = (clock.Now.MonotonicMs, false);
+                // After recovery, a single tick publishes all models found at startup, whose stored holdings may have
+                // expired.
+                _hasRecovered |= input.Value is CoreInput.StartupLoadCompleted;
+                _hasUnpublishedHoldings |= _hasRecovered
+                    && input.Value is CoreInput.SlicesHeld or CoreInput.StartupLoadCompleted;
+                input.Handled?.Invoke();
+                break;
+            case SwarmInbox.Marker marker:
+                marker.Reached();
+                break;
+            case SwarmInbox.Query question:
+                if (core is not null) outputs.AddRange(CatchUp(core));
+                var seen = core;
+                after.Add(() => question.Run(seen));
+                break;
+            case SwarmInbox.StartCore begin:
+                _space = null;
+                inbox.CatalogueVersion++;
+                foreach (var input in begin.First) outputs.AddRange(begin.Core.Handle(input, clock.Now));
+                after.Add(begin.Done.SetResult);
+                return begin.Core;
+            case SwarmInbox.StopCore end:
+                foreach (var record in core is null ? [] : end.LastRecords(core))
+                    outputs.AddRange(core!.Handle(new CoreInput.Publish(record), clock.Now));
+                after.Add(end.Done.SetResult);
+                return null;
+        }
+        return core;
+    }
+
+    private static bool ChangesCatalogue(CoreOutput output) =>
+        output is CoreOutput.Persist { Record.Kind: RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal };
+
+    /// <summary>
+    /// Filters out unchanged free-space reports, which arrive every second, so that the core can sleep.
+    /// </summary>
+    private bool IsChanged(CoreInput input)
+    {
+        if (input is not CoreInput.CapacityChanged space) return true;
+        var isOld = _space is { } last && space.AvailableByModel.SequenceEqual(last.AvailableByModel)
+            && space.Reserved is { } reserved && last.Reserved is { } before && reserved.SequenceEqual(before)
+            && space with { AvailableByModel = last.AvailableByModel, Reserved = before } == last;
+        _space = space;
+        return !isOld;
+    }
+
+    /// <summary>
+    /// Sends the swarm core a timer tick before a query if its state is stale. The core's time advances only with
+    /// inputs, and a newly added replica is not visible until a tick has published it.
+    /// </summary>
+    private IReadOnlyList<CoreOutput> CatchUp(SwarmCore core)
+    {
+        var now = clock.Now;
+        if (!_hasUnpublishedHoldings && now.MonotonicMs - core.Now.MonotonicMs < MaxAgeTicks * GetTickMs(core))
+            return [];
+        (_tickedMs, _hasUnpublishedHoldings) = (now.MonotonicMs, false);
+        return core.Handle(new CoreInput.Tick(), now);
+    }
+
+    /// <summary>Saves negative peer scores once a minute. Their half-life is eleven minutes.</summary>
+    private void SaveScores(SwarmCore? core)
+    {
+        var now = clock.Now;
+        if (core is null || now.MonotonicMs - _scoresSavedMs < ScoreSaveIntervalMs) return;
+        _scoresSavedMs = now.MonotonicMs;
+        store.Reputation.SaveScores([.. core.BadScores], now.UnixMs);
+    }
+
+    /// <summary>
+    /// Persists records before any output is performed, so that nothing is sent that a crash could lose.
+    /// </summary>
+    private void Persist(List<CoreOutput> outputs)
+    {
+        // Claims are short-lived and are made again after a restart, so they are not stored.
+        var accepted = outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(r => r.Kind != RecordKind.Claim)
+            .ToList();
+        var forgotten = outputs.OfType<CoreOutput.Forget>().Select(f => f.Record).Where(r => r.Kind != RecordKind.Claim)
+            .ToList();
+        if (forgotten.Count > 0) store.Records.Delete(forgotten.Select(GetRegister));
+        if (accepted.Count > 0) store.Records.Upsert(accepted.Select(r => new StoredRecord(
+            GetRegister(r), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
+        if (accepted.FindLast(r => r.Kind == RecordKind.Charter) is { } charter)
+            store.Membership.SaveCharter(charter.Bytes);
+        var peers = accepted.Where(r => r.Kind == RecordKind.Node).SelectMany(ToKnownPeers).ToList();
+        if (peers.Count > 0) store.Peers.Upsert(peers);
+        // A node with an unchanged record only renews it, which counts as a heartbeat too.
+        var renewed = accepted.Where(r => r.Kind == RecordKind.Renewal).Select(r => r.Author).ToList();
+        if (renewed.Count > 0) store.Peers.MarkSeen(renewed, clock.Now.UnixMs);
+        store.Reputation.RecordContact(
+            accepted.Where(r => r.Kind == RecordKind.Node).Select(r => r.Author).Concat(renewed), clock.Now.UnixMs);
+        store.Reputation.RecordReached(outputs.OfType<CoreOutput.PeerReached>().Select(r => r.Peer), clock.Now.UnixMs);
+        if (outputs.OfType<CoreOutput.AnchorsChanged>().LastOrDefault() is { } anchors)
+            store.Peers.SaveAnchors(anchors.Anchors);
+        store.Audits.Save(outputs.OfType<CoreOutput.SaveAudits>());
+        foreach (var ban in outputs.OfType<CoreOutput.Ban>()) store.Reputation.SaveBan(ban.Details, clock.Now);
+    }
+
+    /// <summary>
+    /// Extracts a peer's address from its node record. The address is stored even after the record expires, so that
+    /// this node can rejoin after a long absence.
+    /// </summary>
+    private IEnumerable<KnownPeer> ToKnownPeers(Record node) =>
+        NodeRecordAddresses.GetGossip(RecordBodies.ReadNode(node))
+            .Concat(NodeRecordAddresses.GetIPv6Gossip(RecordBodies.ReadNode(node))).Take(1)
+            .Select(address => new KnownPeer(node.Author, address, clock.Now.UnixMs));
+
+    private static StoredRecordKey GetRegister(Record record) =>
+        new(record.Author, (uint)record.Kind, record.Subject.ToArray());
+
+    private void Execute(CoreOutput output)
+    {
+        switch (output)
+        {
+            case CoreOutput.Send send: sessions.Send(send.Session, send.Frame); break;
+            case CoreOutput.Dial dial: sessions.Dial(dial.Address, dial.Peer); break;
+            case CoreOutput.DialBack dialBack: sessions.DialBack(dialBack); break;
+            case CoreOutput.Close close: sessions.Close(close.Session, close.Reason); break;
+            case CoreOutput.Ban ban: gate.AddBan(ban.Details); break;
+            case CoreOutput.Content content: router.Route(content.Session, content.Frame); break;
+            case CoreOutput.StartFetch start: fetches.Start(start.Model, start.Slice); break;
+            case CoreOutput.StopFetch stop: fetches.Stop(stop.Model, stop.Slice); break;
+            case CoreOutput.RequestProof request: releaseProofs.Enqueue(request); break;
+            case CoreOutput.RequestAudit request: audits.Enqueue(request); break;
+            case CoreOutput.RequestTimedHash request: timed.Enqueue(request); break;
+            case CoreOutput.RequestProgressProof request: progress.Enqueue(request); break;
+            case CoreOutput.MoveToTrash release: fetches.MoveToTrash(release); break;
+        }
+    }
+}

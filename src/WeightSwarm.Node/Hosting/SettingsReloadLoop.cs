@@ -1,0 +1,33 @@
+using System.Runtime.InteropServices;
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+
+namespace WeightSwarm.Node.Hosting;
+
+/// <summary>
+/// Reloads the settings on SIGHUP. If the signal comes from a closed terminal, stops the daemon instead.
+/// </summary>
+internal sealed class SettingsReloadLoop(
+    LiveSettings settings, IHostApplicationLifetime lifetime, BackgroundFailureHandler failure)
+    : BackgroundLoop(failure)
+{
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        settings.LogConfigFile();
+        using var requested = new SemaphoreSlim(0);
+        var hadTerminal = Posix.HasTerminal();
+        using var signal = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context =>
+        {
+            context.Cancel = true;
+            if (hadTerminal && !Posix.HasTerminal()) lifetime.StopApplication();
+            else requested.Release();
+        });
+        while (true)
+        {
+            await requested.WaitAsync(stopping);
+            settings.Reload();
+        }
+    }
+}

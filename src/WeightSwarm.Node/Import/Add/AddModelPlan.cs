@@ -1,0 +1,173 @@
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// The resolved inputs of one <c>add</c> command: the user's options, with defaults from the model folder's metadata.
+/// </summary>
+/// <param name="Name">ORG/MODEL. Null if neither the owner nor the folder gives one; the folder can then only join a
+/// catalogued model.</param>
+/// <param name="Revision">Empty if it is to be derived from the content.</param>
+/// <param name="Licence">SPDX identifier; empty if neither the owner nor the model card gives one.</param>
+/// <param name="Scan">A complete scan of the model's files.</param>
+/// <param name="Notes">Messages for the owner.</param>
+internal sealed record AddModelPlan(
+    ModelName? Name, string Revision, string Licence, FolderScanResult Scan, IReadOnlyList<string> Notes)
+{
+    /// <summary>The scanned file or folder.</summary>
+    public required string Path { get; init; }
+
+    /// <summary>The include and exclude patterns.</summary>
+    public required ModelFileFilter Choice { get; init; }
+
+    /// <summary>
+    /// Whether the folder has all or only some of its Git commit's files. Set only if the revision was detected from
+    /// the folder.
+    /// </summary>
+    public Extent Extent { get; init; }
+
+    /// <summary>
+    /// The model name inferred from the folder's path, which may lack the organisation; empty if there is none.
+    /// </summary>
+    public string PartialName { get; init; } = "";
+
+    /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
+    public string CardProblem { get; init; } = "";
+
+    /// <summary>Validates the request without touching the disk.</summary>
+    /// <exception cref="ControlException">The name, licence, revision or a pattern is invalid.</exception>
+    public static void Validate(AddModelRequest request)
+    {
+        if (request.Name.Length > 0) _ = ParseName(request.Name);
+        _ = ParseLicence(request.Licence);
+        if (request.Revision.Length > 0 &&
+            ModelName.ValidateRevision(request.Revision) is { } bad) throw CreateUsageError("bad-revision", bad);
+        _ = CreateFileChoice(request);
+    }
+
+    /// <summary>Builds the plan by scanning the path; reads no weights.</summary>
+    /// <exception cref="ControlException">The request is invalid, or the path is not a model.</exception>
+    public static AddModelPlan Create(AddModelRequest request, CancellationToken cancellation)
+    {
+        var given = ParseLicence(request.Licence);
+        var sources = ModelLocation.FindAll(request.Path, request.Revision);
+        if (sources.Length > 1) throw CreateSeveralModelsError(request.Path, sources);
+        var source = sources[0];
+        var choice = CreateFileChoice(request);
+        var scan = ModelFolderScanner.Run(source.Path, choice, cancellation);
+        if (scan.Outcome != FolderScanOutcome.Complete) throw CreateScanError(scan);
+        var name = request.Name.Length > 0 ? ParseName(request.Name) : ModelName.Parse(source.Name, out _);
+        List<string> notes = [.. IncludeExcludeCheck.Run(request, scan)];
+        // The daemon's own downloads are in a donation, and were verified when they finished.
+        if (request.Donation is null) notes.AddRange(DonatedFilesCheck.Run(scan, request.Force));
+        var card = ReadCardLicence(scan.Root);
+        if (given.Length > 0 && card?.Licence is { } other && !IsSameLicence(given, other))
+            notes.Add(
+                $"warning: the model card says {other}, but --licence says {given}; the catalogue uses --licence");
+        var licence = given.Length > 0 ? given
+            : (card is null ? LicenceDetector.Detect(scan, cancellation) : card.Licence) ?? "";
+        var (revision, extent) = ChooseRevision(request, source, scan);
+        return new AddModelPlan(name, revision, licence, scan, notes)
+        {
+            Extent = extent,
+            Path = source.Path,
+            Choice = choice,
+            CardProblem = card?.Reason ?? "",
+            PartialName = source.Name,
+        };
+    }
+
+    /// <summary>Rescans the same path with the same patterns.</summary>
+    public FolderScanResult Rescan(CancellationToken cancellation) =>
+        ModelFolderScanner.Run(Path, Choice, cancellation);
+
+    /// <summary>Creates the error for a model without a name.</summary>
+    public ControlException CreateNoNameError() => CreateUsageError(
+        "no-name",
+        PartialName.Length == 0
+            ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
+            : $"'{Path}' gives only the name '{PartialName}', without an organisation: give the full name with " +
+                "--name " +
+                $"ORG/{PartialName}");
+
+    /// <summary>Splits a request into one request per model at its path.</summary>
+    /// <exception cref="ControlException">The revision is ambiguous.</exception>
+    public static IReadOnlyList<AddModelRequest> SplitByModel(AddModelRequest request)
+    {
+        var sources = ModelLocation.FindAll(request.Path, request.Revision);
+        if (sources.Length == 1) return [request];
+        return request.Name.Length == 0
+            ? [.. sources.Select(source => request with { Path = source.Path })]
+            : throw CreateSeveralModelsError(request.Path, sources);
+    }
+
+    /// <summary>
+    /// Chooses the model's revision. One given by the user takes precedence. One detected from the folder is used only
+    /// if the name was detected too and the files are unchanged.
+    /// </summary>
+    private static (string Revision, Extent Extent) ChooseRevision(
+        AddModelRequest request, ModelLocation source, FolderScanResult scan)
+    {
+        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, Extent.Unknown);
+        if (request.Name.Length > 0) return (request.Revision.Length > 0 ? source.Commit : "", Extent.Unknown);
+        var commit = source.Commit.Length > 0
+            ? source.Commit : HuggingFaceDownloadMetadata.FindCommit(scan) ?? GitCloneReader.FindCommit(scan);
+        if (commit is null) return ("", Extent.Unknown);
+        if (HuggingFaceCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
+            return (revision, revision == commit ? Extent.Commit : Extent.Selection);
+        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? Extent.Unconfirmed
+            : scan.HasAll(paths) ? Extent.Commit : Extent.Selection);
+    }
+
+    internal static string ParseLicence(string text)
+    {
+        if (text.Length == 0) return "";
+        var read = LicenceNameParser.Parse(text);
+        return read.Licence ?? throw CreateUsageError("unknown-licence", read.Reason);
+    }
+
+    private static LicenceParseResult? ReadCardLicence(string folder) =>
+        ModelCardReader.Read(folder) is { Licences.IsEmpty: false } card
+            ? LicenceNameParser.ParseCard(card.Licences, card.LicenceName)
+            : null;
+
+    /// <summary>Whether two licences are equivalent: GPL-3.0 is the older spelling of GPL-3.0-only.</summary>
+    public static bool IsSameLicence(string left, string right) =>
+        left.Replace("-only", "", StringComparison.Ordinal) == right.Replace("-only", "", StringComparison.Ordinal);
+
+    private static ModelFileFilter CreateFileChoice(AddModelRequest request)
+    {
+        try
+        {
+            return new ModelFileFilter(request.Include, request.Exclude);
+        }
+        catch (ArgumentException e)
+        {
+            throw CreateUsageError("bad-pattern", e.Message);
+        }
+    }
+
+    private static ModelName ParseName(string text) =>
+        ModelName.Parse(text, out var fault) ?? throw CreateUsageError("bad-name", fault);
+
+    private static ControlException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelLocation> sources) =>
+        CreateUsageError(
+        "several-models",
+        $"'{path}' contains {sources.Count} models: " +
+        $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or omit " +
+        $"--name to add them all");
+
+    private static ControlException CreateUsageError(string code, string message) =>
+        new(ControlExit.Usage, code, message);
+
+    private static ControlException CreateScanError(FolderScanResult scan) => scan.Outcome switch
+    {
+        FolderScanOutcome.Missing => new ControlException(ControlExit.NotFound, "no-such-path", scan.Reason),
+        FolderScanOutcome.Unreadable => new ControlException(ControlExit.Failure, "unreadable", scan.Reason),
+        FolderScanOutcome.Empty => new ControlException(ControlExit.Usage, "empty", scan.Reason),
+        _ => new ControlException(ControlExit.Usage, "unsuitable", scan.Reason),
+    };
+}

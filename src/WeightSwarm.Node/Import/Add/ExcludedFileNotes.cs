@@ -1,0 +1,45 @@
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>Formats notes for the owner about files that were left out of a model.</summary>
+internal static class ExcludedFileNotes
+{
+    private const int MaxListed = 6, MaxSecretsListed = 30;
+
+    /// <summary>Returns up to three lines: a warning about secrets, the excluded files, and the junk files.</summary>
+    public static IEnumerable<string> Format(IReadOnlyCollection<SkippedPath> leftOut)
+    {
+        var secrets = leftOut.Where(item => item.Kind == FileSkipReason.Secret).ToList();
+        var excluded = leftOut.Where(item => item.Kind == FileSkipReason.Excluded).ToList();
+        var junk = leftOut.Where(item => item.Kind == FileSkipReason.Litter).ToList();
+        if (secrets.Count > 0)
+            yield return "warning: left out because they look like keys or access tokens: " +
+                $"{FormatNames(secrets, MaxSecretsListed)}; use --include GLOB to add them";
+        if (excluded.Count > 0) yield return $"left out by --exclude: {FormatNames(excluded, MaxListed)}";
+        if (junk.Count > 0)
+            yield return $"left out: {FormatNames(junk, MaxListed)}; use --include GLOB to add them";
+    }
+
+    /// <summary>
+    /// Warns if a catalogued model contains files that look like keys or access tokens, which <c>add</c> now excludes.
+    /// </summary>
+    public static IEnumerable<string> WarnOfPublishedSecrets(Entry entry, IEnumerable<string> paths)
+    {
+        var secrets = paths.Where(ModelFileFilter.IsSecret).Select(path => new SkippedPath(path, FileSkipReason.Secret))
+            .ToList();
+        if (secrets.Count > 0)
+            yield return $"warning: {entry.Model}@{entry.Revision} was catalogued with files that look like keys or " +
+                $"access tokens: {FormatNames(secrets, MaxSecretsListed)}; revoke them, because others have copies";
+    }
+
+    private static string FormatNames(List<SkippedPath> items, int max)
+    {
+        var names = items.Take(max)
+            .Select(item => item.Content.Length == 0 ? $"'{item.Path}'" : $"'{item.Path}' ({item.Content})");
+        var more = items.Count > max ? $", and {items.Count - max} more" : "";
+        return string.Join(", ", names) + more;
+    }
+}

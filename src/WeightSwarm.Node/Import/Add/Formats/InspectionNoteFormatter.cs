@@ -1,0 +1,26 @@
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Node.Import.Add.Formats;
+
+/// <summary>Formats the results of inspecting a model's weights as notes for its owner.</summary>
+internal static class InspectionNoteFormatter
+{
+    private const int MaxPerKind = 8;
+
+    public static IEnumerable<string> Format(ModelInspectionResult facts) =>
+    [
+        .. Truncate(facts.Errors.Select(f => $"broken, but preserved as is: {f}")),
+        .. Truncate(facts.MissingShards.Select(path => $"missing: '{path}'")),
+        .. Truncate(facts.Hazards.Where(h => h.Label != ModelSafetyLabels.ContainsPickle)
+            .Concat(facts.Hazards.Where(h => h.Label == ModelSafetyLabels.ContainsPickle))
+            .DistinctBy(h => h.File).Select(h => $"{h.Label}: '{h.File}' {h.Reason}")),
+        .. Truncate(facts.Notes),
+    ];
+
+    private static List<string> Truncate(IEnumerable<string> notes)
+    {
+        var all = notes.ToList();
+        if (all.Count <= MaxPerKind) return all;
+        return [.. all.Take(MaxPerKind), $"and {all.Count - MaxPerKind} more of this kind"];
+    }
+}

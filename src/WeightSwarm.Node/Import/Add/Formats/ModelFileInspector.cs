@@ -1,0 +1,205 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Add.Formats;
+
+/// <summary>Inspects one file of a model: its name, its first bytes and its header, if any.</summary>
+/// <param name="path">Path relative to the model, or the name of an archive member.</param>
+/// <param name="bytes">The whole file.</param>
+/// <param name="packing">How the model's parameters are packed into its tensors.</param>
+/// <param name="depth">Archive nesting depth.</param>
+/// <param name="cancellation">Checked after each chunk.</param>
+internal sealed class ModelFileInspector(
+    string path, FileRangeReader bytes, QuantisationConfig packing, int depth, CancellationToken cancellation)
+{
+    private const long KerasSearchBytes = 1 << 20;
+    private const int MaxArchiveDepth = 3;
+    // Data that parses as a pickle for this long without ending is reported as dangerous without reading further.
+    private const long MaxGuessedBytes = 64 << 20;
+
+    private readonly List<FileSafetyWarning> _hazards = [];
+
+    /// <summary>Inspects the file.</summary>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    public FileInspectionResult Inspect()
+    {
+        var head = bytes.Read(0, FileTypeSniffer.HeadBytes);
+        var form = ModelFileClassifier.Classify(path, head);
+        DetectCode(head);
+        var finding = DescribePlaceholder(form, head) is { } placeholder
+            ? CreateFaultFinding(FormatError.ForFile(path, placeholder)) : InspectFormat(form, head);
+        return finding with
+        {
+            Path = path,
+            Bytes = bytes.Length,
+            Kind = form,
+            Hazards = [.. _hazards, .. finding.Hazards],
+        };
+    }
+
+    private FileInspectionResult InspectFormat(ModelFileKind form, ReadOnlySpan<byte> head)
+    {
+        switch (form)
+        {
+            case ModelFileKind.Safetensors: return InspectSafetensors();
+            case ModelFileKind.Gguf: return InspectGguf();
+            case ModelFileKind.Onnx: return FileTypeSniffer.IsOrt(head) ? CreateFinding() : InspectOnnx();
+            case ModelFileKind.ShardIndex: return InspectShardIndex();
+            case ModelFileKind.Config: return InspectConfig();
+            case ModelFileKind.Hdf5: return InspectHdf5(head);
+            case ModelFileKind.Archive: return InspectArchive();
+            case ModelFileKind.Pickle or ModelFileKind.PossiblePickle: return InspectPickle(form, head);
+            case ModelFileKind.Tar when depth < MaxArchiveDepth:
+                return new TarInspector(path, bytes, depth, cancellation).Inspect();
+            case ModelFileKind.Compressed:
+                return new CompressedFileInspector(path, bytes, cancellation)
+                    .Inspect(head, ModelFileClassifier.IsPickledName(path));
+            case ModelFileKind.Numpy: return InspectNumpy(head);
+            case ModelFileKind.Unknown or ModelFileKind.Tar: return CreateFinding(
+                UnknownContentHazard.Create(path, "has an unrecognised format"));
+            default: return ModelFileClassifier.IsTextInWeightsFile(path, head) ? CreateTextFinding() : CreateFinding();
+        }
+    }
+
+    private FileInspectionResult InspectSafetensors()
+    {
+        var parser = new SafetensorsParser(path, bytes.Length, packing);
+        Run(parser);
+        return CreateFaultFinding(parser.Error) with { Tensors = parser.Totals };
+    }
+
+    private FileInspectionResult InspectGguf()
+    {
+        var parser = new GgufParser(path, bytes.Length);
+        Run(parser);
+        return CreateFaultFinding(parser.Error) with
+        {
+            Tensors = parser.Totals,
+            Architecture = parser.Architecture,
+            Splits = parser.Splits,
+            Note = parser.IsSupportedVersion ? "" : $"uses unsupported GGUF version {parser.Version}",
+        };
+    }
+
+    private FileInspectionResult InspectOnnx()
+    {
+        var parser = new OnnxParser(path, bytes.Length);
+        Run(parser);
+        return CreateFaultFinding(parser.Error) with { RequiredFiles =
+            [.. parser.RequiredFiles.Select(f => f with { Path = GetSiblingPath(f.Path) })] };
+    }
+
+    private FileInspectionResult InspectShardIndex()
+    {
+        if (bytes.Length > ShardIndexParser.MaxFileBytes)
+            return CreateFinding() with { Note = $"is an index of {bytes.Length} bytes, too large to be read" };
+        var parser = new ShardIndexParser(path);
+        Run(parser);
+        return CreateFaultFinding(
+            parser.Error) with { Shards = [.. parser.Shards.Select(s => s with { File = GetSiblingPath(s.File) })] };
+    }
+
+    // Not a weight file, so a fault only produces a note and does not reject the model.
+    private FileInspectionResult InspectConfig()
+    {
+        if (bytes.Length > ModelConfigParser.MaxFileBytes)
+            return CreateFinding() with { Note = "is too large to be read" };
+        var parser = new ModelConfigParser(path);
+        Run(parser);
+        if (parser.HasAutoMap)
+            _hazards.Add(new FileSafetyWarning(
+                ModelSafetyLabels.ContainsCode, path,
+                "has an auto_map setting, which makes loaders run the Python code that it names"));
+        return CreateFinding() with
+        {
+            Architecture = parser.Architecture,
+            Quantisation = parser.Quantisation,
+            Note = parser.Error is { } fault ? $"cannot be read: offset {fault.Offset}: {fault.Message}" : "",
+        };
+    }
+
+    private FileInspectionResult InspectHdf5(ReadOnlySpan<byte> head)
+    {
+        var end = Hdf5Header.GetDeclaredSize(head);
+        if (end > bytes.Length)
+            return CreateFaultFinding(new FormatError(
+                path, bytes.Length, $"the file is truncated: it ends here, but its header says it ends at {end}"));
+        var parser = new KerasUnsafeLayerScanner(path, KerasSearchBytes);
+        Run(parser);
+        return CreateFinding([.. KerasHazards.List(path, parser)]);
+    }
+
+    private FileInspectionResult InspectArchive()
+    {
+        var finding = new ZipArchiveInspector(path, bytes, cancellation).Inspect();
+        // Some programs write non-standard archives, for example with trailing bytes.
+        return finding.Error is not { } fault || !ModelFileClassifier.IsForeignArchive(path) ? finding
+            : CreateFinding(
+                UnknownContentHazard.Create(path, "is an archive that cannot be read")) with { Note = fault.Message };
+    }
+
+    private FileInspectionResult InspectNumpy(ReadOnlySpan<byte> head)
+    {
+        if (NumpyHeader.Read(head) is not { HasObjects: true } header) return CreateFinding();
+        var parser = new PickleParser(path, bytes.Length, header.DataOffset);
+        Run(parser);
+        return CreateFinding([.. PickleHazards.List(path, parser)]) with { Error = parser.Error };
+    }
+
+    private FileInspectionResult InspectPickle(ModelFileKind form, ReadOnlySpan<byte> head)
+    {
+        var parser = new PickleParser(path, bytes.Length);
+        ChunkParserRunner.Run(
+            bytes, parser, form == ModelFileKind.Pickle ? bytes.Length : MaxGuessedBytes, cancellation);
+        // Without the leading PROTO opcode, treat it as a pickle only if it names an import: raw numbers can resemble a
+        // pickle for a while. What follows the import is irrelevant, because a loader has run it by then.
+        var isPickle = form == ModelFileKind.Pickle ? parser.Error is null || parser.IsLikelyPickle
+            : parser.HasImport || parser.Offset >= MaxGuessedBytes;
+        if (isPickle)
+            return CreateFinding([.. PickleHazards.List(path, parser)]) with
+            {
+                Error = form == ModelFileKind.Pickle ? parser.Error : null,
+            };
+        if (ModelFileClassifier.IsTextInWeightsFile(path, head)) return CreateTextFinding();
+        return FileTypeSniffer.IsHarmless(path, head)
+            ? CreateFinding()
+            : CreateFinding(UnknownContentHazard.Create(path, "contains binary data in an unrecognised format"));
+    }
+
+    private void DetectCode(ReadOnlySpan<byte> head)
+    {
+        if (FileTypeSniffer.DescribeExecutable(head) is { } program)
+            _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsCode, path, $"is {program}"));
+        else if (ModelFileClassifier.IsCodeName(path))
+            _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsCode, path, "is code, judging by its name"));
+    }
+
+    /// <summary>
+    /// Describes the placeholder (such as a Git LFS pointer or a server's error page) that was saved instead of the
+    /// real file; null if the file is not a placeholder.
+    /// </summary>
+    private string? DescribePlaceholder(ModelFileKind form, ReadOnlySpan<byte> head)
+    {
+        if (PlaceholderFileDetector.DescribePointer(head, bytes.Length) is { } pointer) return pointer;
+        var isWeights = ModelFileClassifier.IsWeights(form) || ModelFileClassifier.IsWeightsName(path);
+        if (isWeights && bytes.Length == 0) return "it is empty";
+        var response = isWeights || ModelFileClassifier.IsMachineGenerated(path)
+            ? PlaceholderFileDetector.DescribeServerResponse(head, bytes.Length, isWeights) : null;
+        if (path.EndsWith(".json", StringComparison.Ordinal)
+            && PlaceholderFileDetector.IsBareJsonError(head, bytes.Length))
+            response = "a JSON error from a server";
+        return response is null ? null : $"it contains {response} instead; download the actual file";
+    }
+
+    private string GetSiblingPath(string name) => path[..(path.LastIndexOf('/') + 1)] + name;
+
+    private void Run(StreamingFileParser parser) => ChunkParserRunner.Run(bytes, parser, bytes.Length, cancellation);
+
+    private FileInspectionResult CreateTextFinding() =>
+        CreateFaultFinding(FormatError.ForFile(path, "it contains text instead; download the actual file"));
+
+    private FileInspectionResult CreateFinding(params FileSafetyWarning[] hazards) =>
+        new() { Path = path, Hazards = [.. hazards] };
+
+    private FileInspectionResult CreateFaultFinding(FormatError? fault) => new() { Path = path, Error = fault };
+}

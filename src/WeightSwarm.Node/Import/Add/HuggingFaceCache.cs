@@ -1,0 +1,148 @@
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// Reads the cache shared by Hugging Face clients. Each repository has a folder <c>models--ORG--NAME</c> with its files
+/// in <c>blobs</c>, a tree of links to them per commit in <c>snapshots/COMMIT</c>, and branch heads in <c>refs</c>.
+/// Only a snapshot counts as a model; the blobs are the same data.
+/// </summary>
+internal static class HuggingFaceCache
+{
+    private const string Prefix = "models--", Snapshots = "snapshots", Blobs = "blobs";
+
+    /// <summary>Returns the name of the cache folder for ORG/MODEL.</summary>
+    public static string GetRepositoryName(string model) => Prefix + model.Replace("/", "--", StringComparison.Ordinal);
+
+    /// <summary>Returns a blob's path relative to its repository folder.</summary>
+    public static string GetBlobPath(string blob) => $"{Blobs}/{blob}";
+
+    /// <summary>Returns the path of a commit's file relative to its repository folder.</summary>
+    public static string GetSnapshotPath(string commit, string path) => $"{Snapshots}/{commit}/{path}";
+
+    /// <summary>Relative path of the file that contains the commit of the main branch.</summary>
+    public static string MainRef => "refs/main";
+
+    /// <summary>
+    /// Lists the model repositories in a Hugging Face cache, given its <c>hub</c> folder or that folder's parent.
+    /// </summary>
+    public static ImmutableArray<string> ListRepositories(string folder)
+    {
+        foreach (var cache in new[] { folder, Path.Combine(folder, "hub") })
+        {
+            var found = ListFolders(cache).Where(IsRepository).Order(StringComparer.Ordinal).ToImmutableArray();
+            if (!found.IsEmpty) return found;
+        }
+        return [];
+    }
+
+    /// <summary>
+    /// Resolves a path in a Hugging Face cache to a snapshot (one commit's files) or to a file or folder inside one.
+    /// Chooses the snapshot if the path does not name one.
+    /// </summary>
+    /// <param name="path">Absolute, with links resolved.</param>
+    /// <param name="revision">A branch, tag or commit prefix; empty means main.</param>
+    /// <returns>Null if the path is not in a repository.</returns>
+    /// <exception cref="ControlException">The snapshot is ambiguous, or there is none.</exception>
+    public static ModelLocation? Find(string path, string revision)
+    {
+        if (FindRepository(path) is not { } repository) return null;
+        var name = Path.GetFileName(repository)[Prefix.Length..].Replace("--", "/", StringComparison.Ordinal);
+        var inside = Path.GetRelativePath(repository, path).Split('/');
+        if (inside is not [Snapshots, var commit, ..])
+        {
+            commit = ChooseSnapshot(repository, revision);
+            return new ModelLocation(Path.Combine(repository, Snapshots, commit), name, commit) { IsChosen = true };
+        }
+        // In a subfolder, relative paths differ from those in the commit.
+        var isTop = inside.Length == 2 || (inside.Length == 3 && !Directory.Exists(path));
+        return new ModelLocation(path, name, isTop && ModelName.IsCommit(commit) ? commit : "");
+    }
+
+    /// <summary>Lists a repository's snapshots: main first, then newest first.</summary>
+    public static ImmutableArray<string> ListSnapshots(string repository)
+    {
+        var main = SmallFileReader.ReadLines(Path.Combine(repository, MainRef)).FirstOrDefault("");
+        return
+        [
+            .. ListFolders(Path.Combine(repository, Snapshots)).OrderByDescending(f => Path.GetFileName(f) == main)
+                .ThenByDescending(Directory.GetLastWriteTimeUtc).ThenBy(f => f, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>
+    /// Throws if the Hugging Face cache has an unfinished download that may belong to the snapshot, which is the only
+    /// sign that the snapshot lacks a file. Files from later downloads are ignored.
+    /// </summary>
+    /// <param name="path">A snapshot folder. Any other path, including a single file, always passes.</param>
+    /// <exception cref="ControlException">A download is unfinished.</exception>
+    public static void CheckComplete(string path)
+    {
+        if (ListUnfinished(path).FirstOrDefault() is { } unfinished)
+            throw new ControlException(
+                ControlExit.VerificationFailed, "unfinished",
+                $"'{unfinished}' is an unfinished download, so '{path}' may be missing a file; download the model " +
+                "again, or delete that file if you do not need it");
+    }
+
+    /// <summary>
+    /// Lists unfinished downloads that may belong to a snapshot. If the commit's file list is known, lists only
+    /// downloads of those files.
+    /// </summary>
+    /// <param name="path">A snapshot folder; any other path yields nothing.</param>
+    public static IEnumerable<string> ListUnfinished(string path)
+    {
+        if (!Directory.Exists(path) || FindRepository(path) is not { } repository) return [];
+        var blobs = Path.Combine(repository, Blobs);
+        if (!Directory.Exists(blobs)) return [];
+        var tree = HuggingFaceCommitFileList.Load(path, Path.GetFileName(path));
+        return Directory.EnumerateFiles(blobs, "*.incomplete").Where(file =>
+            !File.Exists(Path.Combine(blobs, GetBlobName(file)))
+            && (tree is null || tree.FindPath(GetBlobName(file)) is not null));
+    }
+
+    /// <summary>Extracts BLOB from BLOB.incomplete or BLOB.NUMBER.incomplete.</summary>
+    public static string GetBlobName(string unfinished) => Path.GetFileName(unfinished).Split('.')[0];
+
+    private static string? FindRepository(string? path)
+    {
+        while (path is not null && !IsRepository(path)) path = Path.GetDirectoryName(path);
+        return path;
+    }
+
+    private static bool IsRepository(string folder) =>
+        Path.GetFileName(folder).StartsWith(Prefix, StringComparison.Ordinal) &&
+        Directory.Exists(Path.Combine(folder, Snapshots));
+
+    private static string ChooseSnapshot(string repository, string revision)
+    {
+        var commits = ListFolders(Path.Combine(repository, Snapshots)).Select(f => Path.GetFileName(f)).ToList();
+        var branch = revision.Length == 0 ? "main" : revision;
+        var reference = Path.Combine(repository, "refs", branch);
+        if (!branch.Contains("..", StringComparison.Ordinal) &&
+            SmallFileReader.ReadLines(reference) is [var head, ..] && commits.Contains(head)) return head;
+        var matches = commits.Where(commit => commit.StartsWith(revision, StringComparison.OrdinalIgnoreCase)).ToList();
+        if (matches is [var one]) return one;
+        throw commits.Count == 0
+            ? new ControlException(
+                ControlExit.Usage, "empty", $"'{repository}' has no snapshot: no download of it has completed")
+            : new ControlException(
+                ControlExit.Usage, "several-revisions",
+                $"'{repository}' has the revisions {string.Join(", ", commits)}; choose one with --revision, or give " +
+                $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
+    }
+
+    private static string[] ListFolders(string path)
+    {
+        try
+        {
+            return Directory.Exists(path) ? Directory.GetDirectories(path) : [];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The folder scan hits the same error and reports it.
+            return [];
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// Reports the options of <c>add</c> that had no effect because the model is already in the catalogue.
+/// </summary>
+internal static class IgnoredAddOptionNotes
+{
+    /// <summary>Returns a note for each requested setting that differs from the existing entry.</summary>
+    /// <param name="existing">The catalogued entry.</param>
+    /// <param name="networkCopies">The target number of replicas for entries that specify none.</param>
+    /// <param name="requestedCopies">The requested number of replicas; 0 for none.</param>
+    /// <param name="origin">The requested origin, normalised; empty for none.</param>
+    /// <param name="licence">The requested licence as an SPDX identifier; empty for none.</param>
+    public static IReadOnlyList<string> Format(
+        Entry existing, int networkCopies, int requestedCopies, string origin, string licence = "")
+    {
+        List<string> notes = [];
+        var copies = existing.Copies > 0 ? existing.Copies : networkCopies;
+        if (requestedCopies > 0 && requestedCopies != copies)
+            notes.Add(
+                $"the target is still {copies} copies, not {requestedCopies}: 'add' does not change an existing " +
+                "entry. " +
+                "The founder or the entry's curator can run `weightswarm network set --model " +
+                $"{ShellText.Quote(ModelReferenceResolver.FormatShortName(existing))} --copies {requestedCopies}`");
+        if (origin.Length > 0 && origin != existing.Origin)
+            notes.Add(
+                $"the origin {origin} was not recorded: the model is already catalogued " +
+                (existing.Origin.Length > 0 ? $"with the origin {existing.Origin}" : "without an origin"));
+        if (licence.Length > 0 && !AddModelPlan.IsSameLicence(licence, existing.Licence))
+            notes.Add($"warning: the model is catalogued with the licence {existing.Licence}, not {licence}");
+        return notes;
+    }
+}

@@ -1,0 +1,62 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>A model's folder or file, with the name and commit implied by its location.</summary>
+/// <param name="Path">Absolute; links to the folder are resolved.</param>
+/// <param name="Name">ORG/MODEL, or just MODEL for old repositories; empty if unknown.</param>
+/// <param name="Commit">The commit that the files come from; empty if unknown.</param>
+internal sealed record ModelLocation(string Path, string Name, string Commit)
+{
+    /// <summary>
+    /// Whether the commit was picked from a Hugging Face cache by the revision that the user requested.
+    /// </summary>
+    public bool IsChosen { get; init; }
+
+    /// <summary>Finds the model at a path, or every model if the path is a Hugging Face cache.</summary>
+    /// <param name="path">An absolute path.</param>
+    /// <param name="revision">The requested revision; may be empty.</param>
+    /// <exception cref="ControlException">The revision is ambiguous.</exception>
+    public static ImmutableArray<ModelLocation> FindAll(string path, string revision)
+    {
+        var real = Resolve(path);
+        if (HuggingFaceCache.Find(real, revision) is { } snapshot) return [snapshot];
+        var repositories = HuggingFaceCache.ListRepositories(real);
+        return repositories.IsEmpty
+            ? [new ModelLocation(real, DetectName(real, path), "")]
+            : [.. repositories.Select(repository => HuggingFaceCache.Find(repository, revision)!)];
+    }
+
+    /// <summary>
+    /// Resolves links in a path. A link to a file keeps its name, because its target may be named by hash. An
+    /// unresolvable path is returned unchanged, and the scan reports the error.
+    /// </summary>
+    public static string Resolve(string path)
+    {
+        path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
+        try
+        {
+            return Directory.Exists(path) ? Posix.RealPath(path)
+                : File.Exists(path) ? System.IO.Path.Combine(
+                    Posix.RealPath(GetParentFolder(path)), System.IO.Path.GetFileName(path))
+                : path;
+        }
+        catch (IOException)
+        {
+            return path;
+        }
+    }
+
+    /// <summary>Detects the name from the real folder, or else from the link that led to it.</summary>
+    private static string DetectName(string real, string path)
+    {
+        path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
+        var isFolder = Directory.Exists(real);
+        var name = ModelNameDetector.Detect(isFolder ? real : GetParentFolder(real));
+        return name.Length > 0 || path == real
+            ? name : ModelNameDetector.Detect(isFolder ? path : GetParentFolder(path));
+    }
+
+    private static string GetParentFolder(string path) => System.IO.Path.GetDirectoryName(path) ?? "/";
+}

@@ -1,0 +1,42 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Node.Import.Add.Formats;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>Finds the related models, such as a base model, named in a folder's model card and configuration.</summary>
+internal static class RelatedModelsScanner
+{
+    /// <summary>
+    /// Reads related models from the card and configuration files of a scanned model, skipping unreadable files.
+    /// </summary>
+    public static RelatedModels Read(FolderScanResult scan, string name)
+    {
+        var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
+        var reader = new RelatedModelsReader(name, files.Keys);
+        foreach (var path in reader.ConfigPaths)
+            reader.Read(path, SmallFileReader.ReadBytes(files[path].FullPath, RelatedModelsReader.MaxBytes + 1));
+        if (reader.GgufPath is { } header) ReadHeader(reader, files[header]);
+        return reader.Build(ModelCardReader.Read(scan.Root));
+    }
+
+    private static void ReadHeader(RelatedModelsReader reader, ScannedFile file)
+    {
+        try
+        {
+            using var bytes = FileRangeReader.Open((file.FullPath, file.Bytes));
+            var header = new GgufParser(file.Path, file.Bytes);
+            ChunkParserRunner.Run(bytes, header, file.Bytes, CancellationToken.None);
+            reader.Read(header);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Hashing, which comes next, reports the error.
+        }
+    }
+
+    /// <summary>Returns the inspection result with the related models found in the scanned folder added.</summary>
+    public static ModelInspectionResult AddTo(ModelInspectionResult facts, FolderScanResult scan, string name) =>
+        facts with { Facts = facts.Facts with { Related = Read(scan, name) } };
+}

@@ -1,0 +1,236 @@
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Import.Add.Scanning;
+
+/// <summary>
+/// Lists the files of a model. Follows links (Hugging Face caches consist of them) but visits each folder only once, so
+/// nothing is listed twice. Opens every file, so that a permission error shows up before hours of hashing, and searches
+/// small files for access tokens. Files that are left out cannot fail a scan.
+/// </summary>
+internal sealed class ModelFolderScanner
+{
+    private readonly string _root;
+    private readonly ModelFileFilter _choice;
+    private readonly List<ScannedFile> _files = [];
+    private readonly List<ScannedFile> _spare = [];
+    private readonly List<SkippedPath> _leftOut = [];
+    // Real paths of the trees being listed: the root and the targets of links.
+    private readonly List<string> _treeRoots = [];
+    private (FolderScanOutcome Outcome, string Reason)? _fault;
+
+    private ModelFolderScanner(string root, ModelFileFilter choice) => (_root, _choice) = (root, choice);
+
+    /// <summary>A folder waiting to be listed.</summary>
+    /// <param name="Path">Relative; empty for the root.</param>
+    /// <param name="IsLeftOut">Whether only explicitly included files are taken from this folder.</param>
+    private readonly record struct PendingFolder(string Path, bool IsLeftOut);
+
+    /// <summary>Scans a folder, or a single file with its folder as the root.</summary>
+    /// <param name="path">Absolute, or relative to the working directory.</param>
+    /// <param name="choice">Selects the model's files; null uses <see cref="ModelFileFilter.Default"/>.</param>
+    /// <param name="cancellation">Checked before each folder.</param>
+    public static FolderScanResult Run(
+        string path, ModelFileFilter? choice = null, CancellationToken cancellation = default)
+    {
+        choice ??= ModelFileFilter.Default;
+        var full = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
+        if (LinuxFiles.Stat(full, followLinks: true, out var error) is not { } stamp)
+            return CreateFailure(full, DescribeStatError(error, full));
+        if (stamp.Kind == FileKind.Folder) return new ModelFolderScanner(full, choice).ScanFolder(cancellation);
+        var name = System.IO.Path.GetFileName(full);
+        var scan = new ModelFolderScanner(System.IO.Path.GetDirectoryName(full) ?? "/", choice);
+        scan.VisitEntry(full, name);
+        return scan.BuildResult(cancellation);
+    }
+
+    private FolderScanResult ScanFolder(CancellationToken cancellation)
+    {
+        var waiting = new Stack<PendingFolder>([new PendingFolder("", false)]);
+        while (_fault is null && waiting.TryPop(out var folder))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            foreach (var name in ListNames(folder))
+            {
+                var path = folder.Path.Length == 0 ? name : $"{folder.Path}/{name}";
+                var full = System.IO.Path.Combine(_root, path);
+                if ((folder.IsLeftOut ? VisitLeftOut(full, path) : VisitEntry(full, path)) is { } subfolder)
+                    waiting.Push(subfolder);
+                if (_fault is not null) break;
+            }
+        }
+        return BuildResult(cancellation);
+    }
+
+    private string[] ListNames(PendingFolder folder)
+    {
+        var full = System.IO.Path.Combine(_root, folder.Path);
+        try
+        {
+            // Sorted, so that the same one of two links to a folder wins on every machine.
+            return
+            [
+                .. Directory.EnumerateFileSystemEntries(full).Select(entry => System.IO.Path.GetFileName(entry))
+                    .Order(StringComparer.Ordinal),
+            ];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            if (!folder.IsLeftOut)
+                _fault = (FolderScanOutcome.Unreadable, $"the folder '{full}' cannot be read: {e.Message}");
+            return [];
+        }
+    }
+
+    /// <summary>Processes a directory entry; returns it if it is a folder to list.</summary>
+    private PendingFolder? VisitEntry(string full, string path)
+    {
+        if (_choice.GetSkipReason(path) is { } kind)
+        {
+            _leftOut.Add(new SkippedPath(path, kind));
+            return kind == FileSkipReason.Excluded ? null : VisitLeftOut(full, path);
+        }
+        if (ModelPath.Validate(path) is { } fault)
+            return FailAsUnsuitable($"the name '{ToPrintable(path)}' {fault}; rename it");
+        if (LinuxFiles.Stat(full, followLinks: false, out var error) is not { } linkStamp)
+            return Fail(DescribeStatError(error, full));
+        if (LinuxFiles.Stat(full, followLinks: true, out error) is not { } stamp)
+            return linkStamp.Kind == FileKind.Link
+                ? FailAsUnsuitable($"'{full}' is a broken symbolic link; restore its target or delete it")
+                : Fail(DescribeStatError(error, full));
+        if (stamp.Kind == FileKind.File) return AddFile(full, path, stamp);
+        if (stamp.Kind is FileKind.Socket or FileKind.Other)
+            return FailAsUnsuitable($"'{full}' is a device, socket or pipe, not a file; move it out of the folder");
+        return linkStamp.Kind == FileKind.Link ? VisitFolderLink(full, path) : new PendingFolder(path, false);
+    }
+
+    /// <summary>Follows a link to a folder, unless its target is already being listed.</summary>
+    private PendingFolder? VisitFolderLink(string full, string path)
+    {
+        if (_treeRoots.Count == 0) _treeRoots.Add(ModelLocation.Resolve(_root));
+        var target = ModelLocation.Resolve(full);
+        if (_treeRoots.Exists(
+            treeRoot => IsWithin(treeRoot, target) && (treeRoot != target || treeRoot == _treeRoots[0])))
+            return FailAsUnsuitable($"'{full}' is a symbolic link to a folder that contains it; delete the link");
+        if (_treeRoots.Exists(treeRoot => IsWithin(target, treeRoot)))
+        {
+            _leftOut.Add(new SkippedPath(path, FileSkipReason.Litter, "a link to a folder that is already listed"));
+            return null;
+        }
+        _treeRoots.Add(target);
+        return new PendingFolder(path, false);
+    }
+
+    private static bool IsWithin(string path, string folder) =>
+        path == folder || path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
+
+    /// <summary>
+    /// Like <see cref="VisitEntry"/>, but ignores errors; for a file or folder that is excluded from the model.
+    /// </summary>
+    private PendingFolder? VisitLeftOut(string full, string path)
+    {
+        // A clone's .git folder is as large as the model and was never part of one.
+        if (path == ".git" && !_choice.HasInclusions) return null;
+        if (ModelPath.Validate(path) is not null || _choice.IsExcluded(path)) return null;
+        if (LinuxFiles.Stat(full, followLinks: false, out _) is not { } linkStamp) return null;
+        if (linkStamp.Kind == FileKind.Folder) return new PendingFolder(path, true);
+        if (FileChangeStamp.Read(full) is not { Kind: FileKind.File } stamp) return null;
+        if (_choice.IsIncluded(path)) return AddFile(full, path, stamp);
+        if (_spare.Count < Metainfo.MaxFiles) _spare.Add(new ScannedFile(path, full, stamp));
+        return null;
+    }
+
+    private PendingFolder? AddFile(string full, string path, FileChangeStamp stamp)
+    {
+        if (_files.Count == Metainfo.MaxFiles)
+            return FailAsUnsuitable(
+                $"'{_root}' has more than {Metainfo.MaxFiles} files; pack some of them into an archive");
+        _files.Add(new ScannedFile(path, full, stamp));
+        return null;
+    }
+
+    /// <summary>
+    /// Removes the files that contain secrets. Runs once the names and number of the files have been accepted.
+    /// </summary>
+    private void RemoveSecrets(CancellationToken cancellation)
+    {
+        var kept = 0;
+        for (var i = 0; i < _files.Count && _fault is null; i++)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var file = _files[i];
+            try
+            {
+                var secret = FindSecret(file);
+                var isIncluded = _choice.IsIncluded(file.Path);
+                if (secret is null || isIncluded)
+                {
+                    var isForeign = isIncluded && (secret is not null || ModelFileFilter.IsSkippedByDefault(file.Path));
+                    _files[kept++] = isForeign ? file with { IsIncluded = true } : file;
+                    continue;
+                }
+                _leftOut.Add(new SkippedPath(file.Path, FileSkipReason.Secret, secret));
+                _spare.Add(file);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                Fail((FolderScanOutcome.Unreadable, $"the file '{file.FullPath}' cannot be read: {e.Message}"));
+            }
+        }
+        _files.RemoveRange(kept, _files.Count - kept);
+    }
+
+    /// <summary>Opens the file and, if it is small, searches it for a secret.</summary>
+    private static string? FindSecret(ScannedFile file)
+    {
+        using var handle = FileHasher.Open(file.FullPath);
+        if (file.Bytes is 0 or > SecretScanner.MaxSearchedBytes) return null;
+        var content = new byte[file.Bytes];
+        var filled = 0;
+        while (filled < content.Length && RandomAccess.Read(handle, content.AsSpan(filled), filled) is var read and > 0)
+            filled += read;
+        return SecretScanner.Find(content.AsSpan(0, filled));
+    }
+
+    private FolderScanResult BuildResult(CancellationToken cancellation)
+    {
+        RemoveSecrets(cancellation);
+        _files.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
+        _spare.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
+        _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
+        if (_fault is null && _files.Count == 0) _fault = (FolderScanOutcome.Empty, DescribeEmpty());
+        if (_fault is null && _files.All(file => file.Bytes == 0))
+            _fault = (FolderScanOutcome.Empty, $"every file in '{_root}' is empty");
+        var paths = new PathCollisionDetector();
+        foreach (var file in _files)
+            if (_fault is null && paths.Add(file.Path) is { } collision)
+                FailAsUnsuitable($"in '{_root}' {collision}; rename one of them");
+        return _fault is { } fault
+            ? CreateFailure(_root, fault)
+            : new FolderScanResult(
+                FolderScanOutcome.Complete, "", _root, [.. _files], [.. _leftOut]) { Spare = [.. _spare] };
+    }
+
+    private string DescribeEmpty() => _leftOut.Count == 0
+        ? $"there are no files in '{_root}'"
+        : $"there are no model files in '{_root}': {string.Join("; ", ExcludedFileNotes.Format(_leftOut))}";
+
+    private PendingFolder? FailAsUnsuitable(string reason) => Fail((FolderScanOutcome.Unsuitable, reason));
+
+    private PendingFolder? Fail((FolderScanOutcome, string) fault)
+    {
+        _fault ??= fault;
+        return null;
+    }
+
+    private static (FolderScanOutcome, string) DescribeStatError(int error, string full) => error == LinuxFiles.NotFound
+        ? (FolderScanOutcome.Missing, $"'{full}' does not exist; check the path")
+        : (FolderScanOutcome.Unreadable, $"'{full}' cannot be read: {LinuxFiles.Describe(error)}");
+
+    private static FolderScanResult CreateFailure(string root, (FolderScanOutcome Outcome, string Reason) fault) =>
+        new(fault.Outcome, fault.Reason, root, [], []);
+
+    private static string ToPrintable(string path) =>
+        new([.. path.Select(c => char.IsControl(c) ? '?' : c)]);
+}

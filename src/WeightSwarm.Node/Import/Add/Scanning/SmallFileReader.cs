@@ -1,0 +1,28 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Import.Add.Scanning;
+
+/// <summary>Reads small files written by other programs, which may be missing, unreadable or malformed.</summary>
+internal static class SmallFileReader
+{
+    private const int MaxBytes = 64 << 20;
+
+    /// <summary>Reads up to <paramref name="max"/> bytes; empty if the file cannot be read.</summary>
+    public static byte[] ReadBytes(string path, int max = MaxBytes)
+    {
+        try
+        {
+            if (FileChangeStamp.Read(path) is not { Kind: FileKind.File } stamp) return [];
+            using var file = FileRangeReader.Open((path, stamp.Bytes));
+            return file.Read(0, max);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Reads trimmed lines; yields no text if the file cannot be read.</summary>
+    public static string[] ReadLines(string path, int max = MaxBytes) =>
+        Encoding.UTF8.GetString(ReadBytes(path, max)).Split('\n', StringSplitOptions.TrimEntries);
+}

@@ -1,0 +1,103 @@
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>A file of a model found on this machine.</summary>
+/// <param name="Path">Relative path within the model, separated by '/'.</param>
+/// <param name="FullPath">Absolute path on disk.</param>
+/// <param name="Bytes">Size in bytes.</param>
+/// <param name="Sha256">Hexadecimal, as recorded by the program that stores the file; empty if unknown.</param>
+public sealed record DiscoveredModelFile(string Path, string FullPath, long Bytes, string Sha256);
+
+/// <summary>A folder in which another program, such as Ollama or LM Studio, stores models.</summary>
+/// <param name="Tool">The program's display name, or "folder" for a folder given by the user.</param>
+/// <param name="Path">Absolute path.</param>
+public sealed record ToolModelFolder(string Tool, string Path);
+
+/// <summary>
+/// A model that another program stores on this machine. Only the headers of its weight files have been read.
+/// </summary>
+public sealed record DiscoveredModel
+{
+    /// <summary>The program's model folder in which this model was found.</summary>
+    public required ToolModelFolder Store { get; init; }
+
+    /// <summary>The model's name as ORG/MODEL; empty if unknown.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The revision to catalogue; empty to derive it from the content.</summary>
+    public string Revision { get; init; } = "";
+
+    /// <summary>The licence as an SPDX identifier; empty if unknown.</summary>
+    public string Licence { get; init; } = "";
+
+    /// <summary>Description of where the model came from; empty if it came from Hugging Face under this name.</summary>
+    public string Source { get; init; } = "";
+
+    /// <summary>Location on disk: a folder, a single file, or a manifest that lists the files.</summary>
+    public required string Path { get; init; }
+
+    /// <summary>
+    /// Whether the files are stored below <see cref="Path"/> under their paths in the model, rather than under other
+    /// names.
+    /// </summary>
+    public bool IsPlain { get; init; } = true;
+
+    /// <summary>The model's files; empty if they could not be listed.</summary>
+    public ImmutableArray<DiscoveredModelFile> Files { get; init; } = [];
+
+    /// <summary>Files known to be missing.</summary>
+    public ImmutableArray<string> Missing { get; init; } = [];
+
+    /// <summary>Why the model cannot be shared as is, apart from missing files; empty if it can.</summary>
+    public string Problem { get; init; } = "";
+
+    /// <summary>Whether there are weights, not just configuration or a tokenizer.</summary>
+    public bool HasWeights { get; init; }
+
+    /// <summary>Whether the model is known to have every file of the commit named by <see cref="Revision"/>.</summary>
+    public bool IsCompleteCommit { get; init; }
+
+    /// <summary>
+    /// Why the model may be the user's private work, worded to follow its name; empty if nothing suggests so.
+    /// </summary>
+    public string PrivateReason { get; init; } = "";
+
+    /// <summary>Total size of the files.</summary>
+    public long Bytes => Files.Sum(file => file.Bytes);
+
+    /// <summary>The name, or the path if there is no name.</summary>
+    public string Title => Name.Length > 0 ? Name : Path;
+
+    /// <summary>
+    /// Whether the text refers to this model: by its name or the name's last segment, ignoring case, or by its page
+    /// URL, optionally followed by '@' and a revision prefix.
+    /// </summary>
+    public bool Matches(string text)
+    {
+        var address = ModelReference.Parse(text);
+        return (EqualsIgnoreCase(Name, address.Name)
+            || EqualsIgnoreCase(Name[(Name.LastIndexOf('/') + 1)..], address.Name))
+            && (address.Revision is "main" || Revision.StartsWith(address.Revision, StringComparison.OrdinalIgnoreCase))
+            && (address.Path.Length == 0 || Files.Any(file => ModelReference.Selects(address.Path, file.Path)));
+    }
+
+    /// <summary>Narrows the model to the file or folder that a URL points at.</summary>
+    public DiscoveredModel Select(string path)
+    {
+        var files = Files.RemoveAll(file => !ModelReference.Selects(path, file.Path));
+        return files.Length == Files.Length ? this : this with
+        {
+            Files = files,
+            IsPlain = false,
+            IsCompleteCommit = false,
+            Revision = GitCommitProofVerifier.GetCommitId(Revision) is { } commit
+                ? FileSubsetRevision.GetRevision(commit, files.Select(file => file.Path)) : "",
+        };
+    }
+
+    private static bool EqualsIgnoreCase(string left, string right) =>
+        left.Equals(right, StringComparison.OrdinalIgnoreCase);
+}

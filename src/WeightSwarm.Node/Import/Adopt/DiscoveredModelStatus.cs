@@ -1,0 +1,30 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>How well the network has replicated a model found on this machine.</summary>
+internal enum SharingStatus
+{
+    /// <summary>The network has no complete replica.</summary>
+    Missing,
+    /// <summary>There are fewer replicas than the target.</summary>
+    Few,
+    /// <summary>There are enough replicas.</summary>
+    Safe,
+    /// <summary>This node shares the model.</summary>
+    Shared,
+    /// <summary>This node shares the model, but no curator has accepted it yet.</summary>
+    Proposed,
+    /// <summary>The model is catalogued, but only other nodes track its health.</summary>
+    Unknown,
+}
+
+/// <summary>The replication status in the network of one model found on this machine.</summary>
+/// <param name="Sharing">The overall status.</param>
+/// <param name="Entry">The catalogued model that it matches in full or in part; null if there is none.</param>
+/// <param name="Copies">Counted replicas of the least replicated slice.</param>
+/// <param name="Target">Target number of replicas.</param>
+/// <param name="IsPartial">Whether the catalogued model has files that are not present locally.</param>
+/// <param name="IsTooSmall">Whether the local files cover no complete slice.</param>
+internal sealed record DiscoveredModelStatus(
+    SharingStatus Sharing, Entry? Entry, int Copies, int Target, bool IsPartial, bool IsTooSmall);

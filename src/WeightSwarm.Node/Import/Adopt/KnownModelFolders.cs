@@ -1,0 +1,70 @@
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>The per-user and system-wide locations in which programs store models.</summary>
+public static class KnownModelFolders
+{
+    /// <summary>Display names of the programs whose model folders are searched.</summary>
+    public const string HuggingFace = "Hugging Face", Ollama = "Ollama", LmStudio = "LM Studio";
+
+    private const string LlamaCpp = "llama.cpp";
+
+    /// <summary>
+    /// Lists the programs' model folders, both those set by environment variables and the defaults, because moving a
+    /// cache often leaves models behind. Does not check that they exist.
+    /// </summary>
+    /// <param name="environment">Reads an environment variable.</param>
+    /// <param name="home">Absolute path of the user's home folder; may be empty.</param>
+    public static ImmutableArray<ToolModelFolder> List(Func<string, string?> environment, string home) =>
+    [
+        .. ListLocations(environment, home).Select(location => new ToolModelFolder(location.Tool, location.Path))
+            .DistinctBy(store => store.Path),
+    ];
+
+    /// <summary>
+    /// Returns the model folder that a program currently uses: the one set by an environment variable, else the first
+    /// default that exists, else the default it would create.
+    /// </summary>
+    /// <param name="tool">A program with a known store location.</param>
+    /// <param name="environment">Reads an environment variable.</param>
+    /// <param name="home">Absolute path of the user's home folder; may be empty.</param>
+    /// <returns>An absolute path; null if there is neither a variable nor a home folder.</returns>
+    public static string? FindActive(string tool, Func<string, string?> environment, string home)
+    {
+        var locations = ListLocations(environment, home).Where(location => location.Tool == tool).ToList();
+        return (locations.Find(location => location.IsFromVariable)
+            ?? locations.Find(location => Directory.Exists(location.Path))
+            ?? locations.FirstOrDefault())?.Path;
+    }
+
+    private sealed record StoreLocation(string Tool, string Path, bool IsFromVariable);
+
+    private static IEnumerable<StoreLocation> ListLocations(Func<string, string?> environment, string home)
+    {
+        var caches = ReadVariable("XDG_CACHE_HOME") ?? CombineOrNull(home, ".cache");
+        (string Tool, string? Path, bool IsNamed)[] locations =
+        [
+            (HuggingFace, ReadVariable("HF_HUB_CACHE"), true),
+            (HuggingFace, ReadVariable("HUGGINGFACE_HUB_CACHE"), true),
+            (HuggingFace, CombineOrNull(ReadVariable("HF_HOME"), "hub"), true),
+            (HuggingFace, CombineOrNull(caches, "huggingface/hub"), false),
+            // Used only by old versions of one program.
+            (HuggingFace, ReadVariable("TRANSFORMERS_CACHE"), false),
+            (Ollama, ReadVariable("OLLAMA_MODELS"), true), (Ollama, CombineOrNull(home, ".ollama/models"), false),
+            (Ollama, "/usr/share/ollama/.ollama/models", false), (Ollama, "/var/snap/ollama/common/models", false),
+            (LmStudio, CombineOrNull(home, ".lmstudio/models"), false),
+            (LmStudio, CombineOrNull(caches, "lm-studio/models"), false),
+            (LlamaCpp, ReadVariable("LLAMA_CACHE"), true), (LlamaCpp, CombineOrNull(caches, "llama.cpp"), false),
+        ];
+        return locations.Where(location => location.Path is not null)
+            .Select(location => new StoreLocation(location.Tool, location.Path!, location.IsNamed));
+
+        string? ReadVariable(string variable) => environment(variable) is { Length: > 0 } path
+            ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(ExpandHome(path))) : null;
+
+        // Expands "~" as the Hugging Face client does; a shell will already have done so.
+        string ExpandHome(string path) => path.StartsWith("~/", StringComparison.Ordinal) ? home + path[1..] : path;
+    }
+
+    private static string? CombineOrNull(string? folder, string path) =>
+        string.IsNullOrEmpty(folder) ? null : Path.Combine(folder, path);
+}

@@ -1,0 +1,125 @@
+using System.Text.Json;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// Reads the cache that llama.cpp used before it adopted the Hugging Face cache: one folder of files named
+/// ORG_MODEL_FILE, with the ETag in FILE.etag or the URL in FILE.json, and for some a manifest=ORG=MODEL=TAG.json.
+/// </summary>
+internal static class LlamaCppCacheReader
+{
+    private const string ManifestPrefix = "manifest=", InProgressSuffix = ".downloadInProgress";
+
+    // Suffixes that only llama.cpp uses.
+    private static readonly string[] _suffixes = [".gguf.etag", ".gguf.json", ".gguf" + InProgressSuffix];
+
+    /// <param name="Model">ORG/MODEL; empty if unknown.</param>
+    /// <param name="File">Path within the model.</param>
+    private sealed record Name(string Model, string File);
+
+    private sealed record CachedFile(string FullPath, Name Name);
+
+    /// <summary>Whether a folder is a llama.cpp cache.</summary>
+    public static bool IsCache(string folder) => Directory.EnumerateFiles(folder).Any(file =>
+        Path.GetFileName(file).StartsWith(ManifestPrefix, StringComparison.Ordinal)
+        || Array.Exists(_suffixes, suffix => file.EndsWith(suffix, StringComparison.Ordinal)));
+
+    /// <summary>
+    /// Reads the models in a cache folder. A model is one file or a set of shards, plus its image projector.
+    /// </summary>
+    public static IEnumerable<DiscoveredModel> Read(ToolModelFolder store, string folder)
+    {
+        var names = Directory.EnumerateFiles(folder, ManifestPrefix + "*").SelectMany(ReadManifest)
+            .DistinctBy(listed => listed.Flat).ToDictionary(listed => listed.Flat, listed => listed.Name);
+        var files = Directory.EnumerateFiles(folder)
+            .Select(path => path.EndsWith(InProgressSuffix, StringComparison.Ordinal)
+                ? path[..^InProgressSuffix.Length] : path)
+            .Where(path => path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase)).Distinct()
+            .Order(StringComparer.Ordinal).Select(path => new CachedFile(path, ResolveName(path, names)))
+            .ToLookup(IsProjector);
+        return files[false]
+            .GroupBy(file => (file.Name.Model, Set: ShardFileName.Parse(file.Name.File)?.SetKey ?? file.Name.File))
+            .Select(set => Read(store, set.Key.Model, [
+                .. set, .. files[true].Where(file => file.Name.Model == set.Key.Model && file.Name.Model.Length > 0)]));
+    }
+
+    private static bool IsProjector(CachedFile file) =>
+        Path.GetFileName(file.Name.File).Contains("mmproj", StringComparison.OrdinalIgnoreCase);
+
+    private static DiscoveredModel Read(ToolModelFolder store, string model, ImmutableArray<CachedFile> set)
+    {
+        var present = set.Where(file => File.Exists(file.FullPath)).ToList();
+        return new DiscoveredModel
+        {
+            Store = store,
+            Name = model,
+            Path = set[0].FullPath,
+            IsPlain = false,
+            HasWeights = true,
+            Licence = LicenceDetector.FromGguf(set[0].FullPath, default) ?? "",
+            Files =
+            [
+                .. present.Select(file => new DiscoveredModelFile(
+                    file.Name.File, file.FullPath, new FileInfo(file.FullPath).Length, ReadEtagHash(file.FullPath))),
+            ],
+            Missing =
+            [
+                .. ShardInventory.FromPaths(present.Select(file => file.Name.File)).Missing
+                    .Union(set.Except(present).Select(file => file.Name.File)),
+            ],
+        };
+    }
+
+    /// <summary>Recovers the model and file name, which ORG_MODEL_FILE alone leaves ambiguous.</summary>
+    private static Name ResolveName(string path, Dictionary<string, Name> listed)
+    {
+        var flat = Path.GetFileName(path);
+        if (listed.TryGetValue(flat, out var name)) return name;
+        if (ShardFileName.Parse(flat) is { } shard && listed.TryGetValue(shard.GetSiblingPath(1), out var first))
+            return first with { File = ShardFileName.Parse(first.File)?.GetSiblingPath(shard.Number) ?? flat };
+        if (GetString(ReadJson(path + ".json"), "url") is { Length: > 0 } url
+            && ModelName.Parse(ModelReference.Parse(url).Name, out _) is { } address)
+            return new Name(address.ToString(), url[(url.LastIndexOf('/') + 1)..]);
+        return new Name("", flat);
+    }
+
+    private static IEnumerable<(string Flat, Name Name)> ReadManifest(string manifest)
+    {
+        var parts = Path.GetFileNameWithoutExtension(manifest)[ManifestPrefix.Length..].Split('=')[..^1];
+        // Organisation names rarely contain '_'.
+        var model = parts.Length == 1 ? parts[0].Split('_', 2) : parts;
+        if (ModelName.Parse(string.Join('/', model), out _) is not { } name) yield break;
+        foreach (var kind in new[] { "ggufFile", "mmprojFile" })
+            if (ReadJson(manifest) is { ValueKind: JsonValueKind.Object } json
+                && json.TryGetProperty(kind, out var file)
+                && GetString(file, "rfilename") is { Length: > 0 } path && ModelPath.Validate(path) is null)
+                yield return ($"{string.Join('_', model)}_{Path.GetFileName(path)}", new Name(name.ToString(), path));
+    }
+
+    private static string ReadEtagHash(string path)
+    {
+        var tag = SmallFileReader.ReadLines(path + ".etag").FirstOrDefault("").Trim('"');
+        return Hash256.TryParseHex(tag, out _) ? tag : "";
+    }
+
+    private static JsonElement ReadJson(string path)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(Encoding.UTF8.GetString(SmallFileReader.ReadBytes(path)));
+            return json.RootElement.Clone();
+        }
+        catch (JsonException)
+        {
+            return default;
+        }
+    }
+
+    private static string GetString(JsonElement json, string name) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value)
+            && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
+}

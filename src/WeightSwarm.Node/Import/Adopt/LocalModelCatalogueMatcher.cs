@@ -1,0 +1,191 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
+internal sealed class LocalModelCatalogueMatcher(
+    SwarmInbox inbox, NodeStore store, StateFolder state, ModelMetadataProvider contents, ManifestFileSearcher finder,
+    Clock clock)
+{
+    // Each comparison may have to fetch a manifest from other nodes, which may not respond.
+    private const int MaxCompared = 8;
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15);
+
+    /// <param name="Entry">A catalogued model.</param>
+    /// <param name="Health">Null if only other nodes track the model's health.</param>
+    /// <param name="Held">Number of its slices that this node holds.</param>
+    private sealed record CatalogueItem(Entry Entry, ModelHealth? Health, int Held);
+
+    /// <param name="Entry">The matching catalogued model, or null.</param>
+    /// <param name="Partial">The local coverage, if it is only partial.</param>
+    private sealed record Match(Entry? Entry, LocalFileCoverage? Partial = null);
+
+    /// <summary>
+    /// Returns the sharing status of each model found on this machine, such as shared or missing from the network.
+    /// </summary>
+    /// <exception cref="ControlException">This node has no network.</exception>
+    public async Task<ImmutableArray<DiscoveredModelStatus>> RunAsync(
+        IReadOnlyCollection<DiscoveredModel> models, CancellationToken cancellation)
+    {
+        var catalogue = await ListAsync(cancellation);
+        var byHash = await IndexByHashAsync(models, catalogue, cancellation);
+        using var timeout = new CancellationTokenSource(_timeout, clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        var statuses = ImmutableArray.CreateBuilder<DiscoveredModelStatus>(models.Count);
+        foreach (var model in models)
+        {
+            var match = await FindAsync(model, catalogue, byHash, linked.Token, cancellation);
+            statuses.Add(GetStatus(model, catalogue.Find(listed => listed.Entry == match.Entry), match.Partial));
+        }
+        return statuses.MoveToImmutable();
+    }
+
+    /// <summary>Whether this node holds every slice of a catalogued model.</summary>
+    public Task<bool> IsHeldAsync(Entry entry, CancellationToken cancellation) =>
+        inbox.QueryNetworkAsync(core => CountHeldSlices(core, entry.ModelId) == entry.Slices, cancellation);
+
+    /// <summary>
+    /// Whether the catalogue has a model of the same name and revision whose files are known to differ.
+    /// </summary>
+    public async Task<bool> HasDifferentFilesAsync(DiscoveredModel model, CancellationToken cancellation)
+    {
+        foreach (var listed in await ListAsync(cancellation))
+            if (IsSameRevision(listed.Entry, model)
+                && (await CompareAsync(listed.Entry, model, cancellation))?.Covers(model) == false)
+                return true;
+        return false;
+    }
+
+    /// <summary>
+    /// Finds the catalogued model of which the most is present in the local files, or null if none matches.
+    /// </summary>
+    public async Task<LocalFileCoverage?> FindBestCoverageAsync(DiscoveredModel model, CancellationToken cancellation)
+    {
+        var catalogue = await ListAsync(cancellation);
+        return await FindBestCoverageAsync(
+            model, catalogue, await IndexByHashAsync([model], catalogue, cancellation), cancellation);
+    }
+
+    private Task<List<CatalogueItem>> ListAsync(CancellationToken cancellation) => inbox.QueryNetworkAsync(core =>
+    {
+        if (core.View is not { } view) return [];
+        var healths = HealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
+        return view.Models.Select(model => model.Entry).Where(entry => entry.Active).Select(entry => new CatalogueItem(
+            entry, healths.GetValueOrDefault(entry.ModelId), CountHeldSlices(core, entry.ModelId))).ToList();
+    }, cancellation);
+
+    private static int CountHeldSlices(SwarmCore core, Hash256 model) => core.Held.GetValueOrDefault(model)?.Count ?? 0;
+
+    private async Task<Match> FindAsync(
+        DiscoveredModel model, List<CatalogueItem> catalogue, ILookup<string, Entry> byHash,
+        CancellationToken timeoutToken, CancellationToken cancellation)
+    {
+        var same = FindSameCommit(model, catalogue)?.Entry;
+        if (same is { Extent: Extent.Commit } && model.IsCompleteCommit) return new Match(same);
+        try
+        {
+            // Without a manifest no holder is reachable, and this may be the last copy.
+            if (same is not null && (await CompareAsync(same, model, timeoutToken))?.Covers(model) != false)
+                return new Match(same);
+            var coverage = await FindBestCoverageAsync(model, catalogue, byHash, timeoutToken);
+            return new Match(coverage?.Entry, coverage is { IsComplete: false } ? coverage : null);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return new Match(same);
+        }
+    }
+
+    private async Task<LocalFileCoverage?> FindBestCoverageAsync(
+        DiscoveredModel model, List<CatalogueItem> catalogue, ILookup<string, Entry> byHash,
+        CancellationToken cancellation)
+    {
+        // Many revisions can have the same weights, so the likeliest come first.
+        var candidates = GetLargestFileIfHashed(model).SelectMany(file => byHash[file.Sha256])
+            .Concat(catalogue.Select(listed => listed.Entry)
+                .Where(entry => HasSameName(entry, model) || HasSameSize(entry, model))
+                .OrderByDescending(entry => HasSameSize(entry, model)).ThenBy(entry => entry.ModelId))
+            .Distinct().OrderByDescending(entry => (IsSameRevision(entry, model), HasSameSize(entry, model)))
+            .Take(MaxCompared).ToList();
+        LocalFileCoverage? best = null;
+        foreach (var entry in candidates)
+        {
+            if (await CompareAsync(entry, model, cancellation) is not { } coverage || !coverage.Covers(model)) continue;
+            if (best is null || (coverage.IsComplete, coverage.Bytes).CompareTo((best.IsComplete, best.Bytes)) > 0)
+                best = coverage;
+        }
+        return best;
+    }
+
+    /// <summary>
+    /// Compares the local files with a catalogue entry; returns null if its manifest cannot be fetched.
+    /// </summary>
+    private async Task<LocalFileCoverage?> CompareAsync(
+        Entry entry, DiscoveredModel model, CancellationToken cancellation)
+    {
+        var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var (content, _) = await contents.GetAsync(entry, holders, cancellation);
+        return content is null ? null : LocalFileCoverage.Compute(content, model);
+    }
+
+    /// <summary>
+    /// Finds the catalogue entries that contain the largest file of any given model, keyed by that file's SHA-256.
+    /// </summary>
+    private async Task<ILookup<string, Entry>> IndexByHashAsync(
+        IEnumerable<DiscoveredModel> models, List<CatalogueItem> catalogue, CancellationToken cancellation)
+    {
+        var files = models.Where(model => FindSameCommit(model, catalogue) is null).SelectMany(GetLargestFileIfHashed)
+            .ToList();
+        var hashes = files.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        // There may not be time to fetch every manifest, so start with entries barely larger than the file.
+        var entries = catalogue.Select(listed => listed.Entry)
+            .Where(entry => files.Exists(file => file.Bytes <= entry.Bytes))
+            .OrderBy(entry => entry.Bytes - files.Where(file => file.Bytes <= entry.Bytes).Max(file => file.Bytes));
+        var found = await finder.FindAllAsync(
+            [.. entries], file => hashes.Contains(file.Sha256.ToString()), cancellation);
+        return found.Models.OrderBy(model => model.Entry.ModelId)
+            .SelectMany(model => model.Files.Select(file => (file.Sha256, model.Entry)))
+            .ToLookup(file => file.Sha256.ToString(), file => file.Entry);
+    }
+
+    private static IEnumerable<DiscoveredModelFile> GetLargestFileIfHashed(DiscoveredModel model) =>
+        model.Files.OrderByDescending(file => file.Bytes).Take(1).Where(file => file.Sha256.Length > 0);
+
+    private static CatalogueItem? FindSameCommit(DiscoveredModel model, List<CatalogueItem> catalogue) =>
+        catalogue.Find(listed => IsSameRevision(listed.Entry, model) && HasSameSize(listed.Entry, model));
+
+    private static bool IsSameRevision(Entry entry, DiscoveredModel model) =>
+        entry.Revision == model.Revision && HasSameName(entry, model);
+
+    private DiscoveredModelStatus GetStatus(DiscoveredModel model, CatalogueItem? listed, LocalFileCoverage? part)
+    {
+        if (listed is null)
+            return new DiscoveredModelStatus(
+                AreServed(model.Files) ? SharingStatus.Proposed : SharingStatus.Missing, null, 0, 0, false, false);
+        var (copies, target) = (listed.Health?.Counted ?? 0, listed.Health?.Target ?? 0);
+        var isShared = listed.Held == listed.Entry.Slices
+            || part is not null && AreServed([model.Files.MaxBy(file => file.Bytes)!]);
+        var status = isShared ? SharingStatus.Shared : listed.Health is null ? SharingStatus.Unknown
+            : copies == 0 ? SharingStatus.Missing : copies < target ? SharingStatus.Few : SharingStatus.Safe;
+        return new DiscoveredModelStatus(
+            status, listed.Entry, copies, target, part is not null, part is not null && part.GetSlices().IsEmpty);
+    }
+
+    private bool AreServed(ImmutableArray<DiscoveredModelFile> files) =>
+        !files.IsEmpty && store.Models.List().Any(local =>
+        local.InPlace && local.Files.Length >= files.Length
+        && ModelSymlinkFolders.ListSourcePaths(state, local).IsSupersetOf(files.Select(file => file.FullPath)));
+
+    private static bool HasSameName(Entry entry, DiscoveredModel model) =>
+        entry.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);
+
+    private static bool HasSameSize(Entry entry, DiscoveredModel model) =>
+        entry.Bytes == model.Bytes && entry.Files == model.Files.Length;
+}

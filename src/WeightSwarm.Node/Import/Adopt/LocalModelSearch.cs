@@ -1,0 +1,60 @@
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>A program's model folder that was searched for models, and any problem that occurred.</summary>
+/// <param name="Store">The store.</param>
+/// <param name="Problem">Why it could not be read; empty if it was read or does not exist.</param>
+public sealed record SearchedModelFolder(ToolModelFolder Store, string Problem);
+
+/// <summary>The result of searching this machine for models.</summary>
+/// <param name="Models">The models found, store by store.</param>
+/// <param name="Stores">Every store that was searched.</param>
+public sealed record LocalModelSearchResult(
+    ImmutableArray<DiscoveredModel> Models, ImmutableArray<SearchedModelFolder> Stores);
+
+/// <summary>
+/// Finds the models that programs store on this machine. Only lists folders and reads small files and weight headers;
+/// writes nothing.
+/// </summary>
+public static class LocalModelSearch
+{
+    /// <summary>
+    /// Searches the given model folders. A folder that is reachable by several paths is searched once.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The search was cancelled.</exception>
+    public static LocalModelSearchResult Run(
+        IEnumerable<ToolModelFolder> stores, CancellationToken cancellation = default)
+    {
+        var models = ImmutableArray.CreateBuilder<DiscoveredModel>();
+        var searched = ImmutableArray.CreateBuilder<SearchedModelFolder>();
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var store in stores)
+        {
+            if (!seen.Add(ModelLocation.Resolve(store.Path))) continue;
+            var problem = GetReadError(store.Path);
+            searched.Add(new SearchedModelFolder(store, problem));
+            if (problem.Length > 0 || !Path.Exists(store.Path)) continue;
+            foreach (var model in ModelFolderSearch.FindModels(store, cancellation))
+                if (seen.Add($"{ModelLocation.Resolve(model.Path)}\n{model.Name}"))
+                    models.Add(model);
+        }
+        return new LocalModelSearchResult(models.ToImmutable(), searched.ToImmutable());
+    }
+
+    private static string GetReadError(string path)
+    {
+        if (LinuxFiles.Stat(path, followLinks: true, out var error) is null)
+            return error is LinuxFiles.NotFound or LinuxFiles.NotAFolder ? "" : LinuxFiles.Describe(error);
+        try
+        {
+            if (Directory.Exists(path)) _ = Directory.EnumerateFileSystemEntries(path).FirstOrDefault();
+            return "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return LinuxFiles.Describe(LinuxFiles.NoAccess);
+        }
+    }
+}

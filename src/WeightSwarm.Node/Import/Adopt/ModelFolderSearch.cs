@@ -1,0 +1,69 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Node.Import.Add;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// Finds the models below a folder. The layout (Ollama, Hugging Face cache and so on) is detected from the content, not
+/// the location, because programs reuse each other's folders and users move them.
+/// </summary>
+internal static class ModelFolderSearch
+{
+    private const int MaxDepth = 8;
+
+    // Any of these names marks a folder and its subfolders as a single model.
+    private static readonly string[] _modelMarkers = ["model_index.json", "config.json", "README.md", ".git"];
+
+    /// <summary>
+    /// Lists the models in path order. Skips links to folders, hidden folders and anything unreadable.
+    /// </summary>
+    public static IEnumerable<DiscoveredModel> FindModels(ToolModelFolder store, CancellationToken cancellation) =>
+        Directory.Exists(store.Path)
+            ? SearchFolder(store, store.Path, 0, cancellation)
+            : [ModelFolderReader.Read(store, store.Path, cancellation)];
+
+    private static IEnumerable<DiscoveredModel> SearchFolder(
+        ToolModelFolder store, string folder, int depth, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (ListOrEmpty(() => ReadProgramStore(store, folder, cancellation)) is { Count: > 0 } stored) return stored;
+        var files = ListOrEmpty(() => Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal));
+        var folders = ListOrEmpty(() => Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal));
+        var weights = files.Where(WeightFileNames.IsWeightFile).ToList();
+        var names = files.Concat(folders).Select(path => Path.GetFileName(path)).ToList();
+        var isSingleModel = names.Contains("model_index.json") || weights.Count > 0 && (
+            names.Intersect(_modelMarkers, StringComparer.OrdinalIgnoreCase).Any()
+            // A folder of shards is one model; any other loose weight file is a separate model.
+            || weights.Exists(file => ShardFileName.Parse(file) is not null)
+            || ModelLocation.FindAll(folder, "")[0].Name.Length > 0);
+        if (isSingleModel) return [ModelFolderReader.Read(store, folder, cancellation)];
+        return weights.Select(file => ModelFolderReader.Read(store, file, cancellation)).Concat(folders
+            .Where(subfolder => depth < MaxDepth && Path.GetFileName(subfolder)[0] != '.')
+            .Where(subfolder => new DirectoryInfo(subfolder).LinkTarget is null)
+            .SelectMany(subfolder => SearchFolder(store, subfolder, depth + 1, cancellation)));
+    }
+
+    private static IEnumerable<DiscoveredModel> ReadProgramStore(
+        ToolModelFolder store, string folder, CancellationToken cancellation)
+    {
+        if (OllamaModelStore.IsStore(folder)) return OllamaModelStore.Read(store, folder);
+        if (LlamaCppCacheReader.IsCache(folder)) return LlamaCppCacheReader.Read(store, folder);
+        return HuggingFaceCache.ListRepositories(folder)
+            .Where(repository => Path.GetDirectoryName(repository) == folder)
+            .SelectMany(repository => HuggingFaceCache.ListSnapshots(repository))
+            .Select(snapshot => ModelFolderReader.Read(store, snapshot, cancellation));
+    }
+
+    /// <summary>Treats an unreadable folder as empty, so that the search continues.</summary>
+    private static List<T> ListOrEmpty<T>(Func<IEnumerable<T>> list)
+    {
+        try
+        {
+            return [.. list()];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+}

@@ -1,0 +1,279 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>Runs or resumes a job: downloads the model and adds it to the network.</summary>
+internal sealed class DownloadJobRunner(
+    DaemonOptions options, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins, ModelAdder adder,
+    TorrentDownloader torrents, IdenticalFileFinder identical, Clock clock)
+{
+    private const string DonationReturnedCode = "donation-returned";
+    private const int MaxChangedRetries = 3;
+
+    private readonly CommitFetcher _commits = new(options, origins, clock);
+
+    /// <summary>
+    /// Waits until the donated disk is online and any required Hugging Face access token is supplied. This can take
+    /// days.
+    /// </summary>
+    /// <exception cref="ControlException">The job's donation no longer exists.</exception>
+    public async Task WaitUntilReadyAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        var donation = await WaitForDonationAsync(job, cancellation);
+        if (job.Stored.IsTorrent) return;
+        var folder = job.Stored.GetDownloadFolder(donation.Path);
+        await GetTokenAsync(job, folder.ReadModel() is { IsGated: true }, cancellation);
+    }
+
+    /// <summary>Downloads and adds the model, waiting while the disk is offline or full.</summary>
+    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
+    /// <exception cref="IOException">A disk error occurred.</exception>
+    public async Task<AddModelResult> RunAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await AttemptAsync(job, cancellation);
+            }
+            catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e)
+                || ledger.GetStatus(job.Stored.Donation) is { State: DonationState.Away })
+            {
+                job.Progress.SetWaiting(e.Message);
+                await DelayAsync(cancellation);
+            }
+        }
+    }
+
+    private async Task<AddModelResult> AttemptAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        var donation = await WaitForDonationAsync(job, cancellation);
+        var folder = job.Stored.GetDownloadFolder(donation.Path);
+        return await (job.Stored.IsTorrent
+            ? RunTorrentAsync(job, folder, cancellation) : RunHubAsync(job, donation, folder, cancellation));
+    }
+
+    private async Task<AddModelResult> RunHubAsync(
+        DownloadJob job, Donation donation, ModelDownloadFolder folder, CancellationToken cancellation)
+    {
+        var (stored, name) = (job.Stored, job.Stored.ParseName());
+        var model = folder.ReadModel() ?? throw CreateDownloadGoneError(stored, folder);
+        var filesUrl = new Hub(new Uri(stored.Hub + "/")).GetFilesUrl(stored.Model, model.Commit);
+        var moved = Directory.Exists(folder.Files)
+            ? null : FindMovedFolder(donation, name.GetTorrentName(stored.Revision));
+        if (moved is null) folder.Prepare(model);
+        using var reservation = moved is null ? await DownloadAsync(job, model, folder, filesUrl, cancellation) : null;
+        var request = new AddModelRequest(
+            moved ?? folder.Files, stored.Model, stored.Licence, stored.Revision, stored.Copies, stored.Force,
+            model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl)
+        {
+            Donation = donation.Id,
+            Extent = stored.Revision == model.Commit ? Extent.Commit : Extent.Selection,
+            FetchProof = async (commit, paths, ended) => await _commits.FetchAsync(
+                new Hub(new Uri(stored.Hub + "/")), stored.Model, job.HasToken ? await job.Token : "", commit, paths,
+                folder.Git, job.Progress.SetWaiting, ended),
+        };
+        var outcome = await AddAsync(job, request, cancellation);
+        reservation?.Complete();
+        folder.Delete();
+        return outcome;
+    }
+
+    /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
+    /// <exception cref="IOException">A disk error occurred.</exception>
+    public async Task DiscardAsync(StoredDownloadJob stored)
+    {
+        if (ledger.GetStatus(stored.Donation) is not { State: not DonationState.Away } status) return;
+        var folder = stored.GetDownloadFolder(status.Donation.Path);
+        await Task.Run(folder.Delete);
+        await ledger.RecountAsync(stored.Donation, CancellationToken.None);
+    }
+
+    /// <summary>Stops the job if the owner is taking back the donated folder that it downloads to.</summary>
+    /// <exception cref="ControlException">The donation is being returned.</exception>
+    private void CheckDonation(DownloadJob job)
+    {
+        if (ledger.GetStatus(job.Stored.Donation) is { State: not DonationState.Returning }) return;
+        throw new ControlException(
+            ControlExit.Refused, DonationReturnedCode,
+            $"the donation that {job.Stored.Model} was being downloaded to has been taken back: add the model again " +
+            "to download it elsewhere");
+    }
+
+    private static ControlException CreateDownloadGoneError(StoredDownloadJob stored, ModelDownloadFolder folder) =>
+        new(
+        ControlExit.Failure, "download-gone",
+        $"the partial download of {stored.Model} has disappeared from '{folder.Path}': add it again");
+
+    private async Task<AddModelResult> RunTorrentAsync(
+        DownloadJob job, ModelDownloadFolder folder, CancellationToken cancellation)
+    {
+        var stored = job.Stored;
+        var torrent = folder.ReadTorrent() ?? throw CreateDownloadGoneError(stored, folder);
+        var missing = Math.Max(0, stored.Bytes - folder.GetAllocatedBytes());
+        using var reservation = await ReserveAsync(job, missing, cancellation);
+        try
+        {
+            await torrents.RunAsync(
+                torrent, folder.Files, job.Progress,
+                () =>
+                {
+                    CheckDonation(job);
+                    reservation.ReportWritten(missing - (stored.Bytes - job.Progress.Current.Done));
+                },
+                cancellation);
+        }
+        catch (ControlException e) when (e.Code == DonationReturnedCode)
+        {
+            folder.Delete();
+            throw;
+        }
+        // A torrent is one file, or one folder.
+        var path = Directory.EnumerateDirectories(folder.Files).FirstOrDefault() ?? folder.Files;
+        var request = new AddModelRequest(
+            path, stored.Model, stored.Licence, stored.Revision, stored.Copies, stored.Force)
+        {
+            Donation = stored.Donation,
+        };
+        var outcome = await AddAsync(job, request, cancellation);
+        reservation.Complete();
+        folder.Delete();
+        return outcome;
+    }
+
+    /// <summary>
+    /// Finds the downloaded files if an earlier run moved them but stopped before it finished adding the model.
+    /// </summary>
+    private string? FindMovedFolder(Donation donation, string torrent) =>
+        ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation.Id)
+            ? store.Models.List().Where(local => local.Donation == donation.Id)
+                .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(Directory.Exists)
+            : null;
+
+    /// <summary>Whether other nodes are also allowed to download from this URL.</summary>
+    private bool IsAllowedOrigin(string filesUrl) =>
+        Origin.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
+
+    private async Task<Donation> WaitForDonationAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var status = ledger.GetStatus(job.Stored.Donation) ?? throw new ControlException(
+                ControlExit.Failure, "donation-gone",
+                $"the donation that held {job.Stored.Model} has been taken back: add the model again to download it " +
+                "to another one");
+            if (status.State != DonationState.Away) return status.Donation;
+            job.Progress.SetWaiting(status.Reason);
+            await DelayAsync(cancellation);
+        }
+    }
+
+    private async Task<SpaceReservation> DownloadAsync(
+        DownloadJob job, HuggingFaceModel model, ModelDownloadFolder folder, string filesUrl,
+        CancellationToken cancellation)
+    {
+        var origin = Origin.Parse(filesUrl, out var fault)
+            ?? throw new ControlException(ControlExit.Usage, "bad-hub", $"'{filesUrl}' {fault}");
+        var files = new OriginFileUrls(
+            origin, file => (model.Files[file].Path, model.Files[file].Bytes),
+            await GetTokenAsync(job, model.IsGated, cancellation));
+        using var http = HuggingFaceClient.CreateHttpClient(new Hub(new Uri(job.Stored.Hub + "/")), options);
+        var key = new ImportHashCacheKey(
+            job.Stored.ParseName().GetTorrentName(job.Stored.Revision), PieceLength.Choose(model.Bytes),
+            model.Files.Length > 1);
+        using var check = new DownloadVerifier(store.Ingest, key);
+        using var log = new DownloadedRangeLog(folder.Ranges);
+        var download = new ModelDownload(
+            model, folder, files, origins.GetServer(origin), new OriginRangeDownloader(http, clock), log, check,
+            () => origins.Timings, clock, job.Progress, () => CheckDonation(job));
+        var missing = download.Prepare(identical.GetHeldFiles(job.Stored.Donation));
+        var reservation = await ReserveAsync(job, missing, cancellation);
+        try
+        {
+            await download.RunAsync(reservation, cancellation);
+            return reservation;
+        }
+        catch (Exception e)
+        {
+            reservation.Dispose();
+            if (e is ControlException { Code: DonationReturnedCode }) folder.Delete();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Gets the Hugging Face access token, waiting for it if the model is gated. Tokens are never stored, so the owner
+    /// must supply it again after a restart.
+    /// </summary>
+    private static async Task<string> GetTokenAsync(DownloadJob job, bool isGated, CancellationToken cancellation)
+    {
+        if (!job.HasToken && !isGated) return "";
+        job.NeedsToken = !job.HasToken;
+        if (job.NeedsToken)
+            job.Progress.SetWaiting("Hugging Face requires your token: set HF_TOKEN and add the model again");
+        var token = await job.Token.WaitAsync(cancellation);
+        job.NeedsToken = false;
+        return token;
+    }
+
+    private async Task<SpaceReservation> ReserveAsync(DownloadJob job, long bytes, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            if (ledger.TryReserve(job.Stored.Donation, bytes) is { } reservation) return reservation;
+            job.Progress.SetWaiting(
+                $"its donation does not currently have {ByteSize.Format((ulong)bytes)} of free space");
+            await DelayAsync(cancellation);
+        }
+    }
+
+    private async Task<AddModelResult> AddAsync(
+        DownloadJob job, AddModelRequest request, CancellationToken cancellation)
+    {
+        var phase = "scanning";
+        var progress = new InlineProgress(p => job.Progress.Set(phase, p.Bytes, p.TotalBytes));
+        for (var changes = 0; ;)
+        {
+            try
+            {
+                return await adder.AddAsync(
+                    request, progress,
+                    next =>
+                    {
+                        phase = next;
+                        job.Progress.Set(next, 0, 0);
+                    },
+                    cancellation);
+            }
+            catch (ControlException e) when (e.Code == "changed" && ++changes <= MaxChangedRetries)
+            {
+                // A file shared with another model looks changed when it gains or loses a hard link.
+                await DelayAsync(cancellation);
+            }
+            catch (ControlException e) when (e.Code == "no-charter")
+            {
+                // After a start, it takes a while to receive the charter from another node.
+                job.Progress.SetWaiting(e.Message);
+                await DelayAsync(cancellation);
+            }
+        }
+    }
+
+    private Task DelayAsync(CancellationToken cancellation) =>
+        Task.Delay(TimeSpan.FromMilliseconds(origins.Timings.OriginRetryMs), clock.Time, cancellation);
+
+    private sealed class InlineProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
+    {
+        public void Report(FileHashProgress value) => report(value);
+    }
+}

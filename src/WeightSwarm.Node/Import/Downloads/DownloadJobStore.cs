@@ -1,0 +1,50 @@
+using System.Text.Json;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>Persists jobs across daemon restarts, one file per job.</summary>
+internal sealed partial class DownloadJobStore(StateFolder state, ILogger<DownloadJobStore> log)
+{
+    private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+
+    private readonly string _folder = Path.Combine(state.FolderPath, "jobs");
+
+    /// <summary>Lists all jobs, oldest first.</summary>
+    public IReadOnlyList<StoredDownloadJob> List()
+    {
+        if (!Directory.Exists(_folder)) return [];
+        var jobs = new List<StoredDownloadJob>();
+        foreach (var path in Directory.EnumerateFiles(_folder, "*.json"))
+        {
+            try
+            {
+                if (JsonSerializer.Deserialize(
+                    File.ReadAllBytes(path), DownloadJobJsonContext.Default.StoredDownloadJob) is { } job)
+                    jobs.Add(job);
+            }
+            catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
+            {
+                LogUnreadable(path, e.Message);
+            }
+        }
+        return [.. jobs.OrderBy(job => job.Number)];
+    }
+
+    /// <summary>Saves a job durably.</summary>
+    public void Save(StoredDownloadJob job)
+    {
+        Directory.CreateDirectory(_folder);
+        var json = JsonSerializer.SerializeToUtf8Bytes(job, DownloadJobJsonContext.Default.StoredDownloadJob);
+        AtomicFile.Write(GetPath(job.Number), json, Mode0640, replace: true);
+    }
+
+    public void Remove(int number) => File.Delete(GetPath(number));
+
+    private string GetPath(int number) =>
+        Path.Combine(_folder, number.ToString(CultureInfo.InvariantCulture) + ".json");
+
+    [LoggerMessage(2300, LogLevel.Warning, "Ignoring the unreadable job in {Path}: {Problem}")]
+    private partial void LogUnreadable(string path, string problem);
+}

@@ -1,0 +1,116 @@
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// The plan for adding a model from Hugging Face: the files to download and the name to catalogue them under.
+/// </summary>
+/// <param name="Choice">The hub and the requested model.</param>
+/// <param name="Model">The commit, with only the wanted files.</param>
+/// <param name="Revision">The commit, with a suffix identifying the selection if only some files are wanted.</param>
+/// <param name="Licence">SPDX identifier; empty if neither the owner nor the hub gives one.</param>
+/// <param name="Notes">Messages for the owner.</param>
+internal sealed record HuggingFaceAddPlan(
+    HuggingFaceModelReference Choice, HuggingFaceModel Model, string Revision, string Licence,
+    ImmutableArray<string> Notes)
+{
+    private const int MaxListed = 5;
+
+    public ModelName Name { get; } = ModelName.Parse(Model.Name, out _)!;
+
+    /// <summary>Why the licence listed on Hugging Face was not used; empty if it was used or none is listed.</summary>
+    public string LicenceProblem { get; init; } = "";
+
+    /// <summary>The matching catalogue entry; null if the model is new.</summary>
+    public Entry? Known { get; init; }
+
+    /// <summary>
+    /// Whether the network already holds all data of the matching catalogue entry, so no download is needed.
+    /// </summary>
+    public bool IsPreserved { get; init; }
+
+    /// <summary>Catalogue entries that have this commit as their revision but lack some of its files.</summary>
+    public ImmutableArray<Entry> Partial { get; init; } = [];
+
+    /// <summary>Whether the plan downloads every file of the commit.</summary>
+    public bool IsCompleteCommit => Revision == Model.Commit;
+
+    /// <summary>Selects the files and determines the name and licence.</summary>
+    /// <exception cref="ControlException">No files are selected, or the licence is invalid.</exception>
+    public static HuggingFaceAddPlan Create(
+        HuggingFaceAddRequest request, HuggingFaceModelReference choice, HuggingFaceModel model)
+    {
+        var notes = new List<string>();
+        // Leave out the same files as `add` does for a folder, so that a commit gives the same model either way.
+        var modelFiles = model.Files.Where(file => !ModelFileFilter.IsSkippedByDefault(file.Path)).ToImmutableArray();
+        if (modelFiles.Length < model.Files.Length)
+            notes.Add("left out, as for any folder: " + FormatNames(model.Files.Except(modelFiles)));
+        var wanted = request.Files.Count > 0 ? SelectByPatterns(request, modelFiles) : SelectByUrl(choice, modelFiles);
+        var paths = new PathCollisionDetector();
+        foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
+            if (paths.Add(file.Path) is { } collision)
+                throw ControlException.Usage("unsuitable", $"in {model.Name} {collision}; choose one with --files");
+        if (wanted.Sum(file => file.Bytes) == 0)
+            throw ControlException.Usage("empty", $"{model.Name} has no data to preserve");
+        var card = model.Licences.IsEmpty ? null : LicenceNameParser.ParseCard(model.Licences, model.LicenceName);
+        var given = AddModelPlan.ParseLicence(request.Licence);
+        if (given.Length > 0 && card?.Licence is { } other && !AddModelPlan.IsSameLicence(given, other))
+            notes.Add($"warning: Hugging Face says {other}, but --licence says {given}; the catalogue uses --licence");
+        if (!choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
+            notes.Add($"{choice.Model} has been renamed to {model.Name}, and is added under that name");
+        if (model.IsGated)
+            notes.Add(
+                "Hugging Face serves it only to those who accept its terms; once it is added, anyone can download it");
+        if (request.Files.Count == 0 && wanted.Length < modelFiles.Length)
+            notes.Add(
+                $"the URL selects {wanted.Length} of {modelFiles.Length} files; for all of them, add {model.Name}");
+        var revision = wanted.Length == modelFiles.Length ? model.Commit
+            : FileSubsetRevision.GetRevision(model.Commit, wanted.Select(file => file.Path));
+        return new HuggingFaceAddPlan(
+            choice, model with { Files = wanted }, revision, given.Length > 0 ? given : card?.Licence ?? "", [.. notes])
+        { LicenceProblem = card?.Reason ?? "" };
+    }
+
+    private static ImmutableArray<HuggingFaceFile> SelectByUrl(
+        HuggingFaceModelReference choice, ImmutableArray<HuggingFaceFile> files)
+    {
+        var selected = files.RemoveAll(file => !ModelReference.Selects(choice.Path, file.Path));
+        return !selected.IsEmpty || choice.Path.Length == 0 ? selected : throw ControlException.Usage(
+            "no-such-file",
+            $"the URL points at '{choice.Path}', which is not in {choice.Model}; it has {FormatNames(files)}");
+    }
+
+    private static ImmutableArray<HuggingFaceFile> SelectByPatterns(
+        HuggingFaceAddRequest request, ImmutableArray<HuggingFaceFile> files)
+    {
+        var globs = request.Files.Select(ParseGlob).ToList();
+        if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } unmatched)
+            throw ControlException.Usage(
+                "no-such-file",
+                $"--files '{unmatched.Pattern}' matches no file of {request.Model}, which has {FormatNames(files)}");
+        return [.. files.Where(file => globs.Exists(glob => glob.Matches(file.Path)))];
+    }
+
+    private static FileGlob ParseGlob(string pattern)
+    {
+        try
+        {
+            return new FileGlob(pattern.Contains('/', StringComparison.Ordinal) ? pattern : "**/" + pattern);
+        }
+        catch (ArgumentException e)
+        {
+            throw ControlException.Usage("bad-pattern", e.Message);
+        }
+    }
+
+    private static string FormatNames(IEnumerable<HuggingFaceFile> files)
+    {
+        var all = files.OrderByDescending(file => file.Bytes).Select(file => file.Path).ToList();
+        var more = all.Count > MaxListed ? $" and {all.Count - MaxListed} more" : "";
+        return string.Join(", ", all.Take(MaxListed)) + more;
+    }
+}

@@ -1,0 +1,86 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// The folder in donated storage that holds a model during its download: the files, the expected file list and the byte
+/// ranges received. It is named after the model, so any later download of that model resumes it.
+/// </summary>
+/// <param name="Path">Absolute path.</param>
+internal sealed record ModelDownloadFolder(string Path)
+{
+    private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+
+    /// <summary>Folder that contains only the model's files.</summary>
+    public string Files => System.IO.Path.Combine(Path, "files");
+
+    /// <summary>Path of the <see cref="DownloadedRangeLog"/>.</summary>
+    public string Ranges => System.IO.Path.Combine(Path, "ranges");
+
+    /// <summary>Scratch folder for git.</summary>
+    public string Git => System.IO.Path.Combine(Path, "git");
+
+    private string ListPath => System.IO.Path.Combine(Path, "list.json");
+
+    /// <summary>Returns the download folder for a model revision or a torrent.</summary>
+    public static ModelDownloadFolder For(string donation, ModelName name, string revision) =>
+        new(System.IO.Path.Combine(
+        DonationFolder.GetModelsFolder(donation), $"{name.Organisation}--{name.Model}@{revision}"));
+
+    /// <summary>Returns the disk space allocated to the files, in bytes.</summary>
+    public long GetAllocatedBytes() => !Directory.Exists(Files) ? 0
+        : Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
+            .Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
+
+    /// <summary>Creates or reuses the folder. Empties it if it was created for a different file list.</summary>
+    /// <exception cref="IOException">A disk error occurred.</exception>
+    public void Prepare(HuggingFaceModel model)
+    {
+        var list = JsonSerializer.SerializeToUtf8Bytes(model, DownloadJobJsonContext.Default.HuggingFaceModel);
+        var isStarted = Directory.Exists(Files) && File.Exists(ListPath);
+        if (isStarted && File.ReadAllBytes(ListPath).AsSpan().SequenceEqual(list)) return;
+        Delete();
+        Directory.CreateDirectory(Files);
+        AtomicFile.Write(ListPath, list, Mode0640, replace: true);
+    }
+
+    /// <summary>
+    /// Creates or reuses the folder for a torrent download. Existing data is kept, because the folder's name identifies
+    /// the files.
+    /// </summary>
+    /// <exception cref="IOException">A disk error occurred.</exception>
+    public void PrepareTorrent(StoredTorrentSource torrent)
+    {
+        Directory.CreateDirectory(Files);
+        var list = JsonSerializer.SerializeToUtf8Bytes(torrent, DownloadJobJsonContext.Default.StoredTorrentSource);
+        AtomicFile.Write(ListPath, list, Mode0640, replace: true);
+    }
+
+    /// <summary>Reads the file list of a Hugging Face download; null if it is missing or unreadable.</summary>
+    public HuggingFaceModel? ReadModel() => Read(DownloadJobJsonContext.Default.HuggingFaceModel);
+
+    /// <summary>Reads the file list of a torrent download; null if it is missing or unreadable.</summary>
+    public StoredTorrentSource? ReadTorrent() => Read(DownloadJobJsonContext.Default.StoredTorrentSource);
+
+    private T? Read<T>(JsonTypeInfo<T> typeInfo) where T : class
+    {
+        try
+        {
+            return File.Exists(ListPath) ? JsonSerializer.Deserialize(File.ReadAllBytes(ListPath), typeInfo) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Deletes the folder and its contents.</summary>
+    public void Delete()
+    {
+        if (Directory.Exists(Path)) Directory.Delete(Path, recursive: true);
+    }
+}

@@ -1,0 +1,53 @@
+using System.Text.Json.Serialization;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>The persisted state of a download job. Never includes the Hugging Face access token.</summary>
+/// <param name="Number">The number that users refer to it by, starting at 1.</param>
+/// <param name="Model">ORG/MODEL.</param>
+/// <param name="Revision">The revision to catalogue; for a torrent, may be empty to derive it from the content.</param>
+/// <param name="Hub">The hub's URL, or for a torrent a magnet link containing only one hash.</param>
+/// <param name="Licence">SPDX identifier.</param>
+/// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
+/// <param name="Force">Whether to accept structurally broken weight files.</param>
+/// <param name="Donation">The donation to download to.</param>
+/// <param name="Bytes">Total size of the files.</param>
+/// <param name="StartedMs">Start time in Unix milliseconds.</param>
+internal sealed record StoredDownloadJob(
+    int Number, string Model, string Revision, string Hub, string Licence, int Copies, bool Force, Guid Donation,
+    long Bytes, long StartedMs)
+{
+    /// <summary>End time in Unix milliseconds; 0 while the job is running.</summary>
+    public long EndedMs { get; init; }
+
+    /// <summary>The error message; empty unless the job failed.</summary>
+    public string Problem { get; init; } = "";
+
+    /// <summary>The stable error code, for scripts.</summary>
+    public string Code { get; init; } = "";
+
+    /// <summary>The exit code; 0 unless the job failed.</summary>
+    public int Exit { get; init; }
+
+    /// <summary>Whether the download uses BitTorrent rather than Hugging Face.</summary>
+    [JsonIgnore]
+    public bool IsTorrent => MagnetLink.IsMagnetLink(Hub);
+
+    // Identifies the download: the revision, or for a torrent the hash at the end of its link.
+    private string Key => IsTorrent ? Hub[(Hub.LastIndexOf(':') + 1)..] : Revision;
+
+    /// <summary>Parses the model's name.</summary>
+    /// <exception cref="ControlException">The stored name is invalid.</exception>
+    public ModelName ParseName() => ModelName.Parse(Model, out var fault)
+        ?? throw new ControlException(ControlExit.Failure, "bad-job", fault);
+
+    /// <summary>Returns the job's download folder within a donation's folder.</summary>
+    public ModelDownloadFolder GetDownloadFolder(string donation) =>
+        ModelDownloadFolder.For(donation, ParseName(), Key);
+
+    /// <summary>Whether two jobs download the same thing.</summary>
+    public bool IsSame(StoredDownloadJob other) =>
+        Model == other.Model && IsTorrent == other.IsTorrent && Key == other.Key;
+}

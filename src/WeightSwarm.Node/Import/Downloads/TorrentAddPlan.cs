@@ -1,0 +1,92 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>A torrent's metainfo, trackers and peers, saved so that its download can resume.</summary>
+/// <param name="Metainfo">The .torrent.</param>
+/// <param name="Trackers">Tracker URLs.</param>
+/// <param name="Peers">Known peers as ADDRESS:PORT; trackers and the DHT supply more.</param>
+internal sealed record StoredTorrentSource(
+    byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers);
+
+/// <summary>The plan for adding a third-party torrent.</summary>
+/// <param name="Name">The model name given by the owner.</param>
+/// <param name="Licence">SPDX identifier; empty to use the model card in the torrent.</param>
+/// <param name="Magnet">A magnet link with only the hash, which identifies the torrent.</param>
+/// <param name="List">The data persisted for the download.</param>
+/// <param name="Files">The torrent's files.</param>
+internal sealed record TorrentAddPlan(
+    ModelName Name, string Licence, string Magnet, StoredTorrentSource List,
+    ImmutableArray<ThirdPartyTorrentFile> Files)
+{
+    /// <summary>Total size of the files.</summary>
+    public long Bytes => Files.Sum(file => file.Bytes);
+
+    /// <summary>
+    /// The catalogue entry under which this torrent was added earlier, if the network still holds all of its data; null
+    /// if it must be downloaded.
+    /// </summary>
+    public Entry? Preserved { get; init; }
+
+    /// <summary>Validates the request before any peer is contacted.</summary>
+    /// <exception cref="ControlException">The name is missing, or an argument is invalid.</exception>
+    public static void Validate(TorrentAddRequest request, string torrentName)
+    {
+        if (request.Name.Length == 0)
+            throw ControlException.Usage(
+                "no-name",
+                "a torrent does not give the model's full " +
+                $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
+                "add it with --name ORG/MODEL");
+        AddModelPlan.Validate(
+            new AddModelRequest("/", request.Name, request.Licence, request.Revision, request.Copies));
+    }
+
+    /// <summary>
+    /// Builds the plan from a .torrent, adding the given trackers to its own. A loopback-only daemon ignores remote
+    /// trackers and peers.
+    /// </summary>
+    /// <exception cref="ControlException">The torrent is invalid or may not be downloaded.</exception>
+    public static TorrentAddPlan Create(
+        TorrentAddRequest request, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
+        DaemonOptions options)
+    {
+        var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
+            ?? throw ControlException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
+        Validate(request, torrent.Name);
+        var licence = AddModelPlan.ParseLicence(request.Licence);
+        if (licence.Length == 0 && !torrent.Files.Any(file => file.Path.Equals("README.md", StringComparison.Ordinal)))
+            throw CatalogueMatcher.CreateNoLicenceError(request.Name, "");
+        var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
+            .Where(url => !options.IsLoopbackOnly || IsLoopback(url));
+        var list = new StoredTorrentSource(
+            metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, options).Select(peer => peer.ToString())]);
+        return new TorrentAddPlan(
+            ModelName.Parse(request.Name, out _)!, licence, CreateMagnetLink(metainfo), list, torrent.Files);
+    }
+
+    /// <summary>Returns the peers that this daemon may connect to.</summary>
+    public static IEnumerable<IPEndPoint> FilterAllowed(IEnumerable<IPEndPoint> peers, DaemonOptions options) =>
+        peers.Where(peer => !options.IsLoopbackOnly || IPAddress.IsLoopback(peer.Address));
+
+    /// <summary>Whether a tracker URL has a loopback IP address; host names are not resolved.</summary>
+    public static bool IsLoopback(string url) => Uri.TryCreate(url, UriKind.Absolute, out var at)
+        && IPAddress.TryParse(at.DnsSafeHost, out var address) && IPAddress.IsLoopback(address);
+
+    private static string CreateMagnetLink(byte[] metainfo)
+    {
+        try
+        {
+            var hash = LibtorrentMetainfo.Describe(metainfo).Key;
+            return hash.Length == 40 ? $"magnet:?xt=urn:btih:{hash}" : $"magnet:?xt=urn:btmh:1220{hash}";
+        }
+        catch (TorrentEngineException e)
+        {
+            throw ControlException.Usage("bad-torrent", $"this torrent cannot be downloaded: {e.Message}");
+        }
+    }
+}

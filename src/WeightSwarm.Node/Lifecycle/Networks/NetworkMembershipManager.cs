@@ -1,0 +1,120 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using OfferSelection = WeightSwarm.V1.OfferSelection;
+
+namespace WeightSwarm.Node.Lifecycle.Networks;
+
+/// <summary>
+/// Creates, joins and leaves networks while the daemon runs. Model files are never touched. Every
+/// <see cref="ControlException"/> is thrown before anything has changed.
+/// </summary>
+internal sealed class NetworkMembershipManager(
+    NetworkService network, SwarmInbox inbox, NodeStore store, StateFolder state, FetchQueue replica,
+    DownloadJobManager jobs, ReplicaTable table, Clock clock)
+{
+    /// <summary>Creates a network with a new key.</summary>
+    /// <param name="name">The network's name.</param>
+    /// <param name="fromCurrent">Leave the current network, and copy its rules and catalogue.</param>
+    /// <param name="adjust">Computes the rules from the default or the copied ones.</param>
+    /// <param name="cancellation">Has no effect once the change has started.</param>
+    public async Task CreateAsync(
+        string name, bool fromCurrent, Func<Policy, Policy> adjust, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        var (policy, entries) = fromCurrent
+            ? await inbox.QueryNetworkAsync(CopyNetwork, cancellation) : (Policy.Default, []);
+        var charter = new RecordDraft(
+            RecordKind.Charter, default, RecordBodies.MapCharter(name, adjust(policy)), RecordSet.CatalogueTtlMs);
+        if (!fromCurrent && network.Network is { } current)
+            throw CreateHasNetworkError(
+                current,
+                "add --from-current to create a successor with its catalogue, run `weightswarm network leave` first");
+        using var founder = NodeKey.Generate();
+        var (id, nowMs) = (new NetworkId(founder.Id.Hash), clock.Now.UnixMs);
+        var records = RecordDraft.SignAll([charter, .. entries], founder, id, (ulong)nowMs, nowMs);
+        founder.Save(state.GetFounderKeyPath(id));
+        await SwitchAsync(new NetworkMembershipChange(id) { Records = records }, offer: null, cancellation);
+    }
+
+    /// <summary>
+    /// Joins the network named in an invite. An invite to the current network only adds its peer addresses.
+    /// </summary>
+    /// <returns>Whether the node changed its network; if not, <paramref name="offer"/> was not applied.</returns>
+    public async Task<bool> JoinAsync(
+        string text, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
+    {
+        var invite = NetworkInvite.Parse(text, out var problem) ?? throw ControlException.Usage("bad-invite", problem);
+        using var membership = await network.LockAsync(cancellation);
+        var peers = invite.Addresses.Select(address => new InvitePeer(address, null)).ToList();
+        if (network.Network == invite.Network)
+        {
+            store.Membership.Join(invite.Network, default, peers);
+            inbox.Post(new CoreInput.Bootstrap([.. invite.Addresses]));
+            return false;
+        }
+        if (!leaveCurrent && network.Network is { } current)
+            throw CreateHasNetworkError(current, "add --yes to leave it and join the other one (all files are kept)");
+        await SwitchAsync(new NetworkMembershipChange(invite.Network) { Peers = peers }, offer, cancellation);
+        return true;
+    }
+
+    /// <summary>Leaves the current network.</summary>
+    public async Task LeaveAsync(CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        if (network.Network is null) throw SwarmInbox.NoNetwork();
+        await SwitchAsync(new NetworkMembershipChange(Network: null), offer: null, cancellation);
+    }
+
+    private async Task SwitchAsync(
+        NetworkMembershipChange change, OfferSelection? offer, CancellationToken cancellation)
+    {
+        var stored = OfferableModelInventory.Load(store, table);
+        var models = await inbox.QueryAsync(core => OfferableModelInventory.ApplyDeparture(stored, core), cancellation);
+        var offered = offer is null
+            ? [] : OfferableModelInventory.SelectNamed(models, offer)
+                .Union(OfferableModelInventory.SelectAll(models, offer));
+        change = change with
+        {
+            Offers = [.. offered.Select(entry => new PendingCatalogueOffer(entry, clock.Now.UnixMs))],
+            Restrictions = models.Where(model => model.Restriction != ModelOfferRestriction.None)
+                .ToDictionary(model => model.Entry.ModelId, model => model.Restriction),
+        };
+        await jobs.StopForNetworkChangeAsync();
+        try
+        {
+            await replica.ReplaceNetworkAsync(() => network.ReplaceAsync(change));
+        }
+        finally
+        {
+            inbox.Post(new CoreInput.StartupLoadCompleted());
+        }
+    }
+
+    private static (Policy Policy, IReadOnlyList<RecordDraft> Entries) CopyNetwork(SwarmCore core)
+    {
+        var view = core.View ?? throw NetworkService.NoCharter();
+        // An entry's dates cannot be later than its signature, so a clock that is behind would change them.
+        if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
+            throw new ControlException(
+                ControlExit.Refused, "clock-wrong",
+                "this machine's clock disagrees with its network, so the successor would get wrong dates; set the "
+                    + "clock and try again");
+        return (view.Policy, CatalogueMigration.Draft(core));
+    }
+
+    private static ControlException CreateHasNetworkError(NetworkId current, string remedy) => new(
+        ControlExit.Refused, "has-network",
+        $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
+        "--state to be in both");
+}

@@ -1,0 +1,94 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using OfferSelection = WeightSwarm.V1.OfferSelection;
+
+namespace WeightSwarm.Node.Lifecycle.Networks;
+
+/// <summary>A model with files on this node, which the owner may offer to a network.</summary>
+/// <param name="Entry">The stored entry.</param>
+/// <param name="Slices">The number of verified slices here.</param>
+/// <param name="Restriction">The reason why "all models" does not include it.</param>
+/// <param name="IsUnshared">Whether the owner has unshared it.</param>
+internal sealed record OfferableModel(Entry Entry, int Slices, ModelOfferRestriction Restriction, bool IsUnshared);
+
+/// <summary>
+/// Lists the models stored on this node and resolves which of them the owner chose to offer to a network.
+/// </summary>
+internal static class OfferableModelInventory
+{
+    /// <summary>Lists all local models, ordered by name.</summary>
+    public static IReadOnlyList<OfferableModel> Load(NodeStore store, ReplicaTable table)
+    {
+        var (restrictions, unshared) = (store.Offers.GetRestrictions(), store.Unshared.List());
+        return [.. store.Entries.List().OrderBy(entry => entry.Model, StringComparer.Ordinal).Select(entry =>
+            new OfferableModel(
+                entry, table.Models.GetValueOrDefault(entry.ModelId)?.Held.Count ?? 0,
+                restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
+    }
+
+    /// <summary>
+    /// Returns the models with the sharing restrictions (private or withdrawn) that will apply once the node has left
+    /// its current network.
+    /// </summary>
+    public static IReadOnlyList<OfferableModel> ApplyDeparture(IReadOnlyList<OfferableModel> models, SwarmCore? core)
+    {
+        if (core?.View is not { } view) return models;
+        var inherited = view.Policy.IsPrivate ? ModelOfferRestriction.Private : ModelOfferRestriction.None;
+        return [.. models.Select(model => model with
+        {
+            Restriction = core.FindWithdrawal(model.Entry.ModelId) is not null ? ModelOfferRestriction.Withdrawn
+                : view.Find(model.Entry.ModelId) is not null || model.Restriction == ModelOfferRestriction.None
+                    ? inherited
+                : model.Restriction,
+        })];
+    }
+
+    /// <summary>
+    /// Returns the catalogue entries of the models that the owner named. Naming a model allows it to be offered even if
+    /// it is private or withdrawn.
+    /// </summary>
+    /// <exception cref="ControlException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
+    public static IReadOnlyList<Entry> SelectNamed(IReadOnlyList<OfferableModel> models, OfferSelection selection) =>
+        [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
+
+    /// <summary>
+    /// Returns the catalogue entries of the models that are selected by choosing "all" rather than by name.
+    /// </summary>
+    public static IEnumerable<Entry> SelectAll(IReadOnlyList<OfferableModel> models, OfferSelection selection) => models
+        .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
+            && (model.Restriction == ModelOfferRestriction.None
+                || model.Restriction == ModelOfferRestriction.Private && selection.IncludePrivate))
+        .Select(model => model.Entry);
+
+    private static OfferableModel Find(IReadOnlyList<OfferableModel> models, string name)
+    {
+        var entries = models.Select(model => model.Entry).ToList();
+        var found = ModelReferenceResolver.Find(name, entries);
+        if (found.IsEmpty)
+            throw new ControlException(
+                ControlExit.NotFound, "no-such-model",
+                $"this node holds no model '{name}'; " +
+                $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
+                    + "`weightswarm ls` lists its models");
+        if (found.Length > 1)
+            throw ControlException.Usage(
+                "ambiguous",
+                $"'{name}' is ambiguous and matches " +
+                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; " +
+                $"name one of these");
+        return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
+        {
+            { IsUnshared: true } => throw new ControlException(
+                ControlExit.Refused, "unshared",
+                $"{found[0].Model} was unshared; find its rule with `weightswarm declined`, and remove that with "
+                    + "`weightswarm accept N`"),
+            { Slices: 0 } => throw new ControlException(
+                ControlExit.Incomplete, "not-held",
+                $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),
+            var model => model,
+        };
+    }
+}

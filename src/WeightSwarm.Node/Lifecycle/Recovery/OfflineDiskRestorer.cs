@@ -1,0 +1,192 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// Restores a model from donated disks, which it only reads. Verified pieces are collected in the same staging folder
+/// that the daemon uses, so disks can be attached one after another.
+/// </summary>
+internal sealed class OfflineDiskRestorer(
+    RecoverableDiskModel model, ModelContent content, Action<RestoreProgress> report, Action<string> warn)
+    : IProgress<FileHashProgress>
+{
+    public Entry Entry => content.Entry;
+
+    /// <summary>Finds a model on the disks by name or info-hash, and loads its metadata.</summary>
+    /// <exception cref="ControlException">The model is missing or ambiguous, or its metadata is unusable.</exception>
+    public static OfflineDiskRestorer Open(
+        string name, IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn,
+        CancellationToken cancellation)
+    {
+        var model = Choose(name, DonatedDiskSearch.FindModels(disks, warn, cancellation), disks);
+        var (content, problem) = model.Load();
+        return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new ControlException(
+            ControlExit.Incomplete, "no-metainfo",
+            $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. Add any other disk with a part of " +
+            "this model to --from, or use `weightswarm donate --take-over` on a node of its network");
+    }
+
+    /// <summary>
+    /// Restores all selected files to the target folder, or none of them if any byte range is missing.
+    /// </summary>
+    /// <exception cref="ControlException">A file is in the way, space is short, or verification fails.</exception>
+    /// <exception cref="IOException">The target's disk fails.</exception>
+    public async Task<(RestoreOutcome? Outcome, IReadOnlyList<MissingFileRange> Missing)> RestoreAsync(
+        string target, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
+    {
+        var selected = RestoreFileSelection.Create(content, globs);
+        CheckOutsideSources(target);
+        var intact = await RestoreTargetFolderCheck.FindIntactAsync(selected, target, report, cancellation);
+        var needed = selected.Except(intact);
+        if (needed.Indexes.Length > 0 || Directory.Exists(RestoreStagingFolder.GetFolder(Entry, target)))
+        {
+            using var staging = OpenStaging(target);
+            CheckSpace(needed, staging, target);
+            // The daemon's record of verified pieces would not cover those added here. Without it, the daemon hashes
+            // the files.
+            staging.ForgetVerified();
+            var missing = Assemble(needed, staging, cancellation);
+            if (missing.Count > 0) return (null, MissingFileRange.FromPieces(content, missing));
+            await VerifyStagedAsync(needed, staging, cancellation);
+            ModelRestorer.Publish(needed, staging, target);
+        }
+        return (new RestoreOutcome(
+            selected.Indexes.Length, selected.Bytes, 0, intact.Count, [.. needed.Files.Select(file => file.Path)])
+        {
+            Proof = CheckProof(selected.Files, target, cancellation),
+        }, []);
+    }
+
+    /// <summary>Compares a folder with the manifest from the disks, and changes nothing.</summary>
+    public async Task<(ImmutableArray<FileVerificationResult> Files, CommitProofResult? Proof)> VerifyAsync(
+        string target, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
+    {
+        var files = RestoreFileSelection.Create(content, globs).Files;
+        var verdicts = await ManifestFileVerifier.VerifyAsync(target, files, this, cancellation);
+        var intact = verdicts.Where(v => v.Outcome == FileVerificationStatus.Intact).Select(v => v.File).ToList();
+        return (verdicts, intact.Count == 0 ? null : CheckProof(intact, target, cancellation));
+    }
+
+    void IProgress<FileHashProgress>.Report(FileHashProgress value) =>
+        report(new RestoreProgress("verifying", value.Bytes, value.TotalBytes, 0, 0, value.File));
+
+    private static RecoverableDiskModel Choose(
+        string name, IReadOnlyList<RecoverableDiskModel> models, IReadOnlyList<string> disks)
+    {
+        // A complete info-hash is never matched against names, which a disk can forge.
+        if (Hash256.TryParseHex(name, out var id)) models = [.. models.Where(m => m.Id == id)];
+        var entries = models.SelectMany(m => m.Entries).ToList();
+        var found = ModelReferenceResolver.Find(name, entries).DistinctBy(entry => entry.ModelId).ToList();
+        if (found is [var only]) return models.First(m => m.Id == only.ModelId);
+        if (found.Count > 1)
+            throw ControlException.Usage(
+                "ambiguous",
+                $"'{name}' is ambiguous and matches " +
+                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; " +
+                $"name one of these");
+        var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
+        return unnamed.Find(m => name.Length >= ModelReferenceResolver.MinPrefixLength
+            && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new ControlException(
+            ControlExit.NotFound, "no-such-model",
+            $"no model named '{name}' was found" +
+            (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} without recovery metadata") +
+            $"; {NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}" +
+            $"`weightswarm ls --from {string.Join(' ', disks.Select(ShellText.Quote))}` lists what the disks hold");
+    }
+
+    private void CheckOutsideSources(string target)
+    {
+        var resolved = DonationPaths.Resolve(target);
+        if (model.Folders.FirstOrDefault(folder => DonationPaths.IsWithin(resolved, folder)) is { } source)
+            throw ControlException.Usage(
+                "bad-path",
+                $"{target} is inside {source}, which is a source for this restore; restore into another folder");
+    }
+
+    private RestoreStagingFolder OpenStaging(string target)
+    {
+        var existing = DonationPaths.FindNearestExisting(target);
+        return Posix.GetWriteError(existing) is { } reason
+            ? throw ControlException.NotWritable($"{existing} is not writable ({reason}); restore into another folder")
+            : RestoreStagingFolder.Open(Entry, target);
+    }
+
+    private void CheckSpace(RestoreFileSelection needed, RestoreStagingFolder staging, string target)
+    {
+        var (bytes, free) = (needed.Bytes - staging.GetAllocatedBytes(), Posix.GetSpace(staging.Folder).Free);
+        if (bytes > free)
+            throw new ControlException(
+                ControlExit.NoSpace, "no-space",
+                $"{Entry.Model} needs {ByteSize.Format(bytes)}, and {target} has {ByteSize.Format(free)} free; " +
+                "restore onto another volume, or choose fewer files with --files");
+    }
+
+    /// <summary>
+    /// Copies every needed piece that is not yet in the staging folder; returns the pieces that no disk has.
+    /// </summary>
+    private List<int> Assemble(
+        RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
+    {
+        var (metainfo, done, total) = (content.Metainfo, 0L, needed.Bytes);
+        using var reader = new MultiDiskPieceReader(metainfo, model);
+        using var staged = new FolderPieceReader(metainfo, staging.Files, metainfo.Pieces);
+        List<int> missing = [];
+        foreach (var file in needed.Indexes.Select(index => metainfo.Files[index]))
+        {
+            var path = Path.Combine(staging.Files, metainfo.Name, file.Path);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            using var output = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+            if (RandomAccess.GetLength(output) > file.Bytes) RandomAccess.SetLength(output, file.Bytes);
+            foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
+            {
+                cancellation.ThrowIfCancellationRequested();
+                done += metainfo.GetPieceBytes(piece);
+                report(new RestoreProgress("reading", done, total, 0, 0, file.Path));
+                if (reader.IsIntactIn(staged, piece)) continue;
+                var bytes = reader.Read(piece);
+                if (bytes.IsEmpty) missing.Add(piece);
+                else RandomAccess.Write(output, bytes, (piece - file.FirstPiece) * metainfo.PieceLength);
+            }
+        }
+        foreach (var warning in reader.Warnings) warn(warning);
+        return missing;
+    }
+
+    private async Task VerifyStagedAsync(
+        RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
+    {
+        var root = Path.Combine(staging.Files, content.Metainfo.Name);
+        var verdicts = await ManifestFileVerifier.VerifyAsync(root, needed.Files, this, cancellation);
+        if (verdicts.FirstOrDefault(verdict => verdict.Outcome != FileVerificationStatus.Intact) is { } bad)
+            throw new ControlException(
+                ControlExit.VerificationFailed, "verification-failed",
+                $"{Entry.Model}: {bad.Detail}, although every piece matched the .torrent; no file was restored, and " +
+                $"the data is kept in {staging.Folder}");
+    }
+
+    private CommitProofResult? CheckProof(
+        IEnumerable<ManifestFile> files, string target, CancellationToken cancellation)
+    {
+        if (Entry.ProofHash is null) return null;
+        var compared = new CommitComparisonResult(0, 0, "");
+        if (model.ReadProof(Entry) is not { } bytes)
+            return new CommitProofResult(null, compared, "its commit proof is not on these disks");
+        var (proof, problem) = CommitProofProvider.Check(bytes, Entry.Revision, content.Manifest);
+        if (proof is not null)
+        {
+            var paths = files.ToDictionary(file => file.Path, file => Path.Combine(target, file.Path));
+            compared = CommitFileCheck.Run(
+                proof.Chain, f => paths.GetValueOrDefault(f.Path), isHashed: true, cancellation);
+            problem = compared.Fault;
+        }
+        return problem.Length == 0 ? new CommitProofResult(proof, compared, "")
+            : new CommitProofResult(null, compared, $"its commit proof is invalid: {problem}") { IsRejected = true };
+    }
+}

@@ -1,0 +1,64 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>A model's signed catalogue entry, and the network that it was signed for.</summary>
+internal sealed record SignedCatalogueEntry(Record Record, NetworkId Network, bool IsPrivate);
+
+/// <summary>The names and contents of the files in a model's metadata folder; see docs/guides/recovery.md.</summary>
+internal static class RecoveryMetadataFiles
+{
+    public const string Torrent = DonationFolder.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",
+        Envelope = "signed-entry.pb", Network = "network-id.txt", Proof = "commit-proof.pb",
+        Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
+
+    /// <summary>
+    /// Renders the recovery metadata files, most important first. Empty content means that the file must not exist.
+    /// Files whose input is null are omitted, so that an earlier version stays on the disk.
+    /// </summary>
+    public static IEnumerable<(string Name, byte[] Bytes)> Render(
+        ModelContent content, ModelDiskLayout files, byte[]? torrent, byte[]? proof, SignedCatalogueEntry? signed)
+    {
+        yield return (Entry, RecordBodies.MapEntry(content.Entry).ToByteArray());
+        if (torrent is not null) yield return (Torrent, torrent);
+        yield return (Manifest, content.Manifest.ToBytes().ToArray());
+        yield return (Checksums, JoinLines(content.Manifest.Files.Select(FormatChecksum)));
+        yield return (Layout, JoinLines(files.All.Select(file => FormatLayout(content.Metainfo, file))));
+        yield return (Readme, Encoding.UTF8.GetBytes(RecoveryInstructions.DescribeModel(content)));
+        if (proof is not null) yield return (Proof, proof);
+        if (signed is null) yield break;
+        yield return (Envelope, Redact(signed));
+        yield return (Network, signed.IsPrivate ? [] : JoinLines([signed.Network.ToString()]));
+    }
+
+    // The id of a private network is its secret, and is the hash of the founder's public key. File modes would not
+    // protect either on a disk that is lent, sold or formatted with FAT.
+    private static byte[] Redact(SignedCatalogueEntry signed)
+    {
+        if (!signed.IsPrivate || signed.Record.Author.Hash != signed.Network.Hash) return signed.Record.Bytes.ToArray();
+        var envelope = V1.Envelope.Parser.ParseFrom(signed.Record.Bytes.Span);
+        envelope.Author = ByteString.Empty;
+        return envelope.ToByteArray();
+    }
+
+    // Model paths have no backslashes or control characters to escape. sha256sum takes "-" for standard input.
+    private static string FormatChecksum(ManifestFile file) =>
+        $"{file.Sha256}  {(file.Path == "-" ? "./-" : file.Path)}";
+
+    private static string FormatLayout(Metainfo metainfo, ModelDiskFile stored)
+    {
+        var file = stored.Pieces == 0 ? null : metainfo.Files[metainfo.GetFileIndex(stored.FirstPiece)];
+        var block = file is null
+            ? 0 : (stored.FirstPiece - file.FirstPiece) * metainfo.PieceLength / PieceLength.LeafBytes;
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{block}\t../{metainfo.Name}/{stored.Path}\t{file?.Path ?? stored.Path}");
+    }
+
+    private static byte[] JoinLines(IEnumerable<string> lines) =>
+        Encoding.UTF8.GetBytes(string.Join('\n', lines) + "\n");
+}

@@ -1,0 +1,64 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// Imports the recovery metadata of each donated folder when it appears: at startup, when it is donated, and when its
+/// disk returns. Polling the folders also answers a <see cref="DonationInUseProbe"/> (a check whether a daemon is using
+/// the folder) while the replica storage layer is busy.
+/// </summary>
+internal sealed partial class RecoveryMetadataImportLoop(
+    RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
+    Clock clock, BackgroundFailureHandler failure, ILogger<RecoveryMetadataImportLoop> log) : BackgroundLoop(failure)
+{
+    private const long RetryMs = 600_000;
+
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
+
+    // Monotonic time of the next import, for the donations that are present.
+    private readonly Dictionary<Guid, long> _dueMs = [];
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var present = ledger.GetStatus().Where(s => s.State != DonationState.Away).Select(s => s.Donation).ToList();
+            foreach (var gone in _dueMs.Keys.Except(present.Select(d => d.Id)).ToList()) _dueMs.Remove(gone);
+            foreach (var donation in present)
+                if (_dueMs.GetValueOrDefault(donation.Id, long.MinValue) <= clock.Now.MonotonicMs)
+                    _dueMs[donation.Id] =
+                        TryImport(donation, stopping) ? long.MaxValue : clock.Now.MonotonicMs + RetryMs;
+            await Task.Delay(_interval, clock.Time, stopping);
+        }
+    }
+
+    private bool TryImport(Donation donation, CancellationToken stopping)
+    {
+        try
+        {
+            importer.Import(donation.Path, stopping);
+            BackfillSpareFolders(donation);
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogFailed(donation.Path, e.Message);
+            return false;
+        }
+    }
+
+    // RecoveryMetadataUpdateLoop covers only the one folder that each model is served from.
+    private void BackfillSpareFolders(Donation donation)
+    {
+        foreach (var (id, folder) in DonationFolder.ListModels(donation.Path))
+            if (table.Models.TryGetValue(id, out var served) && served.LocalKey.Folder != folder
+                && new RecoverableDiskModel(id, [folder]).Load().Content is null)
+                writer.Write(served.Content, donation.Id, folder, signed: null);
+    }
+
+    [LoggerMessage(2851, LogLevel.Warning, "Cannot import the recovery metadata of {Donation}; will retry: {Problem}")]
+    private partial void LogFailed(string donation, string problem);
+}

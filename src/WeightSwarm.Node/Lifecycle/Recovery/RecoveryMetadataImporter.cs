@@ -1,0 +1,52 @@
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// Copies the recovery metadata of a donated folder into the node's database, so that the node can verify and serve the
+/// model files without any peer. Nothing is added to a catalogue.
+/// </summary>
+internal sealed class RecoveryMetadataImporter(NodeStore store)
+{
+    /// <summary>Imports the recovery metadata that the node's database does not have yet. Idempotent.</summary>
+    /// <returns>The models for which neither the store nor the disk has usable metadata.</returns>
+    /// <exception cref="IOException">The donation or the state folder fails.</exception>
+    public IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)
+    {
+        List<Hash256> unknown = [];
+        foreach (var (id, folder) in DonationFolder.ListModels(donation))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var isAdopted = store.Models.Find(new LocalModelKey(id, folder)) is not null;
+            if (!isAdopted || !IsStored(id)) Import(new RecoverableDiskModel(id, [folder]), isAdopted);
+            if (!IsStored(id)) unknown.Add(id);
+        }
+        return unknown;
+    }
+
+    private bool IsStored(Hash256 model) => store.Entries.Get(model) is { } entry
+        && store.Content.GetSize(entry.MetainfoHash) is not null
+        && store.Content.GetSize(entry.ManifestHash) is not null;
+
+    private void Import(RecoverableDiskModel model, bool isAdopted)
+    {
+        if (model.Load() is not ({ Entry: var entry } content, _) || model.ReadTorrent(entry) is not { } torrent)
+            return;
+        // This node's network may use a different slice size from the one that wrote the files.
+        if (!isAdopted && SliceSizeDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
+            ModelDiskLayout.PinCut(model.Folders[0], slicePieces);
+        store.Content.Put(torrent);
+        store.Content.Put(content.Manifest.ToBytes().Span);
+        if (model.ReadProof(entry) is { } proof
+            && CommitProofProvider.Check(proof, entry.Revision, content.Manifest).Proof is not null)
+            store.Content.Put(proof);
+        if (store.Entries.Get(model.Id) is not null) return;
+        if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, ModelOfferRestriction.Private);
+        if (model.Entries.Any(e => !e.Active)) store.Offers.Restrict(model.Id, ModelOfferRestriction.Withdrawn);
+        // Saved last, because the replica layer starts as soon as it sees the entry.
+        store.Entries.Save(entry);
+    }
+}

@@ -1,0 +1,137 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// Keeps the recovery metadata of every model on a donated disk up to date. The disk is accessed only when a model is
+/// opened, when the data behind its metadata changes, and once a day to detect damage.
+/// </summary>
+internal sealed class RecoveryMetadataUpdateLoop(
+    RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmInbox inbox,
+    Clock clock, BackgroundFailureHandler failure) : BackgroundLoop(failure), IModelFolderObserver, IDiagnosticSource
+{
+    private const long MaxIntervalMs = 5000;
+    private const int ChecksPerTrashPeriod = 7, PlansPerRetry = 10;
+
+    private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
+    private readonly ConcurrentDictionary<LocalReplica, Attempt> _attempts = new();
+
+    /// <summary>The inputs whose change triggers a metadata update. Epoch counts the daily checks.</summary>
+    private sealed record Inputs(ModelContent Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
+
+    private sealed record Outcome(long MissingBytes, string? Error);
+
+    private sealed record Attempt(Inputs Inputs, Outcome Outcome, long AtMs);
+
+    public async Task OnCreatedAsync(ModelContent content, Guid donation, string saveFolder, CancellationToken stopping)
+    {
+        var signed = await inbox.QueryAsync(core => FindSigned(core, content.Entry.ModelId), stopping);
+        // The next pass retries and reports a failure.
+        await RunLockedAsync(donation, () => writer.Write(content, donation, saveFolder, signed), stopping);
+    }
+
+    public Task OnDeletingAsync(Guid donation, CancellationToken stopping) =>
+        RunLockedAsync(donation, () => 0, stopping);
+
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(
+        _attempts.Where(pair => pair.Value.Outcome.Error is not null && table.IsCurrent(pair.Key))
+            .DistinctBy(pair => pair.Key.Donation)
+            .Select(pair => new Diagnostic(
+                DiagnosticKinds.FilesRefused, DonationFolder.GetMetadataFolder(pair.Key.SaveFolder, ""),
+                $"The recovery metadata of {pair.Key.Entry.Model} cannot be written: {pair.Value.Outcome.Error}",
+                $"Check the disk and the folder's owner: `ls -la {ShellText.Quote(pair.Key.SaveFolder)}`")));
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        try
+        {
+            while (true)
+            {
+                var timings = await UpdateAsync(stopping);
+                await Task.Delay(
+                    TimeSpan.FromMilliseconds(Math.Min(timings.PlanMs, MaxIntervalMs)), clock.Time, stopping);
+            }
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // An entry may have been signed since the last pass, and this daemon may never start again.
+            using var timeout = new CancellationTokenSource(_finalPassTimeout, clock.Time);
+            await Task.Run(() => UpdateAsync(timeout.Token), timeout.Token).WaitAsync(timeout.Token);
+        }
+    }
+
+    private async Task<Timings> UpdateAsync(CancellationToken cancellation)
+    {
+        var models = table.Models.Values.Where(replica => !replica.InPlace).ToList();
+        var (timings, signed) = await inbox.QueryAsync(
+            core => (core?.Charter?.Policy.Timings ?? Timings.Real,
+                models.ToDictionary(replica => replica, replica => FindSigned(core, replica.Entry.ModelId))),
+            cancellation);
+        foreach (var gone in _attempts.Keys.Except(models)) _attempts.TryRemove(gone, out _);
+        foreach (var status in ledger.GetStatus().Where(status => status.State != DonationState.Away))
+        {
+            var missingBytes = 0L;
+            foreach (var replica in models.Where(replica => replica.Donation == status.Donation.Id))
+                missingBytes += (await UpdateAsync(replica, signed[replica], status, timings, cancellation))
+                    .MissingBytes;
+            ledger.SetMetadataBacklog(status.Donation.Id, missingBytes);
+        }
+        return timings;
+    }
+
+    private async Task<Outcome> UpdateAsync(
+        LocalReplica replica, SignedCatalogueEntry? signed, DonationStatus status, Timings timings,
+        CancellationToken cancellation)
+    {
+        var (content, donation, nowMs) = (replica.Content, status.Donation.Id, clock.Now.MonotonicMs);
+        var last = _attempts.GetValueOrDefault(replica);
+        var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
+        var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.GetSize(proof) is not null;
+        var inputs = new Inputs(content, signed, hasProof, nowMs / (timings.TrashMs / ChecksPerTrashPeriod));
+        if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, timings, nowMs))
+            return last.Outcome;
+        var outcome = await RunLockedAsync(
+            donation, () => table.IsCurrent(replica) ? writer.Write(content, donation, replica.SaveFolder, signed) : 0,
+            cancellation);
+        _attempts[replica] = new Attempt(inputs, outcome, nowMs);
+        return outcome;
+    }
+
+    private static bool ShouldRetry(Attempt last, DonationStatus status, Timings timings, long nowMs) =>
+        last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * timings.PlanMs
+            : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataAvailableBytes;
+
+    private async Task<Outcome> RunLockedAsync(Guid donation, Func<long> write, CancellationToken cancellation)
+    {
+        var gate = _locks.GetOrAdd(donation, _ => new SemaphoreSlim(1));
+        await gate.WaitAsync(cancellation);
+        try
+        {
+            return new Outcome(await Task.Run(write, cancellation), null);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return new Outcome(0, e.Message);
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
+    private static SignedCatalogueEntry? FindSigned(SwarmCore? core, Hash256 model) =>
+        core?.Charter is { } charter && core.FindEntryRecord(model) is { } record
+            ? new SignedCatalogueEntry(record, core.Network, charter.Policy.IsPrivate) : null;
+}

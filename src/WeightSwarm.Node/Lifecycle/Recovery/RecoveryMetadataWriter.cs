@@ -1,0 +1,105 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// Updates one model's recovery metadata folder, respecting the donation's quota and free-space reserve.
+/// </summary>
+internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger ledger)
+{
+    private const long MinBlockBytes = 4096;
+    private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+
+    /// <summary>
+    /// Atomically rewrites each metadata file that is out of date. Does nothing if the model's folder is gone.
+    /// </summary>
+    /// <returns>The bytes needed by the files that did not fit; 0 if all were written.</returns>
+    /// <exception cref="IOException">The donation is unavailable, or its disk fails.</exception>
+    /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
+    public long Write(ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
+    {
+        if (ledger.GetStatus(donation) is not { State: not DonationState.Away } status)
+            throw new IOException("its donation is unavailable");
+        if (FileMetadata.Read(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
+        var folder = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
+        // A small folder takes one block, which is 128 KiB or more on exFAT.
+        var blockBytes = Math.Max(MinBlockBytes, parent.AllocatedBytes);
+        var hasFolder = TryPrepareFolder(donation, folder, blockBytes);
+        var missingBytes = hasFolder ? 0 : blockBytes;
+        foreach (var (name, bytes) in Render(content, donation, saveFolder, signed))
+        {
+            var path = Path.Combine(folder, name);
+            var needed = (bytes.Length + blockBytes - 1) / blockBytes * blockBytes;
+            if (bytes.Length == 0) Delete(donation, path);
+            else if (!hasFolder || !TryWriteFile(donation, path, bytes, needed)) missingBytes += needed;
+        }
+        if (hasFolder) WriteReadme(status.Donation.Path);
+        return missingBytes;
+    }
+
+    // Like the marker, this one block is not counted against the quota.
+    private static void WriteReadme(string donation)
+    {
+        var (path, text) =
+            (DonationFolder.GetReadmePath(donation), Encoding.UTF8.GetBytes(RecoveryInstructions.Donation));
+        if (!BoundedFileReader.HasContent(path, text) && File.Exists(DonationMarker.GetPath(donation)))
+            AtomicFile.Write(path, text, Mode0640 | UnixFileMode.OtherRead, replace: true);
+    }
+
+    private IEnumerable<(string Name, byte[] Bytes)> Render(
+        ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed) =>
+            RecoveryMetadataFiles.Render(
+        content, ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation), saveFolder),
+        ReadTorrentUnlessCurrent(content, saveFolder),
+        content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
+
+    // The .torrents of a terabyte take about 50 MB, and are checked at every start and daily.
+    private byte[]? ReadTorrentUnlessCurrent(ModelContent content, string saveFolder)
+    {
+        var (entry, folder) = (content.Entry, DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name));
+        return BoundedFileReader.HasHash(
+            Path.Combine(folder, RecoveryMetadataFiles.Torrent), entry.MetainfoBytes, entry.MetainfoHash)
+            ? null : store.Content.Read(entry.MetainfoHash).Bytes;
+    }
+
+    private bool TryPrepareFolder(Guid donation, string folder, long blockBytes)
+    {
+        if (FileMetadata.Read(folder) is { } existing)
+        {
+            if (existing.Kind != FileKind.Folder) throw new IOException($"{folder} is not a folder");
+            foreach (var left in Directory.GetFiles(folder, ".*" + AtomicFile.TemporarySuffix)) Delete(donation, left);
+            return true;
+        }
+        using var reservation = ledger.TryReserveMetadata(donation, blockBytes);
+        if (reservation is null) return false;
+        // Parents are never created: the volume may have been unmounted since the check.
+        Posix.CreateFolder(folder);
+        FileFlusher.FlushFolder(Path.GetDirectoryName(folder)!);
+        ledger.AddUsed(donation, Measure(folder));
+        return true;
+    }
+
+    private bool TryWriteFile(Guid donation, string path, byte[] bytes, long neededBytes)
+    {
+        if (BoundedFileReader.HasContent(path, bytes)) return true;
+        var before = Measure(path);
+        using var reservation = ledger.TryReserveMetadata(donation, Math.Max(0, neededBytes - before));
+        if (reservation is null) return false;
+        var namesNetwork = Path.GetFileName(path) is RecoveryMetadataFiles.Envelope or RecoveryMetadataFiles.Network;
+        AtomicFile.Write(path, bytes, namesNetwork ? Mode0640 : Mode0640 | UnixFileMode.OtherRead, replace: true);
+        ledger.AddUsed(donation, Measure(path) - before);
+        return true;
+    }
+
+    private void Delete(Guid donation, string path)
+    {
+        if (FileMetadata.Read(path) is not { } facts) return;
+        File.Delete(path);
+        ledger.AddUsed(donation, -facts.AllocatedBytes);
+    }
+
+    private static long Measure(string path) => FileMetadata.Read(path)?.AllocatedBytes ?? 0;
+}

@@ -1,0 +1,84 @@
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Lifecycle.Upgrades;
+
+/// <summary>
+/// At startup, rebuilds the catalogue entries of local models that version 0.1 deleted irrecoverably, from each model's
+/// stored .torrent and manifest. A rebuilt entry is not published until the owner offers the model, because the lost
+/// record may have withdrawn the model from the network.
+/// </summary>
+internal sealed partial class CatalogueEntryRebuilder(
+    NodeStore store, StateFolder state, SwarmInbox inbox, FetchQueue replica, ILoggerFactory logs,
+    ILogger<CatalogueEntryRebuilder> log) : IHostedService
+{
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        var missing = store.Models.ListIds().Where(model => store.Entries.Get(model) is null).ToHashSet();
+        if (missing.Count == 0) return;
+        var policy = await inbox.QueryAsync(core => core?.Charter?.Policy, cancellationToken);
+        var jobs = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>()).List();
+        var manifests = ReadContent().Select(content => Manifest.Parse(content.Bytes).Manifest).OfType<Manifest>()
+            .ToLookup(manifest => manifest.Bytes);
+        foreach (var (hash, bytes) in ReadContent())
+        {
+            if (Metainfo.Parse(bytes).Metainfo is not { } metainfo
+                || manifests[metainfo.Bytes].FirstOrDefault(m => m.FindMismatch(metainfo) is null) is not { } manifest
+                || !missing.Remove(metainfo.InfoHashV2)) continue;
+            var entry = CreateEntry(metainfo, hash, bytes.Length, manifest, policy ?? Policy.Default, jobs);
+            // Without the charter's slice size the stored slice numbers mean nothing, so the files are verified again.
+            if (policy is null)
+                foreach (var local in store.Models.ListFolders(entry.ModelId))
+                    store.Models.Remove(local.Key);
+            store.Entries.Save(entry);
+            LogRebuilt(entry.Model);
+        }
+        await replica.ReconcileAsync().WaitAsync(cancellationToken);
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private IEnumerable<(Hash256 Hash, byte[] Bytes)> ReadContent()
+    {
+        foreach (var hash in store.Content.List())
+            if (store.Content.Read(hash).Bytes is { } bytes)
+                yield return (hash, bytes);
+    }
+
+    private static Entry CreateEntry(
+        Metainfo metainfo, Hash256 metainfoHash, long metainfoBytes, Manifest manifest, Policy policy,
+        IReadOnlyList<StoredDownloadJob> jobs)
+    {
+        // A torrent is named either ORG--MODEL or after its commit. Only a download job knows a commit's model.
+        var job = jobs.LastOrDefault(job => job.Revision == metainfo.Name);
+        var name = ModelName.Parse(job?.Model ?? metainfo.Name.Replace("--", "/", StringComparison.Ordinal), out _);
+        var layout = SliceLayout.Compute(metainfo, policy.SliceBytes);
+        return new Entry
+        {
+            ModelId = metainfo.InfoHashV2,
+            Model = name?.ToString() ?? $"recovered/{metainfo.InfoHashV2.ToString()[..12]}",
+            Revision = ModelName.IsCommit(metainfo.Name) ? metainfo.Name : manifest.Hash.ToString()[..16],
+            Licence = job?.Licence ?? "LicenseRef-unknown",
+            InfoHashV1 = metainfo.InfoHashV1,
+            ManifestHash = manifest.Hash,
+            MetainfoHash = metainfoHash,
+            MetainfoBytes = metainfoBytes,
+            PieceLength = metainfo.PieceLength,
+            Pieces = metainfo.Pieces,
+            PiecesPerSlice = layout.PiecesPerSlice,
+            SliceLeaves = layout.SliceLeaves,
+            Bytes = metainfo.Bytes,
+            Files = metainfo.Files.Length,
+        };
+    }
+
+    [LoggerMessage(2820, LogLevel.Warning,
+        "The catalogue entry of {Model} was lost and has been rebuilt; `weightswarm network offer` shares it again")]
+    private partial void LogRebuilt(string model);
+}

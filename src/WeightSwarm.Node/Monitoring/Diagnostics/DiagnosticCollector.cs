@@ -1,0 +1,39 @@
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>
+/// Collects this node's current problems. A problem exists only while its source reports it; only its start time is
+/// remembered. Thread-safe.
+/// </summary>
+internal sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources, Clock clock)
+{
+    private readonly Lock _lock = new();
+    private Dictionary<(string Kind, string About), long> _since = [];
+
+    /// <summary>
+    /// Runs all checks. Results are ordered by severity, highest first, and then by age, oldest first.
+    /// </summary>
+    public async Task<IReadOnlyList<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    {
+        var found = new List<Diagnostic>();
+        foreach (var source in sources) found.AddRange(await source.CheckAsync(cancellation));
+        return [.. AddStartTimes(found).OrderByDescending(t => t.Kind.Severity).ThenBy(t => t.SinceMs)
+            .ThenBy(t => t.Kind.Name, StringComparer.Ordinal).ThenBy(t => t.About, StringComparer.Ordinal)];
+    }
+
+    private List<Diagnostic> AddStartTimes(List<Diagnostic> found)
+    {
+        var now = clock.Now.UnixMs;
+        lock (_lock)
+        {
+            var dated = found.DistinctBy(GetKey).Select(diagnostic => diagnostic.SinceMs > 0 ? diagnostic
+                : diagnostic with { SinceMs = _since.GetValueOrDefault(GetKey(diagnostic), now) }).ToList();
+            _since = dated.ToDictionary(GetKey, diagnostic => diagnostic.SinceMs);
+            return dated;
+        }
+    }
+
+    private static (string Kind, string About) GetKey(Diagnostic diagnostic) =>
+        (diagnostic.Kind.Name, diagnostic.About);
+}

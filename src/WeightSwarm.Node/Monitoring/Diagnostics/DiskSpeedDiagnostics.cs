@@ -1,0 +1,18 @@
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports abnormally slow disks.</summary>
+internal sealed class DiskSpeedDiagnostics(DiskReadSpeedTracker speed) : IDiagnosticSource
+{
+    // The slowest disks in common use are twenty times faster.
+    private const long SlowBytesPerSecond = 4_000_000;
+
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<Diagnostic>>([.. speed.All.Where(s => s.BytesPerSecond < SlowBytesPerSecond)
+            .Select(s => new Diagnostic(
+                DiagnosticKinds.DiskSlow, s.Folder,
+                $"The disk of {s.Folder} is slow: it reads {ByteSize.Format(s.BytesPerSecond)} per second",
+                "Check its health (`sudo smartctl -a DEVICE`), cable and port; `weightswarm verify` measures the " +
+                "speed again"))]);
+}

@@ -1,0 +1,48 @@
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>
+/// Reports conditions that make this node's view of the network unreliable: a wrong clock, a duplicated key, overload
+/// or a mass outage.
+/// </summary>
+internal sealed class NodeSelfCheckDiagnostics(SwarmInbox inbox) : IDiagnosticSource
+{
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckCore(core)], cancellation);
+
+    /// <summary>Returns the problems evident from the current state of the swarm core.</summary>
+    internal static IEnumerable<Diagnostic> CheckCore(SwarmCore core)
+    {
+        if (core.PeersAheadMs is not 0 and var ahead)
+            yield return new Diagnostic(
+                DiagnosticKinds.ClockWrong, "",
+                $"The clock of this machine is {DurationText.Format(Math.Abs(ahead))} " +
+                $"{(ahead < 0 ? "ahead of" : "behind")} those of its peers, which ignore its copies until it is " +
+                "corrected",
+                "Turn on time synchronisation: `sudo timedatectl set-ntp true`. The node then recovers " +
+                "automatically. If this machine's clock is correct, the owners of those peers must fix theirs");
+        else if (core.ClockBehindStoreMs is not 0 and var behind)
+            yield return new Diagnostic(
+                DiagnosticKinds.ClockWrong, "",
+                $"The clock of this machine is {DurationText.Format(behind)} behind the newest data that this " +
+                "node has stored",
+                "Turn on time synchronisation: `sudo timedatectl set-ntp true`. If the clock is correct now, it was " +
+                "ahead earlier, and the node recovers automatically when it reaches a peer");
+        if (core.CloneReason is not null)
+            yield return new Diagnostic(
+                DiagnosticKinds.KeyShared, "",
+                "Another node is running with this node's key; neither takes new copies until one of them stops",
+                "Stop one of the two and give it its own state folder");
+        if (core.DegradedReason is not null)
+            yield return new Diagnostic(
+                DiagnosticKinds.MachineBusy, "", "This machine is busy, or its network is slow: copying is paused",
+                "Copying resumes automatically when conditions improve");
+        if (core.CircuitBreakerOpen)
+            yield return new Diagnostic(
+                DiagnosticKinds.ManyNodesGone, "",
+                "Many nodes went offline together: only the most urgent copies are made until the outage ends",
+                "No action is needed, unless this machine's own connection is at fault");
+    }
+}

@@ -1,0 +1,23 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Updates a view of the network with the space that this node currently donates.</summary>
+internal static class OwnDonationViewUpdater
+{
+    /// <summary>
+    /// Returns the network view with this node's current donated space. Views are built from the node's published
+    /// record, which lags by minutes.
+    /// </summary>
+    public static SwarmView ApplyTo(SwarmView view, DonationLedger ledger)
+    {
+        var donated = ledger.DonatedBytes;
+        if (!view.Nodes.TryGetValue(view.Self, out var self) || self.DonatedBytes == donated) return view;
+        var free = Math.Max(0, self.FreeBytes + donated - self.DonatedBytes);
+        return view with
+        {
+            Nodes = view.Nodes.SetItem(view.Self, self with { DonatedBytes = donated, FreeBytes = free }),
+        };
+    }
+}

@@ -1,0 +1,34 @@
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports problems with the state folder, which holds the node's key and database.</summary>
+internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store) : IDiagnosticSource
+{
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(
+        StateFolderCheck.FindProblems(state.FolderPath).Concat(store.Rescue is { } rescue ? [FromRescue(rescue)] : []));
+
+    private Diagnostic FromRescue(DatabaseRecoveryInfo rescue)
+    {
+        var from = rescue.CopyMs is { } copy
+            ? $"its backup of {FormatTime(copy)}"
+            : "the data that could still be read from it and from the node's folders";
+        var suspect = store.Scrubs.CountSuspect();
+        var progress = suspect == 0 ? ""
+            : string.Create(CultureInfo.InvariantCulture, $" ({suspect} {(suspect == 1 ? "part" : "parts")} to go)");
+        return new Diagnostic(
+            DiagnosticKinds.DatabaseRescued, "",
+            $"The database was damaged, and was recovered at {FormatTime(rescue.AtMs)} from {from}; the node " +
+            "verifies its " +
+            $"copies again before announcing them{progress}",
+            "Check the disk's health (`sudo smartctl -a DEVICE`), and that `weightswarm network show`, `weightswarm " +
+            "donations` and `weightswarm limits` show what you expect. This problem clears when the damaged file " +
+            $"{rescue.Aside} is deleted, which happens automatically later")
+        {
+            SinceMs = rescue.AtMs,
+        };
+    }
+
+    private static string FormatTime(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
+        .ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+}

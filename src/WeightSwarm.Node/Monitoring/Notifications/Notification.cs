@@ -1,0 +1,86 @@
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>A message to the node's owner about new and resolved problems. Immutable.</summary>
+/// <param name="Title">A one-line summary, short enough for a phone's lock screen.</param>
+/// <param name="Body">Each alert with its remedy.</param>
+/// <param name="Changes">The changes being reported; empty for a test or a heartbeat.</param>
+internal sealed record Notification(string Title, string Body, AlertChanges Changes)
+{
+    private const int MaxNamed = 3, MaxItems = 10, MaxItemLength = 1000;
+
+    /// <summary>The notification's title and body as one text.</summary>
+    public string Text => $"{Title}\n\n{Body}";
+
+    /// <summary>The highest severity among the new alerts, "danger" or "attention"; empty if there are none.</summary>
+    public string Severity =>
+        Changes.Raised.IsEmpty ? "" : SeverityText.Format(Changes.Raised.Max(m => m.Diagnostic.Kind.Severity));
+
+    /// <summary>Creates a notification for a non-empty set of changes on the named machine.</summary>
+    public static Notification FromChanges(AlertChanges changes, string machine)
+    {
+        var body = new StringBuilder();
+        var raised = changes.Raised.GroupBy(alert => alert.Diagnostic).ToList();
+        foreach (var item in raised.Take(MaxItems).Select(FormatRaised)
+            .Concat(changes.Resolved.GroupBy(t => t.Name).Select(FormatResolved)))
+            body.Append(SanitiseLine(item)).Append("\n\n");
+        var others = changes.OtherCount + Math.Max(0, raised.Count - MaxItems);
+        if (others > 0)
+            body.Append(
+                SanitiseLine(
+                    $"{Plural.Format(others, "other problem")} may need your attention: `weightswarm status`."));
+        return new Notification(
+            SanitiseLine($"WeightSwarm on {machine}: {FormatSubject(changes)}"), body.ToString().TrimEnd(), changes);
+    }
+
+    /// <summary>Creates a test notification.</summary>
+    public static Notification CreateTest(string machine) => new(
+        $"WeightSwarm on {machine}: test message", "You will be notified here when something needs your attention.",
+        new AlertChanges([], [], 0));
+
+    /// <summary>Creates a heartbeat notification.</summary>
+    public static Notification CreateHeartbeat(string machine) => new(
+        $"WeightSwarm on {machine}: running",
+        "This heartbeat is sent every few minutes. If it stops, the node is down.", new AlertChanges([], [], 0));
+
+    private static string FormatSubject(AlertChanges changes)
+    {
+        if (changes.Raised.IsEmpty && changes.OtherCount == 0) return "all problems resolved";
+        var parts = new List<string>();
+        if (!changes.Raised.IsEmpty) parts.Add(FormatNames(changes.Raised.Select(alert => alert.Diagnostic.Kind.Name)));
+        if (!changes.Resolved.IsEmpty)
+            parts.Add($"{FormatNames(changes.Resolved.Select(diagnostic => diagnostic.Name))}: resolved");
+        return string.Join("; ", parts);
+    }
+
+    /// <summary>Formats problem names, such as "disk full, donation away and 2 more".</summary>
+    private static string FormatNames(IEnumerable<string> kinds) =>
+        SentenceText.JoinFirst([.. kinds.Distinct().Select(kind => kind.Replace('-', ' '))], MaxNamed);
+
+    private static string FormatRaised(IGrouping<Diagnostic, Alert> alerts)
+    {
+        var diagnostic = alerts.Key;
+        var isPart = alerts.Count() < diagnostic.Items.Distinct().Count();
+        var added = isPart ? $" New: {SentenceText.JoinFirst([.. alerts.Select(alert => alert.About)])}." : "";
+        return $"{diagnostic.Text}.{added} {diagnostic.Remedy}.";
+    }
+
+    private static string FormatResolved(IGrouping<string, NotifiedProblem> resolved) => resolved.Count() == 1
+        ? $"Resolved: {resolved.Single().Text}."
+        : $"Resolved for {SentenceText.JoinFirst([.. resolved.Select(diagnostic => diagnostic.About)])}: " +
+            $"{resolved.Key.Replace('-', ' ')}.";
+
+    /// <summary>
+    /// Sanitises text to one line. It may come from other machines, and must not end a header or start a paragraph.
+    /// </summary>
+    private static string SanitiseLine(string text)
+    {
+        var line = string.Concat(text.Select(c => IsPlain(c) ? c : '\uFFFD'));
+        return line.Length <= MaxItemLength ? line : $"{line[..MaxItemLength]}…";
+    }
+
+    private static bool IsPlain(char c) => char.GetUnicodeCategory(c) is not (UnicodeCategory.Control
+        or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
+}

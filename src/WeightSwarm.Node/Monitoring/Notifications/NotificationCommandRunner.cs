@@ -1,0 +1,94 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>
+/// Runs a program with a notification on standard input and in environment variables. No shell is involved and no
+/// arguments are passed.
+/// </summary>
+internal static class NotificationCommandRunner
+{
+    /// <summary>The file that lists the login shells.</summary>
+    private const string Shells = "/etc/shells";
+
+    /// <summary>Returns null if the program can be run; otherwise the reason and a remedy.</summary>
+    public static string? GetFault(string program)
+    {
+        const UnixFileMode run = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+        if (!File.Exists(program)) return $"the file {program} does not exist or is not visible to this node";
+        if ((File.GetUnixFileMode(program) & run) == 0)
+            return $"{program} is not executable: `chmod +x {ShellText.Quote(program)}`";
+        return File.Exists(Shells) && File.ReadLines(Shells).Contains(program)
+            ? $"{program} is a shell and would run the message as commands: specify your own script" : null;
+    }
+
+    /// <summary>Runs the program and waits for it to exit.</summary>
+    public static async Task<NotificationDeliveryResult> RunAsync(
+        string program, Notification notice, CancellationToken cancellation)
+    {
+        if (GetFault(program) is { } fault) return new NotificationDeliveryResult(false, fault);
+        var start = new ProcessStartInfo(program)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = "/",
+        };
+        start.Environment["WEIGHTSWARM_TITLE"] = notice.Title;
+        start.Environment["WEIGHTSWARM_TEXT"] = notice.Text;
+        start.Environment["WEIGHTSWARM_GRAVITY"] = notice.Severity;
+        start.Environment["WEIGHTSWARM_TROUBLES"] =
+            string.Join(' ', notice.Changes.Raised.Select(matter => matter.Diagnostic.Kind.Name).Distinct());
+        try
+        {
+            using var process = Process.Start(start)!;
+            return await WaitForResultAsync(process, notice.Text, cancellation);
+        }
+        catch (Win32Exception e)
+        {
+            return new NotificationDeliveryResult(false, $"could not start the program: {e.Message}");
+        }
+    }
+
+    private static async Task<NotificationDeliveryResult> WaitForResultAsync(
+        Process process, string text, CancellationToken cancellation)
+    {
+        var firstOutput = "";
+        process.OutputDataReceived += (_, line) => CaptureFirstLine(line.Data);
+        process.ErrorDataReceived += (_, line) => CaptureFirstLine(line.Data);
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+        try
+        {
+            await WriteAsync(process, text, cancellation);
+            await process.WaitForExitAsync(cancellation);
+            return new NotificationDeliveryResult(
+                process.ExitCode == 0, $"exited with {process.ExitCode}{firstOutput}");
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill(entireProcessTree: true);
+            throw;
+        }
+
+        void CaptureFirstLine(string? line)
+        {
+            if (firstOutput.Length == 0 && !string.IsNullOrWhiteSpace(line)) firstOutput = $": {line.Trim()}";
+        }
+    }
+
+    private static async Task WriteAsync(Process process, string text, CancellationToken cancellation)
+    {
+        try
+        {
+            await process.StandardInput.WriteAsync($"{text}\n".AsMemory(), cancellation);
+            process.StandardInput.Close();
+        }
+        catch (IOException)
+        {
+            // The program need not read its input; the variables have the same content.
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>The state of a notification receiver to which deliveries are failing.</summary>
+/// <param name="Name">The receiver's display name.</param>
+/// <param name="SinceMs">Time of the first failed attempt, in Unix milliseconds.</param>
+/// <param name="Tries">Number of consecutive failed attempts.</param>
+/// <param name="NextMs">Time of the next attempt.</param>
+/// <param name="Problem">The error of the last attempt.</param>
+/// <param name="IsDiagnostic">Whether deliveries have failed long enough to be reported as a problem.</param>
+internal sealed record NotificationFailure(
+    string Name, long SinceMs, int Tries, long NextMs, string Problem, bool IsDiagnostic);
+
+/// <summary>
+/// Tracks, in memory, the notification receivers that cannot be reached. A lasting failure is itself reported as a
+/// problem to the other receivers. Thread-safe.
+/// </summary>
+internal sealed class NotificationFailureTracker : IDiagnosticSource
+{
+    private readonly ConcurrentDictionary<string, NotificationFailure> _failing = new(StringComparer.Ordinal);
+
+    /// <summary>Returns a receiver's failure state; null if the last attempt succeeded or there was none.</summary>
+    public NotificationFailure? FindFailure(string address) => _failing.GetValueOrDefault(address);
+
+    /// <summary>
+    /// Whether the next delivery to a receiver must still wait. A remaining wait longer than the maximum backoff is
+    /// ignored, because it means that the clock was set back.
+    /// </summary>
+    public bool IsBackingOff(string address, NotificationTimings times, long nowMs) =>
+        FindFailure(address) is { } failing && nowMs < failing.NextMs && failing.NextMs - nowMs <= times.TimeoutMs;
+
+    /// <summary>Clears a receiver's failure state after a success or after its removal.</summary>
+    public void Forget(string address) => _failing.TryRemove(address, out _);
+
+    /// <summary>Records a failed attempt and doubles the backoff.</summary>
+    public void RecordFailure(NotificationRecipient receiver, string problem, NotificationTimings times, long nowMs)
+    {
+        var before = FindFailure(receiver.Address) ?? new NotificationFailure(receiver.Name, nowMs, 0, 0, "", false);
+        var wait = Backoff.Compute(times.GapMs / 16, before.Tries, times.TimeoutMs);
+        _failing[receiver.Address] = new NotificationFailure(
+            before.Name, before.SinceMs, before.Tries + 1, nowMs + wait, problem,
+            nowMs - before.SinceMs >= times.TimeoutMs);
+    }
+
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<Diagnostic>>([.. _failing.Values.Where(failing => failing.IsDiagnostic)
+            .Select(failing => new Diagnostic(
+                DiagnosticKinds.NotificationFailed, failing.Name,
+                $"Messages do not reach {failing.Name}: {failing.Problem}",
+                "Once that is fixed, `weightswarm notify test` retries immediately")
+            {
+                SinceMs = failing.SinceMs,
+            })]);
+}

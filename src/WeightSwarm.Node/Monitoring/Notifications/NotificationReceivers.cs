@@ -1,0 +1,20 @@
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>The notification receivers, added by commands or in the configuration. Thread-safe.</summary>
+internal sealed class NotificationReceivers(NodeStore store, LiveSettings settings)
+{
+    /// <summary>Returns all receivers, one per address; the configuration takes precedence.</summary>
+    public IReadOnlyList<NotificationRecipient> GetAll() =>
+        [.. GetConfigured().Concat(store.Notices.ListReceivers()).DistinctBy(receiver => receiver.Address)];
+
+    /// <summary>Returns the receivers from the configuration.</summary>
+    public IEnumerable<NotificationRecipient> GetConfigured() =>
+    [
+        .. settings.Latest.GetAll<NotificationRecipient>(SettingTable.NotifyTo),
+        .. settings.Latest.GetAll<NotificationRecipient>(SettingTable.NotifyAlive)
+            .Select(r => r with { IsHeartbeat = true }),
+    ];
+}

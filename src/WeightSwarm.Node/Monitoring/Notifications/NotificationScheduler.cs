@@ -1,0 +1,68 @@
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>
+/// Decides which alerts to send to a notification receiver, and when; has no side effects. There is no queue: each
+/// message is the difference between what was last sent and the current state. A burst therefore becomes one message, a
+/// restart repeats nothing, and an undelivered alert is included in the next attempt unless it has been resolved.
+/// </summary>
+internal static class NotificationScheduler
+{
+    /// <summary>Returns the alert changes that are due to be sent to a receiver now; null if there are none.</summary>
+    /// <param name="history">What has already been sent to the receiver.</param>
+    /// <param name="present">All current alerts.</param>
+    /// <param name="seen">When each alert was first and last seen.</param>
+    /// <param name="times">The notification timings.</param>
+    /// <param name="monotonicMs">The current time on the clock used by <paramref name="seen"/>.</param>
+    /// <param name="nowMs">Unix milliseconds.</param>
+    public static AlertChanges? GetDueChanges(
+        NotificationHistory history, IReadOnlyList<Alert> present, AlertTracker seen, NotificationTimings times,
+        long monotonicMs, long nowMs)
+    {
+        var before = history.Diagnostics.ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
+        var raised = present.Where(alert => seen.GetDurationMs(alert.Key, monotonicMs) >= times.SettleMs
+            && ShouldRaise(alert, before.GetValueOrDefault(alert.Key), times, nowMs)).ToList();
+        var presentKeys = present.Select(alert => alert.Key).ToHashSet();
+        var resolved = history.Diagnostics.Where(
+            diagnostic => diagnostic.ResolvedMs == 0 && !presentKeys.Contains((diagnostic.Name, diagnostic.About))
+            && seen.GetAbsenceMs((diagnostic.Name, diagnostic.About), monotonicMs) >= GetQuietPeriodMs(
+                diagnostic.Occurrences, times)).ToList();
+        if (raised.Count + resolved.Count == 0) return null;
+        var gap = raised.Exists(alert => alert.Diagnostic.Kind.Severity == Severity.Danger)
+            ? Math.Min(history.GapMs, times.TimeoutMs) : history.GapMs;
+        // A clock that was set back must not suppress notifications.
+        if (nowMs >= history.SentMs && nowMs - history.SentMs < gap) return null;
+        return new AlertChanges([.. raised], [.. resolved], present.Count(alert => !raised.Contains(alert)));
+    }
+
+    /// <summary>Returns the receiver's history after the changes have been delivered.</summary>
+    public static NotificationHistory RecordDelivery(
+        NotificationHistory history, AlertChanges changes, NotificationTimings times, long nowMs)
+    {
+        var diagnostics = history.Diagnostics.Where(
+            diagnostic => diagnostic.ResolvedMs == 0 || nowMs - diagnostic.ResolvedMs < times.WeekMs)
+            .ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
+        foreach (var alert in changes.Raised)
+        {
+            var before = diagnostics.GetValueOrDefault(alert.Key);
+            var timesSent = before is null ? 1 : before.ResolvedMs == 0 ? before.Occurrences : before.Occurrences + 1;
+            diagnostics[alert.Key] = new NotifiedProblem(
+                alert.Diagnostic.Kind.Name, alert.About, alert.Text, nowMs, timesSent, ResolvedMs: 0);
+        }
+        foreach (var diagnostic in changes.Resolved)
+            diagnostics[(diagnostic.Name, diagnostic.About)] = diagnostic with { ResolvedMs = nowMs };
+        var wasQuiet = nowMs - history.SentMs > 4 * history.GapMs;
+        return new NotificationHistory(
+            nowMs, wasQuiet ? times.GapMs : Math.Min(2 * history.GapMs, times.MaxGapMs), [.. diagnostics.Values]);
+    }
+
+    private static bool ShouldRaise(Alert alert, NotifiedProblem? before, NotificationTimings times, long nowMs) =>
+        before is null || before.ResolvedMs > 0
+            || alert.Diagnostic.Kind.Severity == Severity.Danger && Math.Abs(nowMs - before.NotifiedMs) >= times.WeekMs;
+
+    /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
+    private static long GetQuietPeriodMs(int timesSent, NotificationTimings times) =>
+        Backoff.Compute(times.GapMs, 2 * (timesSent - 1), times.DayMs);
+}

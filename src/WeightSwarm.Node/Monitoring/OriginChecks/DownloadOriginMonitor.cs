@@ -1,0 +1,89 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Monitoring.OriginChecks;
+
+/// <summary>
+/// Checks whether this node's models are still available at their origins (the URLs they came from), and reports the
+/// results to the network. Sends one report per planning period, the rate at which every daemon version relays them.
+/// </summary>
+internal sealed partial class DownloadOriginMonitor(
+    SwarmInbox inbox, ReplicaTable held, HuggingFaceOriginProbe hubs, WebOriginProbe web, LiveSettings settings,
+    WorkPauseGate gate,
+    Clock clock, BackgroundFailureHandler failure, ILogger<DownloadOriginMonitor> log) : BackgroundLoop(failure)
+{
+    // A very slow server must not prevent the other reports from being renewed.
+    private const int MaxPeriodsPerProbe = 15;
+
+    private readonly OriginCheckScheduler _schedule = new();
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var view = await inbox.QueryAsync(core => core?.View, stopping);
+            if (view is not null && settings.Latest.Get<bool>(SettingTable.WatchOrigins))
+                await RunNextTaskAsync(view, stopping);
+            // Poll quickly until the network's timing profile is known.
+            await Task.Delay(
+                TimeSpan.FromMilliseconds((view?.Policy.Timings ?? Timings.Drill).PlanMs), clock.Time, stopping);
+        }
+    }
+
+    private async Task RunNextTaskAsync(SwarmView view, CancellationToken stopping)
+    {
+        if (_schedule.TakeNextTask(view, clock.Now) is not { } task) return;
+        var (entry, finding) = (task.Model.Entry, task.Own);
+        if (task.IsCheck && !gate.IsPaused && held.GetContent(entry.ModelId) is { } content)
+        {
+            var result = await ProbeAsync(task.Place, content, view.Policy.Timings, stopping);
+            finding = _schedule.OnChecked(task, result.State, result.Detail, view.Policy.Timings, clock.Now);
+        }
+        if (finding is null) return;
+        if (finding.State != (task.Own?.State ?? DownloadOriginState.There))
+            LogChanged(entry.Model, task.Place.Files.Host, finding.State, finding.Detail);
+        inbox.Post(new CoreInput.OriginSeen(entry.ModelId, finding));
+    }
+
+    private async Task<OriginProbeResult> ProbeAsync(
+        DownloadOriginLocation place, ModelContent content, Timings timings, CancellationToken stopping)
+    {
+        using var deadline = new CancellationTokenSource(
+            TimeSpan.FromMilliseconds(MaxPeriodsPerProbe * timings.PlanMs), clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stopping);
+        try
+        {
+            if (place.Hub is null) return await web.ProbeAsync(place.Files, content.Metainfo, linked.Token);
+            var result = await hubs.ProbeAsync(place.Hub, content, linked.Token);
+            if (result.State is not (DownloadOriginState.Gone or DownloadOriginState.Unreachable)) return result;
+            // A mirror may serve a hub's file paths without its API.
+            var file = await web.ProbeAsync(place.Files, content.Metainfo, linked.Token);
+            return file.State == DownloadOriginState.There ? file : result;
+        }
+        catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
+        {
+            return new OriginProbeResult(DownloadOriginState.Unreachable);
+        }
+        catch (Exception e) when (!stopping.IsCancellationRequested)
+        {
+            // Every holder checks the origin, so a reply that stopped this daemon would stop all of them.
+            LogUnexpected(place.Files.Host, e);
+            return new OriginProbeResult(DownloadOriginState.Unreachable);
+        }
+    }
+
+    [LoggerMessage(2500, LogLevel.Information, "{Model} at its origin {Host}: {State} {Detail}")]
+    private partial void LogChanged(string model, string host, DownloadOriginState state, string detail);
+
+    [LoggerMessage(2509, LogLevel.Error, "The check of the origin {Host} failed unexpectedly")]
+    private partial void LogUnexpected(string host, Exception problem);
+}

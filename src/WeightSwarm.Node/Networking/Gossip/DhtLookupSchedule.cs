@@ -1,0 +1,43 @@
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Schedules DHT lookups for other nodes: immediately and then with backoff while they find nothing, every half hour
+/// when connected (about the BEP 5 announce interval), and immediately when the last connected peer is lost. The
+/// half-hourly lookup reconnects a partitioned network.
+/// </summary>
+internal sealed class DhtLookupSchedule
+{
+    /// <summary>Delay between the first two DHT lookups.</summary>
+    public const long FirstWaitMs = 2_000;
+
+    /// <summary>Maximum delay between DHT lookups while the node has no connected peers.</summary>
+    public const long MaxWaitMs = 15 * 60_000;
+
+    /// <summary>Delay between DHT lookups while the node has connected peers.</summary>
+    public const long ConnectedWaitMs = 30 * 60_000;
+
+    private long _waitMs = FirstWaitMs, _dueMs = long.MinValue;
+    private bool _wasAlone = true;
+    private int _port;
+
+    /// <summary>Whether a DHT lookup is due.</summary>
+    /// <param name="nowMs">Monotonic time.</param>
+    /// <param name="alone">Whether the node has no neighbours.</param>
+    /// <param name="port">The port to announce; a change is announced immediately.</param>
+    public bool IsDue(long nowMs, bool alone, int port)
+    {
+        if (alone && !_wasAlone || port != _port) (_waitMs, _dueMs) = (FirstWaitMs, nowMs);
+        (_wasAlone, _port) = (alone, port);
+        return nowMs >= _dueMs;
+    }
+
+    /// <summary>Records a completed DHT lookup.</summary>
+    /// <param name="nowMs">Monotonic time at which the round ended.</param>
+    /// <param name="nodes">Number of known DHT nodes; 0 means that the announcement reached nobody.</param>
+    public void OnRoundCompleted(long nowMs, long nodes)
+    {
+        var isConnected = !_wasAlone && nodes > 0;
+        _dueMs = nowMs + (isConnected ? ConnectedWaitMs : _waitMs);
+        _waitMs = isConnected ? FirstWaitMs : Backoff.Compute(_waitMs, 1, MaxWaitMs);
+    }
+}

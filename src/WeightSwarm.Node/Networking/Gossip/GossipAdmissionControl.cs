@@ -1,0 +1,137 @@
+using Microsoft.AspNetCore.Connections;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Admission control for the gossip port. Rejects banned addresses before the expensive TLS handshake, and limits the
+/// connection rate and the number of connections, per address and in total. Thread-safe.
+/// </summary>
+internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
+{
+    private const int MaxConnections = 512, MaxConnectionsPerHost = 16, MaxAddresses = 4096;
+
+    private static readonly TokenBucketRate _perHost = new(32, 1_000), _perPrivateAddress = new(128, 10_000);
+
+    // Handshakes are expensive; limiting them keeps a flood of new peers from delaying established ones.
+    private readonly SemaphoreSlim _handshakes = new(2, 2);
+    private readonly Lock _lock = new();
+    private readonly Dictionary<IPAddress, HostState> _hosts = [];
+    private BanList _bans = new();
+    private int _open;
+
+    private sealed class HostState
+    {
+        public TokenBucket Bucket;
+        public int Open;
+    }
+
+    /// <summary>Adds a ban.</summary>
+    public void AddBan(PeerBan ban)
+    {
+        lock (_lock) _bans.Put(ban, clock.Now.MonotonicMs);
+    }
+
+    /// <summary>Lifts all bans.</summary>
+    public void ClearBans()
+    {
+        lock (_lock) _bans = new BanList();
+    }
+
+    /// <summary>Whether a peer is currently banned.</summary>
+    public bool IsBanned(NodeId peer)
+    {
+        lock (_lock) return _bans.Find(peer, clock.Now.MonotonicMs) is not null;
+    }
+
+    /// <summary>Whether an address is currently banned.</summary>
+    public bool IsBanned(IPAddress address)
+    {
+        lock (_lock) return _bans.IsBanned(address, clock.Now.MonotonicMs);
+    }
+
+    /// <summary>Runs a newly accepted connection, or aborts it before reading any data.</summary>
+    public async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        var address = connection.RemoteEndPoint is IPEndPoint remote ? GetHostKey(remote.Address) : IPAddress.None;
+        if (!TryEnter(address))
+        {
+            connection.Abort();
+            return;
+        }
+        using var guarded = new GossipConnection(connection, _handshakes);
+        connection.Features.Set(guarded);
+        try
+        {
+            if (await guarded.AcquireSlotAsync()) await next(connection);
+        }
+        finally
+        {
+            Leave(address);
+        }
+    }
+
+    /// <summary>Releases the handshake slot and continues the connection pipeline.</summary>
+    public static Task OnHandshakeCompletedAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        connection.Features.Get<GossipConnection>()?.ReleaseSlot();
+        return next(connection);
+    }
+
+    public void Dispose() => _handshakes.Dispose();
+
+    /// <summary>Admits a connection; false if the address is banned or a connection or rate limit is reached.</summary>
+    internal bool TryEnter(IPAddress address)
+    {
+        // Many nodes may share a private or loopback address.
+        var shared = AddressGroup.GetHost(address) is null;
+        lock (_lock)
+        {
+            var now = clock.Now.MonotonicMs;
+            if (_open >= MaxConnections || _bans.IsBanned(address, now)) return false;
+            if (!_hosts.TryGetValue(address, out var host))
+            {
+                if (_hosts.Count >= MaxAddresses) RemoveIdleHosts(now);
+                if (_hosts.Count >= MaxAddresses) return false;
+                _hosts.Add(address, host = new HostState());
+            }
+            if (!shared && host.Open >= MaxConnectionsPerHost) return false;
+            if (!host.Bucket.TryTake(shared ? _perPrivateAddress : _perHost, 1, now)) return false;
+            host.Open++;
+            _open++;
+            return true;
+        }
+    }
+
+    /// <summary>Records that a connection has closed.</summary>
+    internal void Leave(IPAddress address)
+    {
+        lock (_lock)
+        {
+            _open--;
+            if (_hosts.TryGetValue(address, out var host)) host.Open--;
+        }
+    }
+
+    /// <summary>
+    /// Returns the key for per-host limits. IPv6 is masked to /64, since one host has 2^64 addresses.
+    /// </summary>
+    internal static IPAddress GetHostKey(IPAddress address)
+    {
+        if (address.IsIPv4MappedToIPv6) return address.MapToIPv4();
+        if (AddressGroup.GetHost(address) is not { IsV6: true }) return address;
+        var bytes = address.GetAddressBytes();
+        Array.Clear(bytes, 8, 8);
+        return new IPAddress(bytes);
+    }
+
+    private void RemoveIdleHosts(long now)
+    {
+        foreach (var (address, host) in _hosts.ToList())
+            if (host.Open == 0 && host.Bucket.IsFull(_perHost, now))
+                _hosts.Remove(address);
+    }
+}

@@ -1,0 +1,165 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Tracks all open gossip streams: assigns session ids, notifies the swarm core when they open and close, and routes
+/// frames.
+/// </summary>
+internal sealed partial class GossipStreamTable(
+    SwarmInbox inbox, GossipDialer dialer, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
+{
+    private readonly ConcurrentDictionary<SessionId, GossipStream> _streams = new();
+    private readonly CancellationTokenSource _stopping = new();
+    private long _lastId, _generation;
+
+    private IEnumerable<GossipStream> Established => _streams.Values.Where(stream => stream.IsEstablished);
+
+    /// <summary>Runs an authenticated inbound stream until it ends.</summary>
+    public Task AcceptAsync(
+        NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) =>
+        RunAsync(new CoreInput.SessionOpened(NextId(), peer, Outbound: false, remote), reader, writer);
+
+    private SessionId NextId() => new(Interlocked.Increment(ref _lastId));
+
+    private async Task RunAsync(
+        CoreInput.SessionOpened opened, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer)
+    {
+        var (id, peer, outbound, remote) = opened;
+        using var stream = new GossipStream(id, peer, remote, reader, writer);
+        _streams[id] = stream;
+        try
+        {
+            LogOpened(outbound ? "to" : "from", peer.ShortId, remote);
+            inbox.Post(opened);
+            await stream.RunAsync(new GossipStreamCallbacks(
+                (frame, handled) => inbox.Post(new CoreInput.FrameArrived(id, frame), handled),
+                (violation, detail) => ReportViolation(stream, violation, detail)), _stopping.Token);
+        }
+        finally
+        {
+            _streams.TryRemove(id, out _);
+            inbox.Post(new CoreInput.SessionClosed(id));
+            LogClosed(outbound ? "to" : "from", peer.ShortId);
+        }
+    }
+
+    /// <summary>Sends a frame, or drops it if the stream has ended.</summary>
+    public void Send(SessionId session, Frame frame)
+    {
+        if (_streams.TryGetValue(session, out var stream)) stream.Send(frame);
+    }
+
+    /// <summary>Closes a stream and sends the peer the reason.</summary>
+    public void Close(SessionId session, string reason)
+    {
+        if (!_streams.TryGetValue(session, out var stream)) return;
+        LogClosing(stream.Peer.ShortId, reason);
+        stream.Close(reason);
+    }
+
+    /// <summary>
+    /// Ends every stream and abandons the dials in progress. Each peer gets up to 5 s to read what was sent and to
+    /// close its side, because closing ours discards frames that it has not read.
+    /// </summary>
+    internal async Task CloseAllAsync(string reason, TimeProvider time)
+    {
+        Interlocked.Increment(ref _generation);
+        var (open, started) = (_streams.Keys.ToList(), time.GetTimestamp());
+        foreach (var session in open) Send(session, new Frame { Close = new Close { Reason = reason } });
+        while (open.Any(_streams.ContainsKey) && time.GetElapsedTime(started) < TimeSpan.FromSeconds(5))
+            await Task.Delay(TimeSpan.FromMilliseconds(20), time);
+        foreach (var session in open) Close(session, reason);
+    }
+
+    /// <summary>Dials in the background and reports a failure to the core.</summary>
+    public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
+
+    /// <summary>
+    /// Tests in the background whether a peer accepts connections, without sending frames, and reports the result to
+    /// the swarm core.
+    /// </summary>
+    public void DialBack(CoreOutput.DialBack dialBack) => _ = DialBackAsync(dialBack);
+
+    /// <summary>Returns the stream with this id; null once it has ended.</summary>
+    internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
+
+    /// <summary>Reports a protocol violation by a stream's peer to the core.</summary>
+    internal void ReportViolation(GossipStream stream, ProtocolViolation violation, string detail) =>
+        inbox.Post(new CoreInput.ViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
+
+    /// <summary>
+    /// Sends a frame to a peer; returns 1 if sent, or 0 if the peer has no stream with a completed handshake.
+    /// </summary>
+    public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
+
+    /// <summary>
+    /// Sends a peer a frame built from its address; returns 1 if sent, or 0 if the peer has no established stream.
+    /// </summary>
+    public int SendTo(NodeId peer, Func<IPEndPoint, Frame> frame)
+    {
+        var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();
+        foreach (var stream in streams) stream.Send(frame(stream.Remote));
+        return streams.Count;
+    }
+
+    /// <summary>Peers with a stream whose handshake is complete.</summary>
+    public IReadOnlyList<NodeId> Peers => [.. Established.Select(s => s.Peer).Distinct()];
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Ends every stream, so that the server can stop immediately.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => _stopping.CancelAsync();
+
+    public void Dispose() => _stopping.Dispose();
+
+    private async Task DialBackAsync(CoreOutput.DialBack dialBack)
+    {
+        try
+        {
+            await using var call = await dialer.DialAsync(dialBack.Address, dialBack.Peer, _stopping.Token);
+            inbox.Post(new CoreInput.DialBackEnded(dialBack.Session, call is not null));
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            // The daemon is stopping; the peer gets no result.
+        }
+    }
+
+    private async Task DialAsync(IPEndPoint address, NodeId? expected)
+    {
+        try
+        {
+            var generation = Interlocked.Read(ref _generation);
+            await using var call = await dialer.DialAsync(address, expected, _stopping.Token);
+            // The handshake would give the new network's id to a member of the old one.
+            if (generation != Interlocked.Read(ref _generation)) return;
+            if (call is null) inbox.Post(new CoreInput.DialFailed(address));
+            else await RunAsync(
+                new CoreInput.SessionOpened(NextId(), call.Peer, Outbound: true, address)
+                {
+                    PeerAcceptsProof = call.AcceptsProof,
+                },
+                call.Incoming, call.Outgoing);
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            // The daemon is stopping; nothing is waiting for this dial.
+            inbox.Post(new CoreInput.DialFailed(address));
+        }
+    }
+
+    [LoggerMessage(1010, LogLevel.Debug, "Opened a stream {Direction} {Peer} at {Remote}")]
+    private partial void LogOpened(string direction, string peer, IPEndPoint remote);
+
+    [LoggerMessage(1012, LogLevel.Debug, "Closing the stream with {Peer}: {Reason}")]
+    private partial void LogClosing(string peer, string reason);
+
+    [LoggerMessage(1011, LogLevel.Debug, "A stream {Direction} {Peer} has ended")]
+    private partial void LogClosed(string direction, string peer);
+}

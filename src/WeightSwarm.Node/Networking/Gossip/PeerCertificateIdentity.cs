@@ -1,0 +1,43 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Derives the node id from a peer's certificate. The TLS handshake proves that the peer has the key.
+/// </summary>
+internal static class PeerCertificateIdentity
+{
+    /// <summary>
+    /// Creates a policy that skips the trust store search, since a self-signed certificate has no issuer.
+    /// </summary>
+    public static X509ChainPolicy CreateNoChainPolicy() => new()
+    {
+        TrustMode = X509ChainTrustMode.CustomRootTrust,
+        RevocationMode = X509RevocationMode.NoCheck,
+        VerificationFlags = X509VerificationFlags.AllFlags,
+        DisableCertificateDownloads = true,
+    };
+
+    public static NodeId? GetNodeId(X509Certificate? presented)
+    {
+        if (presented is not X509Certificate2 certificate) return null;
+        using var key = certificate.GetECDsaPublicKey();
+        if (key is null || key.KeySize != 256) return null;
+        try
+        {
+            return NodeId.FromPublicKey(key.ExportSubjectPublicKeyInfo());
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>Limits of the gossip protocol, in bytes.</summary>
+internal static class GossipLimits
+{
+    /// <summary>Maximum frame size, including any content chunk.</summary>
+    public const int FrameBytes = 256 * 1024;
+}

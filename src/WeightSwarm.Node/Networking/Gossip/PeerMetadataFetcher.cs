@@ -1,0 +1,109 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Gets manifests and .torrent files by hash: from the local store, or else from each peer in turn until one returns
+/// complete content with the right hash.
+/// </summary>
+internal sealed class PeerMetadataFetcher(
+    ContentAddressedStore store, PeerMetadataServer parts, GossipStreamTable sessions, SwarmInbox inbox)
+{
+    private static readonly TimeSpan _partTimeout = TimeSpan.FromSeconds(10), _sessionTimeout = TimeSpan.FromSeconds(5);
+
+    // Responses identify the content, not the requester, so requests for one hash must be serialised.
+    private readonly ConcurrentDictionary<Hash256, Task> _pendingFetches = new();
+
+    /// <summary>Returns the content and saves it in the store; null if no reachable peer has it.</summary>
+    /// <param name="hash">SHA-256 of the content.</param>
+    /// <param name="maxBytes">Larger content is rejected before it is downloaded.</param>
+    /// <param name="holders">Nodes expected to have the content; dialled if no connected peer has it.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <param name="isValid">Optional validation in addition to the hash check. Rejected content is not stored.</param>
+    public async Task<byte[]?> GetAsync(
+        Hash256 hash, long maxBytes, IReadOnlyList<NodeId> holders, CancellationToken cancellation,
+        Func<byte[], bool>? isValid = null)
+    {
+        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        while (store.GetSize(hash) is null && _pendingFetches.GetOrAdd(hash, turn.Task) is var first
+            && first != turn.Task)
+            await first.WaitAsync(cancellation);
+        try
+        {
+            return await ReadOrFetchAsync(hash, maxBytes, holders, isValid, cancellation);
+        }
+        finally
+        {
+            _pendingFetches.TryRemove(KeyValuePair.Create(hash, turn.Task));
+            turn.SetResult();
+        }
+    }
+
+    private async Task<byte[]?> ReadOrFetchAsync(
+        Hash256 hash, long maxBytes, IReadOnlyList<NodeId> holders, Func<byte[], bool>? isValid,
+        CancellationToken cancellation)
+    {
+        if (store.Read(hash).Bytes is { } local) return isValid?.Invoke(local) != false ? local : null;
+        var connected = sessions.Peers;
+        foreach (var peer in connected.OrderByDescending(holders.Contains))
+            if (await FetchFromPeerAsync(peer, hash, maxBytes, cancellation) is { } bytes)
+                return isValid?.Invoke(bytes) != false ? Save(hash, bytes) : null;
+        foreach (var holder in holders.Except(connected))
+            if (await ConnectAsync(holder, cancellation) &&
+                await FetchFromPeerAsync(holder, hash, maxBytes, cancellation) is { } bytes)
+                return isValid?.Invoke(bytes) != false ? Save(hash, bytes) : null;
+        return null;
+    }
+
+    private byte[] Save(Hash256 hash, byte[] bytes)
+    {
+        store.Put(bytes);
+        return store.Read(hash).Bytes ?? bytes;
+    }
+
+    private async Task<byte[]?> FetchFromPeerAsync(
+        NodeId peer, Hash256 hash, long maxBytes, CancellationToken cancellation)
+    {
+        byte[]? content = null;
+        for (long offset = 0; content is null || offset < content.Length;)
+        {
+            var part = await RequestPartAsync(peer, hash, offset, cancellation);
+            if (part is null || part.Total == 0 || part.Total > (ulong)maxBytes || part.Data.IsEmpty) return null;
+            content ??= new byte[part.Total];
+            if ((long)part.Total != content.Length || offset + part.Data.Length > content.Length) return null;
+            part.Data.Span.CopyTo(content.AsSpan((int)offset));
+            offset += part.Data.Length;
+        }
+        return Hash256.Compute(content) == hash ? content : null;
+    }
+
+    private async Task<ContentPart?> RequestPartAsync(
+        NodeId peer, Hash256 hash, long offset, CancellationToken cancellation)
+    {
+        var response = parts.WaitAsync(hash, offset, _partTimeout, cancellation);
+        var get = new ContentGet { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
+        return sessions.SendTo(peer, new Frame { ContentGet = get }) > 0 ? await response : null;
+    }
+
+    private async Task<bool> ConnectAsync(NodeId peer, CancellationToken cancellation)
+    {
+        var addresses = await inbox.QueryAsync(core => PeerAddresses.GetGossipAddresses(core, peer), cancellation);
+        foreach (var address in addresses) sessions.Dial(address, peer);
+        return addresses.Count > 0 && await WaitUntilAsync(() => sessions.Peers.Contains(peer), cancellation);
+    }
+
+    private static async Task<bool> WaitUntilAsync(Func<bool> condition, CancellationToken cancellation)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        for (var waited = TimeSpan.Zero; waited < _sessionTimeout; waited += timer.Period)
+        {
+            if (condition()) return true;
+            await timer.WaitForNextTickAsync(cancellation);
+        }
+        return condition();
+    }
+}

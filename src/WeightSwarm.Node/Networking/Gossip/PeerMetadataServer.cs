@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves those that the current
+/// network refers to, and passes incoming chunks to the tasks waiting for them.
+/// </summary>
+internal sealed class PeerMetadataServer(NodeStore store, SwarmInbox inbox)
+{
+    /// <summary>Chunk size in bytes.</summary>
+    public const int PartBytes = 128 * 1024;
+
+    private const int CachedContents = 8;
+
+    private readonly ConcurrentDictionary<(Hash256 Hash, long Offset),
+        TaskCompletionSource<ContentPart>> _waiting = new();
+    private readonly Lock _lock = new();
+    private readonly List<(Hash256 Hash, byte[] Bytes)> _recent = [];
+
+    /// <summary>
+    /// Responds to a peer's request for a chunk. Reads on a pool thread, because each database read is hash-checked.
+    /// </summary>
+    public void Serve(ContentGet get, Action<Frame> send)
+    {
+        if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
+        _ = Task.Run(async () =>
+        {
+            var entries = store.Entries.Snapshot.Values;
+            var isOffered = store.Content.GetSize(hash) is not null
+                && await inbox.QueryAsync(core => IsOffered(core, entries, hash), CancellationToken.None);
+            send(new Frame { ContentPart = CreatePart(hash, (long)Math.Min(get.Offset, long.MaxValue), isOffered) });
+        });
+    }
+
+    /// <summary>
+    /// Passes a received chunk to the task waiting for it. Returns false, dropping the chunk, if there is none.
+    /// </summary>
+    public bool TryDeliver(ContentPart part) =>
+        Hash256.TryRead(part.Hash.Span, out var hash) &&
+        _waiting.TryRemove((hash, (long)part.Offset), out var waiter) && waiter.TrySetResult(part);
+
+    /// <summary>Waits for a requested chunk; null on timeout.</summary>
+    public async Task<ContentPart?> WaitAsync(
+        Hash256 hash, long offset, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var waiter = _waiting.GetOrAdd((hash, offset), _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
+        try
+        {
+            return await waiter.Task.WaitAsync(timeout, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            _waiting.TryRemove((hash, offset), out _);
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Whether the file with this hash may be served to peers. The database also has the metadata of models from
+    /// earlier networks, which may have been private.
+    /// </summary>
+    private static bool IsOffered(SwarmCore? core, IEnumerable<Core.Content.Models.Entry> local, Hash256 hash)
+    {
+        if (core?.View is not { } view) return false;
+        if (view.Models.Any(model => RefersToHash(model.Entry))) return true;
+        return local.Where(RefersToHash).Any(entry => core.FindWithdrawal(entry.ModelId) is (_, false)
+            || core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, entry.ModelId.ToArray())) is not null);
+
+        bool RefersToHash(Core.Content.Models.Entry entry) =>
+            entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash;
+    }
+
+    private ContentPart CreatePart(Hash256 hash, long offset, bool isOffered)
+    {
+        var part = new ContentPart { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
+        if (!isOffered || Read(hash) is not { } bytes || offset >= bytes.Length) return part;
+        part.Total = (ulong)bytes.Length;
+        part.Data = ByteString.CopyFrom(bytes.AsSpan((int)offset, (int)Math.Min(PartBytes, bytes.Length - offset)));
+        return part;
+    }
+
+    private byte[]? Read(Hash256 hash)
+    {
+        lock (_lock)
+        {
+            var known = _recent.FindIndex(c => c.Hash == hash);
+            if (known >= 0) return _recent[known].Bytes;
+        }
+        var bytes = store.Content.Read(hash).Bytes;
+        if (bytes is null) return null;
+        lock (_lock)
+        {
+            _recent.Add((hash, bytes));
+            if (_recent.Count > CachedContents) _recent.RemoveAt(0);
+        }
+        return bytes;
+    }
+}

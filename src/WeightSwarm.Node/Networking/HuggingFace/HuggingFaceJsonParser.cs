@@ -1,0 +1,125 @@
+using System.Text.Json;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.HuggingFace;
+
+/// <summary>Parses the JSON responses of Hugging Face or a compatible server, which are untrusted input.</summary>
+internal static class HuggingFaceJsonParser
+{
+    // 16 TiB. Even the maximum number of files of this size adds up to less than 2^63.
+    private const long MaxFileBytes = 1L << 44;
+
+    /// <summary>Parses a JSON response, and rejects it if any of its strings is not valid text.</summary>
+    /// <exception cref="JsonException">The reply is not JSON, or has invalid UTF-8 or an unpaired
+    /// surrogate.</exception>
+    public static JsonDocument Parse(ReadOnlyMemory<byte> body)
+    {
+        // JsonDocument decodes strings only on access, and then throws InvalidOperationException.
+        try
+        {
+            for (var reader = new Utf8JsonReader(body.Span); reader.Read();)
+                if (reader.TokenType is JsonTokenType.String or JsonTokenType.PropertyName)
+                    _ = reader.GetString();
+        }
+        catch (InvalidOperationException e)
+        {
+            throw new JsonException($"the response contains invalid text: {e.Message}", e);
+        }
+        return JsonDocument.Parse(body);
+    }
+
+    /// <summary>
+    /// Reads a model's description from the API response. The file list is left empty and is read separately.
+    /// </summary>
+    /// <exception cref="ControlException">The description is malformed, or the model is private, disabled or
+    /// gated.</exception>
+    public static HuggingFaceModel ReadModel(JsonElement root, HuggingFaceModelReference target, bool hasToken)
+    {
+        var (name, commit) = (ReadString(root, "id"), ReadString(root, "sha"));
+        if (ModelName.Parse(name, out _) is null || !ModelName.IsCommit(commit))
+            throw NotAHubError(target, $"invalid model name '{name}' or commit '{commit}'");
+        if (IsTrue(root, "private"))
+            throw new ControlException(
+                ControlExit.Refused, "private",
+                $"{name} is private, and anyone can copy an added model; publish it on {target.Hub} first");
+        if (IsTrue(root, "disabled")) throw HuggingFaceErrors.Disabled(target);
+        // The value is "auto", "manual" or false.
+        var isGated = root.TryGetProperty("gated", out var gated) && gated.ValueKind == JsonValueKind.String;
+        if (isGated && !hasToken) throw HuggingFaceErrors.Gated(target, hasToken);
+        var card = root.TryGetProperty("cardData", out var data) && data.ValueKind == JsonValueKind.Object
+            ? data : default;
+        var (licences, licenceName) = (ReadLicences(card, root), ReadString(card, "license_name"));
+        return new HuggingFaceModel(name, commit, licences, licenceName, isGated, [])
+        {
+            Card = new ModelCard(licences, licenceName)
+            {
+                BaseModels = ReadStringOrList(card, "base_model"),
+                BaseRelation = ReadString(card, "base_model_relation"),
+                Library = ReadString(card, "library_name"),
+                Tags = ReadStringOrList(card, "tags"),
+            },
+        };
+    }
+
+    /// <summary>Reads one page of a file list.</summary>
+    /// <exception cref="ControlException">The list is malformed, or a path cannot be part of a model.</exception>
+    public static ImmutableArray<HuggingFaceFile> ReadFiles(JsonElement list, HuggingFaceModelReference target) =>
+        list.ValueKind == JsonValueKind.Array
+            ? [.. list.EnumerateArray().Where(entry => ReadString(entry, "type") == "file")
+                .Select(e => ReadFile(e, target))]
+            : throw NotAHubError(target, "the file list is invalid");
+
+    /// <summary>The error for a server that does not speak the Hugging Face API.</summary>
+    public static ControlException NotAHubError(HuggingFaceModelReference target, string reason) => new(
+        ControlExit.Failure, "no-hub", $"{target.Hub} is not a Hugging Face-compatible server: {reason}");
+
+    private static HuggingFaceFile ReadFile(JsonElement entry, HuggingFaceModelReference target)
+    {
+        var path = ReadString(entry, "path");
+        if (ModelPath.Validate(path) is { } fault)
+            throw ControlException.Usage("unsuitable", $"the file '{path}' of {target.Model} {fault}");
+        var large = entry.TryGetProperty("lfs", out var lfs) && lfs.ValueKind == JsonValueKind.Object ? lfs : default;
+        var bytes = ReadSize(large.ValueKind == JsonValueKind.Object ? large : entry);
+        return bytes is < 0 or > MaxFileBytes
+            ? throw NotAHubError(target, $"the size of '{path}' is missing or implausible")
+            : new HuggingFaceFile(path, bytes, ReadString(large, "oid"), ReadString(entry, "oid"));
+    }
+
+    private static long ReadSize(JsonElement entry) =>
+        entry.TryGetProperty("size", out var size) && size.ValueKind == JsonValueKind.Number
+            && size.TryGetInt64(out var bytes) ? bytes : -1;
+
+    /// <summary>
+    /// Reads the licences from the model card, falling back to the tags, which exist even without a card.
+    /// </summary>
+    private static ImmutableArray<string> ReadLicences(JsonElement card, JsonElement root)
+    {
+        const string Tag = "license:";
+        if (ReadStringOrList(card, "license") is { IsEmpty: false } licences) return licences;
+        return root.TryGetProperty("tags", out var tags) && tags.ValueKind == JsonValueKind.Array
+            ? [
+                .. ReadStrings(tags).Where(tag => tag.StartsWith(Tag, StringComparison.Ordinal))
+                    .Select(tag => tag[Tag.Length..]),
+            ]
+            : [];
+    }
+
+    private static ImmutableArray<string> ReadStringOrList(JsonElement element, string name) =>
+        element.ValueKind != JsonValueKind.Object || !element.TryGetProperty(name, out var value) ? []
+            : value.ValueKind == JsonValueKind.String ? [value.GetString()!]
+            : value.ValueKind == JsonValueKind.Array ? ReadStrings(value) : [];
+
+    private static ImmutableArray<string> ReadStrings(JsonElement list) =>
+    [
+        .. list.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.String)
+            .Select(item => item.GetString()!),
+    ];
+
+    private static string ReadString(JsonElement element, string name) =>
+        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value)
+            && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
+
+    private static bool IsTrue(JsonElement element, string name) =>
+        element.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.True;
+}

@@ -1,0 +1,31 @@
+using System.Text.Json.Serialization;
+using WeightSwarm.Core.Content.Metadata;
+
+namespace WeightSwarm.Node.Networking.HuggingFace;
+
+/// <summary>A file in a commit of a Hugging Face repository.</summary>
+/// <param name="Path">Relative path with '/' as the separator.</param>
+/// <param name="Bytes">File size.</param>
+/// <param name="Sha256">Hex SHA-256 of a Git LFS file; empty for a file stored directly in the repository.</param>
+/// <param name="GitId">Hex git blob id of a file stored directly: the SHA-1 of "blob LENGTH", a zero byte and the
+/// content.</param>
+internal sealed record HuggingFaceFile(string Path, long Bytes, string Sha256, string GitId);
+
+/// <summary>One commit of a model, as described by Hugging Face or a compatible server.</summary>
+/// <param name="Name">The hub's current spelling of ORG/MODEL, which may differ from the requested name.</param>
+/// <param name="Commit">40 hexadecimal digits.</param>
+/// <param name="Licences">The card's "license"; may be empty.</param>
+/// <param name="LicenceName">The card's "license_name"; may be empty.</param>
+/// <param name="IsGated">Whether users must accept terms before downloading.</param>
+/// <param name="Files">All files, or the selected subset.</param>
+internal sealed record HuggingFaceModel(
+    string Name, string Commit, ImmutableArray<string> Licences, string LicenceName, bool IsGated,
+    ImmutableArray<HuggingFaceFile> Files)
+{
+    /// <summary>The model card's front matter; null if it was not requested.</summary>
+    [JsonIgnore]
+    public ModelCard? Card { get; init; }
+
+    /// <summary>Total size of the files.</summary>
+    public long Bytes => Files.Sum(file => file.Bytes);
+}

@@ -1,0 +1,76 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>The result of searching manifests for files.</summary>
+/// <param name="Models">Matching models, each with its matching files.</param>
+/// <param name="Unread">Number of models whose manifest no node supplied in time.</param>
+internal sealed record ManifestSearchResult(
+    ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> Models, int Unread);
+
+/// <summary>
+/// Searches the catalogue's manifests for files. A node stores the manifests of the models it holds; others are fetched
+/// from their holders and then stored too.
+/// </summary>
+internal sealed class ManifestFileSearcher(
+    SwarmInbox inbox, PeerMetadataFetcher fetcher, ContentAddressedStore store, Clock clock)
+{
+    private const int MaxConcurrentFetches = 4;
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>Searches the local manifests, and fetches the others only if there is no local match.</summary>
+    public async Task<ManifestSearchResult> FindAsync(
+        IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
+    {
+        var lists = entries.ToLookup(entry => store.Read(entry.ManifestHash).Bytes is not null);
+        var localMatches =
+            lists[true].Select(entry => (entry, FilterFiles(store.Read(entry.ManifestHash).Bytes!, isWanted)))
+            .Where(found => !found.Item2.IsEmpty).ToImmutableArray();
+        if (!localMatches.IsEmpty || !lists[false].Any()) return new ManifestSearchResult(localMatches, 0);
+        return await FetchAndSearchAsync([.. lists[false]], isWanted, cancellation);
+    }
+
+    /// <summary>Searches all manifests, local ones first and then the rest in order, for at most 15 seconds.</summary>
+    public Task<ManifestSearchResult> FindAllAsync(
+        IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation) =>
+        FetchAndSearchAsync(
+            [.. entries.OrderBy(entry => store.GetSize(entry.ManifestHash) is null)], isWanted, cancellation);
+
+    private async Task<ManifestSearchResult> FetchAndSearchAsync(
+        IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
+    {
+        var found = new ConcurrentBag<(Entry, ImmutableArray<ManifestFile>)>();
+        var read = 0;
+        using var deadline = new CancellationTokenSource(_timeout, clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
+        var options = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = MaxConcurrentFetches,
+            CancellationToken = linked.Token,
+        };
+        try
+        {
+            await Parallel.ForEachAsync(entries, options, async (entry, token) =>
+            {
+                var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), token);
+                var list = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, token);
+                if (list is null) return;
+                Interlocked.Increment(ref read);
+                if (FilterFiles(list, isWanted) is { IsEmpty: false } files) found.Add((entry, files));
+            });
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // Return the partial result, which includes the number of unread manifests.
+        }
+        return new ManifestSearchResult([.. found], entries.Count - read);
+    }
+
+    private static ImmutableArray<ManifestFile> FilterFiles(byte[] list, Func<ManifestFile, bool> isWanted) =>
+        Manifest.Parse(list).Manifest is { } manifest ? [.. manifest.Files.Where(isWanted)] : [];
+}

@@ -1,0 +1,125 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>A file on disk that holds pieces of a model.</summary>
+/// <param name="Path">Relative to the model's folder, with '/' as the separator.</param>
+/// <param name="Bytes">Size of the complete file.</param>
+/// <param name="FirstPiece">Index of the file's first piece.</param>
+/// <param name="Pieces">Number of pieces in the file; 0 for an empty file.</param>
+internal sealed record ModelDiskFile(string Path, long Bytes, int FirstPiece, int Pieces);
+
+/// <summary>
+/// The on-disk layout of a model: whole files, or files split ("cut") at slice boundaries. A cut file becomes a folder
+/// of the same name with one file per slice, so that a slice takes only its own size on a volume without sparse files.
+/// The torrent engine cuts files the same way.
+/// </summary>
+internal sealed class ModelDiskLayout
+{
+    /// <summary>
+    /// Name of the file in a torrent's save folder that records the slice size (in pieces) at which its files were
+    /// split, if the catalogue entry now has a different slice size.
+    /// </summary>
+    public const string CutFileName = ".slice-pieces";
+
+    private readonly ImmutableArray<ModelDiskFile> _withPieces;
+
+    private ModelDiskLayout(ImmutableArray<ModelDiskFile> all, int slicePieces)
+    {
+        (All, SlicePieces) = (all, slicePieces);
+        _withPieces = [.. all.Where(file => file.Pieces > 0)];
+    }
+
+    /// <summary>Every file, in the torrent's order.</summary>
+    public ImmutableArray<ModelDiskFile> All { get; }
+
+    /// <summary>Slice size, in pieces, at which files are split on disk; 0 if they are stored whole.</summary>
+    public int SlicePieces { get; }
+
+    /// <summary>Creates a model's disk layout, with its files either split per slice or stored whole.</summary>
+    public static ModelDiskLayout Create(ModelContent content, bool perSlice) =>
+        perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
+
+    /// <summary>
+    /// Reads the layout of a torrent's save folder. Files already split per slice keep their boundaries even if the
+    /// model's slice size has changed.
+    /// </summary>
+    /// <exception cref="IOException">Reading from the disk failed.</exception>
+    public static ModelDiskLayout Open(ModelContent content, bool perSlice, string saveFolder) =>
+        perSlice && ReadCut(saveFolder) is { } pieces
+            ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
+            : Create(content, perSlice);
+
+    /// <summary>
+    /// Durably records the slice size at which a save folder's files are split, unless already recorded.
+    /// </summary>
+    /// <exception cref="IOException">The disk is full or failed.</exception>
+    public static void PinCut(string saveFolder, int pieces)
+    {
+        if (!Directory.Exists(saveFolder) || ReadCut(saveFolder) is not null) return;
+        AtomicFile.Write(
+            Path.Combine(saveFolder, CutFileName), Encoding.ASCII.GetBytes(FormattableString.Invariant($"{pieces}\n")),
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead,
+            replace: true);
+    }
+
+    /// <summary>Creates the layout with files as they are in the torrent.</summary>
+    public static ModelDiskLayout CreateUncut(Metainfo metainfo) =>
+        new([.. metainfo.Files.Select(CreateUncut)], slicePieces: 0);
+
+    /// <summary>Creates the layout with files cut at slice boundaries.</summary>
+    public static ModelDiskLayout CreatePerSlice(Metainfo metainfo, Entry entry) => new(
+        [.. metainfo.Files.SelectMany(file => CreatePerSlice(file, metainfo.PieceLength, entry))],
+        entry.PiecesPerSlice);
+
+    /// <summary>Returns the file that contains a piece.</summary>
+    public ModelDiskFile GetFile(int piece)
+    {
+        var (low, high) = (0, _withPieces.Length - 1);
+        while (low < high)
+        {
+            var middle = (low + high + 1) / 2;
+            if (_withPieces[middle].FirstPiece <= piece) low = middle;
+            else high = middle - 1;
+        }
+        return _withPieces[low];
+    }
+
+    /// <summary>Returns the files that contain a range of pieces.</summary>
+    public IEnumerable<ModelDiskFile> GetFiles(int firstPiece, int count) => _withPieces
+        .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
+
+    private static int? ReadCut(string saveFolder)
+    {
+        var path = Path.Combine(saveFolder, CutFileName);
+        return FileMetadata.Read(path) is { Kind: FileKind.File, Bytes: < 16 }
+            && int.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var pieces) && pieces > 0
+            ? pieces : null;
+    }
+
+    private static ModelDiskFile CreateUncut(MetainfoFile file) =>
+        new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
+
+    private static IEnumerable<ModelDiskFile> CreatePerSlice(MetainfoFile file, long pieceLength, Entry entry)
+    {
+        var end = file.FirstPiece + file.Pieces;
+        if (file.Pieces == 0 || entry.GetSliceIndex(file.FirstPiece) == entry.GetSliceIndex(end - 1))
+        {
+            yield return CreateUncut(file);
+            yield break;
+        }
+        for (var piece = file.FirstPiece; piece < end;)
+        {
+            var slice = entry.GetSliceIndex(piece);
+            var (first, count) = entry.GetPieceRange(slice);
+            var next = Math.Min(end, first + count);
+            var bytes = Math.Min(file.Bytes, (next - file.FirstPiece) * pieceLength)
+                - (piece - file.FirstPiece) * pieceLength;
+            yield return new ModelDiskFile(
+                FormattableString.Invariant($"{file.Path}/slice-{slice:D5}"), bytes, piece, next - piece);
+            piece = next;
+        }
+    }
+}

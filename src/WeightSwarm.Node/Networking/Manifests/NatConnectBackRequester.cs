@@ -1,0 +1,65 @@
+using System.Net.Sockets;
+using Google.Protobuf;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Torrent;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>
+/// Asks holders behind NAT, over their gossip stream to this node, to open the BitTorrent connection themselves.
+/// </summary>
+internal sealed class NatConnectBackRequester(SwarmInbox inbox, GossipStreamTable sessions, Clock clock)
+{
+    // Stays far below a peer's rate limit, however many models are being fetched.
+    private const long RepeatIntervalMs = 10_000, MinGapMs = 400;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(NodeId Holder, Hash256 Model, int Port), long> _calledMs = [];
+    private readonly Dictionary<NodeId, long> _lastMs = [];
+
+    /// <summary>
+    /// Asks each connected holder of the model that is behind NAT to open a BitTorrent connection to this node.
+    /// Rate-limited, so it can be called repeatedly.
+    /// </summary>
+    public async Task CallAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
+    {
+        var behindNat = await inbox.QueryAsync(
+            core => ModelSourcePeers.GetHolders(core, model).Where(n => PeerAddresses.IsBehindNat(core, n)).ToList(),
+            cancellation);
+        foreach (var holder in behindNat.Where(holder => IsDue(holder, model, engine.ListenPort)))
+            sessions.SendTo(holder, stream => new Frame
+            {
+                Call = new Call { Model = ByteString.CopyFrom(model.ToArray()),
+                    Port = (uint)GetPortForPeer(stream, engine) },
+            });
+    }
+
+    /// <summary>
+    /// Returns the BitTorrent port that a peer should dial: the router's external port if the peer has a public IPv4
+    /// address, otherwise the local port.
+    /// </summary>
+    private static int GetPortForPeer(IPEndPoint peer, ITorrentEngine engine)
+    {
+        var isBeyondRouter = peer.AddressFamily == AddressFamily.InterNetwork &&
+            AddressGroup.GetHost(peer.Address) is not null;
+        return (isBeyondRouter ? engine.GetExternalPort(engine.ListenPort) : null) ?? engine.ListenPort;
+    }
+
+    private bool IsDue(NodeId holder, Hash256 model, int port)
+    {
+        lock (_lock)
+        {
+            var now = clock.Now.MonotonicMs;
+            foreach (var (old, _) in _calledMs.Where(c => now - c.Value >= RepeatIntervalMs).ToList())
+                _calledMs.Remove(old);
+            if (_calledMs.ContainsKey((holder, model, port))) return false;
+            if (now - _lastMs.GetValueOrDefault(holder, long.MinValue / 2) < MinGapMs) return false;
+            _calledMs[(holder, model, port)] = _lastMs[holder] = now;
+            return true;
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using WeightSwarm.Core.Content.Torrents;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>Compares a piece in memory with its BEP 52 hash.</summary>
+internal static class PieceHashCheck
+{
+    public static bool IsIntact(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
+        metainfo.GetPieceHashV2(piece) == ComputeHash(metainfo, piece, bytes);
+
+    /// <summary>Computes the hash that these bytes would have as the given piece.</summary>
+    public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
+        ComputeRoot(metainfo, piece, MerkleTree.HashLeaves(bytes));
+
+    /// <summary>Computes the hash of a piece from its leaf hashes.</summary>
+    public static Hash256 ComputeRoot(Metainfo metainfo, int piece, ReadOnlySpan<byte> leaves) =>
+        metainfo.Files[metainfo.GetFileIndex(piece)].Pieces == 1
+            ? MerkleTree.ComputeSmallFileRoot(leaves) : MerkleTree.ComputePieceHash(leaves, metainfo.PieceLength);
+}

@@ -1,0 +1,31 @@
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>A local folder that may contain torrent pieces of a model, with the layout of its files.</summary>
+/// <param name="Root">The folder that the files' paths start from.</param>
+/// <param name="Files">The layout of the files.</param>
+internal sealed record PieceSourceFolder(string Root, ModelDiskLayout Files)
+{
+    /// <summary>
+    /// Reads a piece into a buffer of exactly its size; false if it is absent, damaged or unreadable.
+    /// </summary>
+    public bool TryRead(Metainfo metainfo, int piece, Span<byte> bytes)
+    {
+        var file = Files.GetFile(piece);
+        var path = Path.Combine(Root, file.Path);
+        try
+        {
+            if (FileChangeStamp.Read(path) is not { Kind: FileKind.File }) return false;
+            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
+            stream.Position = (piece - file.FirstPiece) * metainfo.PieceLength;
+            stream.ReadExactly(bytes);
+            return PieceHashCheck.IsIntact(metainfo, piece, bytes);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,142 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>A warning to the node's owner about a download origin (the URL that a model came from).</summary>
+/// <param name="Origin">The origin's URL.</param>
+/// <param name="Text">A sentence without a full stop.</param>
+internal sealed record DownloadOriginWarning(string Origin, string Text);
+
+/// <summary>
+/// Tracks every download origin that this daemon has used, its health, and the secret web seed paths through which the
+/// torrent engines reach it. An origin is not contacted until an engine requests data. Thread-safe.
+/// </summary>
+internal sealed class DownloadOriginTracker : IDisposable
+{
+    private const int TokenBytes = 16;
+
+    private readonly ConcurrentDictionary<string, OriginModelState> _modelsByToken = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(Hash256 Model, string Origin), OriginModelState> _models = new();
+    private readonly ConcurrentDictionary<string, OriginServerState> _servers = new(StringComparer.Ordinal);
+    private readonly OriginHttpClient _client;
+    private readonly DaemonOptions _options;
+    private readonly Clock _clock;
+    private volatile Timings _timings = Timings.Real;
+
+    /// <summary>Creates an empty tracker.</summary>
+    public DownloadOriginTracker(DaemonOptions options, Clock clock, ILogger<DownloadOriginTracker> log)
+    {
+        (_options, _clock) = (options, clock);
+        _client = new OriginHttpClient(() => Rule);
+        Relay = new OriginRangeRelay(_client, () => _timings, clock, log);
+    }
+
+    internal OriginRangeRelay Relay { get; }
+
+    /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
+    internal OriginAddressPolicy Rule =>
+        OriginAddressPolicy.Create(_options.Listen, _timings == Timings.Drill, _options.LocalOrigins);
+
+    /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
+    public Timings Timings
+    {
+        get => _timings;
+        set => _timings = value;
+    }
+
+    /// <summary>Current warnings about download origins, for the node's owner.</summary>
+    public IReadOnlyList<DownloadOriginWarning> Warnings =>
+    [
+        .. _models.Values.Select(GetWarning).OfType<DownloadOriginWarning>().Distinct()
+            .OrderBy(warning => warning.Text, StringComparer.Ordinal),
+    ];
+
+    /// <summary>
+    /// Returns why a catalogue entry should not name this download origin (most nodes would not connect to it), as a
+    /// phrase to print after the URL; null if the origin is acceptable.
+    /// </summary>
+    public string? GetRejectionReason(Origin origin)
+    {
+        var rule = Rule with { Public = true };
+        var isLocalhost = origin.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+        var address = isLocalhost ? IPAddress.Loopback : IPAddress.TryParse(origin.Host, out var literal)
+            ? literal : null;
+        return address is null || rule.Allows(address) ? null
+            : "is not on the internet, and nodes do not fetch from local addresses unless started with --local-origins";
+    }
+
+    /// <summary>Whether the catalogue entry has a download origin that is believed to be usable now.</summary>
+    public bool IsUsable(Entry entry)
+    {
+        if (entry.Origin.Length == 0 || Origin.Parse(entry.Origin, out _) is not { } origin) return false;
+        var now = _clock.Now.MonotonicMs;
+        // A backoff shorter than the request timeout does not make the origin unusable.
+        if (_servers.TryGetValue(origin.Server, out var server)
+            && server.Health.GetRemainingBackoffMs(now) > _timings.OriginStallMs)
+            return false;
+        return !_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
+            || model.Health.GetRemainingBackoffMs(now) == 0;
+    }
+
+    /// <summary>Describes the status of a catalogue entry's download origin; empty if it has none.</summary>
+    public string Describe(Entry entry)
+    {
+        if (entry.Origin.Length == 0) return "";
+        if (Origin.Parse(entry.Origin, out var fault) is not { } origin) return $"not used: it {fault}";
+        var now = _clock.Now.MonotonicMs;
+        if (_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
+            && model.Health.GetRemainingBackoffMs(now) > 0)
+            return $"not used for {DurationText.FormatCompact(model.Health.GetRemainingBackoffMs(now))}: " +
+                $"{model.Health.Diagnostic?.Detail}";
+        if (_servers.TryGetValue(origin.Server, out var server) && server.Health.GetRemainingBackoffMs(now) > 0)
+            return $"not used for {DurationText.FormatCompact(server.Health.GetRemainingBackoffMs(now))}: " +
+                $"{server.Health.Diagnostic?.Detail}";
+        return "available: used as a source while too few holders are online; never counts as a copy";
+    }
+
+    /// <summary>
+    /// Creates the secret token for a model's web seed URL; null if the model has no valid download origin.
+    /// </summary>
+    internal string? IssueToken(ModelContent content)
+    {
+        if (content.Entry.Origin.Length == 0 || Origin.Parse(content.Entry.Origin, out _) is not { } origin)
+            return null;
+        var model = _models.GetOrAdd((content.Entry.ModelId, origin.ToString()), _ => new OriginModelState(
+            content, origin, GetServer(origin)));
+        var token = RandomNumberGenerator.GetHexString(2 * TokenBytes, lowercase: true);
+        _modelsByToken[token] = model;
+        return token;
+    }
+
+    /// <summary>Revokes a web seed token, so that its URL stops working.</summary>
+    internal void RevokeToken(string token) => _modelsByToken.TryRemove(token, out _);
+
+    /// <summary>Returns the circuit breaker and concurrency limit of the server that hosts a download origin.</summary>
+    internal OriginServerState GetServer(Origin origin) =>
+        _servers.GetOrAdd(origin.Server, _ => new OriginServerState());
+
+    /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
+    internal OriginModelState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
+
+    public void Dispose()
+    {
+        _client.Dispose();
+        foreach (var server in _servers.Values) server.Dispose();
+    }
+
+    /// <summary>Returns a warning if a model's download origin is faulty; null if it is only slow or busy.</summary>
+    private DownloadOriginWarning? GetWarning(OriginModelState model)
+    {
+        var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);
+        return wait > 0 && model.Health.Diagnostic is { } diagnostic
+            ? new DownloadOriginWarning(model.Origin.ToString(),
+                $"{model.Name}: its origin {model.Origin} is not used for {DurationText.FormatCompact(wait)}: " +
+                $"{diagnostic.Detail}")
+            : null;
+    }
+}

@@ -1,0 +1,118 @@
+using System.Net.Http.Headers;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>
+/// Checks that a response is the requested range or a prefix of it, since servers may cap the response size (RFC 9110
+/// section 14.2). Anything else is rejected before its first byte is forwarded.
+/// </summary>
+internal static class HttpRangeResponseValidator
+{
+    // A server without range support sends the file from the start; skip at most this many bytes per range.
+    private const long MaxSkippedBytes = 256L << 20;
+
+    private const long MinPartBytes = 64 << 10;
+
+    /// <summary>
+    /// Checks that a response holds the requested byte range, a prefix of it or the whole file; returns the error if
+    /// not.
+    /// </summary>
+    /// <param name="response">The response, with its body still unread.</param>
+    /// <param name="range">The requested range.</param>
+    /// <param name="path">The file's path.</param>
+    /// <param name="fileBytes">The file's expected size.</param>
+    /// <param name="now">The current time, for interpreting dates in headers.</param>
+    public static OriginRequestError? Validate(
+        HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
+    {
+        var headers = response.Content.Headers;
+        return response.StatusCode switch
+        {
+            HttpStatusCode.PartialContent => ValidateBody(headers, path) ?? ValidatePartial(headers, range, fileBytes),
+            HttpStatusCode.OK => ValidateBody(headers, path) ?? ValidateFull(headers, range, fileBytes),
+            _ => ClassifyStatus(response, now),
+        };
+    }
+
+    /// <summary>Returns the number of body bytes to skip before the range starts.</summary>
+    public static long GetBytesToSkip(HttpResponseMessage response, ByteRange range) =>
+        response.StatusCode == HttpStatusCode.OK ? range.First : 0;
+
+    /// <summary>Returns the offset of the last byte of the range that the response contains.</summary>
+    public static long GetLastOffset(HttpResponseMessage response, ByteRange range) =>
+        response.StatusCode == HttpStatusCode.OK ? range.Last : response.Content.Headers.ContentRange!.To!.Value;
+
+    /// <summary>
+    /// Decides whether a server that delivered only part of a range has failed; null if not. Some servers cap the
+    /// response size, openly or by disconnecting, which is tolerated unless each request yields very little.
+    /// </summary>
+    /// <param name="error">The problem that ended the response; null if it ended normally.</param>
+    /// <param name="receivedBytes">Number of bytes of the range received.</param>
+    /// <param name="isComplete">Whether the whole requested range was received.</param>
+    public static OriginRequestError? CheckPartialDelivery(
+        OriginRequestError? error, long receivedBytes, bool isComplete)
+    {
+        if (receivedBytes >= MinPartBytes) return error is { Fault: OriginRequestFault.Failing } ? null : error;
+        return error is null && !isComplete
+            ? new OriginRequestError(
+                OriginRequestFault.Failing, $"the server sends only {receivedBytes} bytes per request")
+            : error;
+    }
+
+    /// <summary>Converts an unsuccessful HTTP status to a request error.</summary>
+    public static OriginRequestError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
+    {
+        var status = (int)response.StatusCode;
+        var retryAfterMs = RetryAfterParser.GetDelayMs(response.Headers, now);
+        return status switch
+        {
+            429 => new OriginRequestError(
+                OriginRequestFault.Busy, "the server returned 429: too many requests", retryAfterMs),
+            408 or >= 500 =>
+                new OriginRequestError(OriginRequestFault.Failing, $"the server returned {status}", retryAfterMs),
+            401 or 403 or 451 =>
+                new OriginRequestError(OriginRequestFault.Refused, $"the server returned {status}: access denied"),
+            404 or 410 =>
+                new OriginRequestError(
+                    OriginRequestFault.Gone, $"the server returned {status}: the file no longer exists"),
+            416 => WrongFile("the server's file is shorter than the model's"),
+            _ => WrongFile($"the server returned {status}"),
+        };
+    }
+
+    private static OriginRequestError? ValidateBody(HttpContentHeaders headers, string path)
+    {
+        if (headers.ContentEncoding.FirstOrDefault(e => !e.Equals("identity", StringComparison.OrdinalIgnoreCase))
+            is { } encoding)
+            return WrongFile($"the server encoded the file ({encoding}) although it was asked not to");
+        var isPage = headers.ContentType?.MediaType is { } type
+            && type.Equals("text/html", StringComparison.OrdinalIgnoreCase);
+        var mayBePage = Path.GetExtension(path).ToUpperInvariant() is ".HTML" or ".HTM";
+        return isPage && !mayBePage ? WrongFile("the server returned a web page instead of the file") : null;
+    }
+
+    private static OriginRequestError? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    {
+        if (headers.ContentRange is not { Unit: "bytes", From: { } from, To: { } to } given)
+            return WrongFile("the server sent part of the file without saying which range");
+        if (from != range.First || to > range.Last)
+            return WrongFile($"the server sent bytes {from}-{to} instead of {range.First}-{range.Last}");
+        var part = to - from + 1;
+        if (given.Length is { } length && length != fileBytes)
+            return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
+        return headers.ContentLength is { } body && body != part
+            ? WrongFile($"the server sent {body} bytes for a range of {part} bytes")
+            : null;
+    }
+
+    private static OriginRequestError? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    {
+        if (headers.ContentLength is { } length && length != fileBytes)
+            return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
+        return range.First > MaxSkippedBytes
+            ? WrongFile("the server sends only whole files, and the range starts too far into this one")
+            : null;
+    }
+
+    private static OriginRequestError WrongFile(string detail) => new(OriginRequestFault.WrongContent, detail);
+}

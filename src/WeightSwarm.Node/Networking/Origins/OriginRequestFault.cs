@@ -1,0 +1,35 @@
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>The reason an HTTP request to a model's download origin failed.</summary>
+internal enum OriginRequestFault
+{
+    /// <summary>The request succeeded.</summary>
+    None,
+    /// <summary>HTTP 429: too many requests.</summary>
+    Busy,
+    /// <summary>HTTP 5xx, or a failed or dropped connection.</summary>
+    Failing,
+    /// <summary>No data arrived within the timeout.</summary>
+    Stalled,
+    /// <summary>HTTP 401 or 403 from the download origin, or from a URL that it has just redirected to.</summary>
+    Refused,
+    /// <summary>HTTP 404 or 410 from the download origin, or from a URL that it has just redirected to.</summary>
+    Gone,
+    /// <summary>The response is not the requested data: a web page, or the wrong length, encoding or range.</summary>
+    WrongContent,
+    /// <summary>A disallowed redirect or address.</summary>
+    NotAllowed,
+    /// <summary>The data does not match its piece hash.</summary>
+    WrongBytes,
+}
+
+/// <summary>A failed HTTP request to a model's download origin.</summary>
+/// <param name="Fault">The kind of failure.</param>
+/// <param name="Detail">A description for users.</param>
+/// <param name="RetryAfterMs">The delay requested by Retry-After or a similar header; 0 if none.</param>
+internal sealed record OriginRequestError(OriginRequestFault Fault, string Detail, long RetryAfterMs = 0)
+{
+    /// <summary>Whether the problem affects the whole server rather than only this model.</summary>
+    public bool IsServerWide =>
+        Fault is OriginRequestFault.Busy or OriginRequestFault.Failing or OriginRequestFault.Stalled;
+}

@@ -1,0 +1,81 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>
+/// A local web seed that proxies download origins for the torrent engines, on 127.0.0.1 behind an unguessable path. An
+/// engine treats any error status as a missing file and follows redirects anywhere, so it is given either exactly the
+/// requested range or no response, which makes it retry.
+/// </summary>
+internal sealed class WebSeedProxyServer(DownloadOriginTracker origins) : IsolatedWebServer("web-seed")
+{
+    private const string Root = "/ws/";
+
+    protected override void Listen(KestrelServerOptions kestrel)
+    {
+        kestrel.Limits.MaxRequestBodySize = 0;
+        kestrel.Listen(IPAddress.Loopback, 0);
+    }
+
+    protected override void Map(WebApplication app) => app.Run(HandleAsync);
+
+    internal Uri GetUrl(string token) => new($"http://127.0.0.1:{Port}{Root}{token}/");
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        if (!HttpMethods.IsGet(context.Request.Method) || FindFile(context) is not { } found)
+        {
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+        var (model, file) = found;
+        var bytes = model.GetFile(file).Bytes;
+        var header = context.Request.Headers.Range.ToString();
+        if (ByteRange.Parse(header, bytes) is not { } range)
+        {
+            context.Response.StatusCode = StatusCodes.Status416RangeNotSatisfiable;
+            context.Response.Headers.ContentRange = FormattableString.Invariant($"bytes */{bytes}");
+            return;
+        }
+        var isWholeFile = header.Length == 0;
+        context.Response.StatusCode = isWholeFile ? StatusCodes.Status200OK : StatusCodes.Status206PartialContent;
+        context.Response.ContentType = "application/octet-stream";
+        context.Response.ContentLength = range.Length;
+        if (!isWholeFile) context.Response.Headers.ContentRange = range.ToContentRange(bytes);
+        await RelayAsync(context, model, file, range);
+    }
+
+    private async Task RelayAsync(HttpContext context, OriginModelState model, int file, ByteRange range)
+    {
+        try
+        {
+            var done = await origins.Relay.RunAsync(
+                model, file, range,
+                async (data, cancellation) => await context.Response.Body.WriteAsync(data, cancellation),
+                context.RequestAborted);
+            if (!done) context.Abort();
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            // The engine has enough data, or has detached the origin.
+        }
+    }
+
+    /// <summary>
+    /// Resolves the model and file from the raw request target, so an escaped slash is not a separator.
+    /// </summary>
+    private (OriginModelState Model, int File)? FindFile(HttpContext context)
+    {
+        var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        if (!target.StartsWith(Root, StringComparison.Ordinal) || target.Contains('?')) return null;
+        var parts = target[Root.Length..].Split('/', 2);
+        if (parts.Length < 2 || origins.FindByToken(parts[0]) is not { } model) return null;
+        var path = string.Join('/', parts[1].Split('/').Select(Uri.UnescapeDataString));
+        var file = model.FindFile(path);
+        return file < 0 ? null : (model, file);
+    }
+}

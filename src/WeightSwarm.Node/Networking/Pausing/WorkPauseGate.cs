@@ -1,0 +1,67 @@
+namespace WeightSwarm.Node.Networking.Pausing;
+
+/// <summary>
+/// Decides whether weights may currently be uploaded, downloaded or read for verification. Gossip is not affected, so
+/// that peers do not consider a paused node offline. Thread-safe.
+/// </summary>
+internal sealed class WorkPauseGate : IDisposable
+{
+    private readonly Lock _lock = new();
+    private readonly IPauseSource[] _sources;
+    private volatile PauseReason[] _reasons = [];
+    private TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private CancellationTokenSource _pauseSource = new();
+
+    /// <summary>Creates the gate and checks the pause conditions for the first time.</summary>
+    public WorkPauseGate(IEnumerable<IPauseSource> sources)
+    {
+        _sources = [.. sources];
+        _open.SetResult();
+        Refresh();
+    }
+
+    /// <summary>All current reasons to pause; empty if work may proceed.</summary>
+    public IReadOnlyList<PauseReason> Reasons => _reasons;
+
+    /// <summary>Whether work is paused.</summary>
+    public bool IsPaused => _reasons.Length > 0;
+
+    /// <summary>A token that is cancelled when a pause starts, and is already cancelled during one.</summary>
+    public CancellationToken PauseToken
+    {
+        get
+        {
+            lock (_lock) return _pauseSource.Token;
+        }
+    }
+
+    /// <summary>Waits until work may proceed.</summary>
+    public Task WaitUntilOpenAsync(CancellationToken cancellation)
+    {
+        lock (_lock) return _open.Task.WaitAsync(cancellation);
+    }
+
+    /// <summary>Re-checks the pause conditions, and pauses or resumes work accordingly.</summary>
+    public void Refresh()
+    {
+        PauseReason[] reasons = [.. _sources.Select(source => source.Check()).OfType<PauseReason>()];
+        CancellationTokenSource stopped;
+        lock (_lock)
+        {
+            var (wasPaused, now) = (IsPaused, reasons.Length > 0);
+            _reasons = reasons;
+            if (wasPaused == now) return;
+            stopped = _pauseSource;
+            if (now) _open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            else
+            {
+                _pauseSource = new CancellationTokenSource();
+                _open.SetResult();
+            }
+        }
+        // Cancel outside the lock, because callbacks may call back into this class.
+        stopped.Cancel();
+    }
+
+    public void Dispose() => _pauseSource.Dispose();
+}

@@ -1,0 +1,44 @@
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>
+/// Divides a rate limit among engines by max-min fairness: each gets its estimated demand and the rest is shared
+/// evenly. Every engine gets a small minimum, so that an idle one can start.
+/// </summary>
+internal static class RateLimitAllocator
+{
+    /// <summary>
+    /// Each torrent engine's minimum share is the rate limit divided by this number. An idle engine signals demand by
+    /// using up that share.
+    /// </summary>
+    private const int MinShareDivisor = 100;
+
+    /// <summary>
+    /// Computes each engine's share of a rate limit. The shares sum to at most <paramref name="limit"/>, and each is at
+    /// least 1.
+    /// </summary>
+    /// <param name="limit">Bytes per second; 0 is unlimited, which makes every share unlimited.</param>
+    /// <param name="rates">Each engine's rate in the last interval, in bytes per second.</param>
+    /// <param name="shares">The shares in the last interval; an engine close to its share may want more.</param>
+    public static ImmutableArray<int> Compute(int limit, IReadOnlyList<long> rates, IReadOnlyList<int> shares)
+    {
+        if (limit == 0) return [.. rates.Select(_ => 0)];
+        if (rates.Count == 1) return [limit];
+        var floor = Math.Max(1, limit / MinShareDivisor);
+        var demands = rates.Select((rate, i) => Math.Clamp(EstimateDemand(rate, shares[i], limit), floor, limit))
+            .ToArray();
+        var result = new int[rates.Count];
+        long left = limit;
+        var open = Enumerable.Range(0, rates.Count).OrderBy(i => demands[i]).ThenBy(i => i).ToList();
+        for (var n = 0; n < open.Count; n++)
+        {
+            result[open[n]] = (int)Math.Max(1, Math.Min(demands[open[n]], left / (open.Count - n)));
+            left -= result[open[n]];
+        }
+        // What nobody asked for goes to whom it may serve next: those that asked for most.
+        result[open[^1]] += (int)Math.Max(0, left);
+        return [.. result];
+    }
+
+    private static long EstimateDemand(long rate, int share, int limit) =>
+        share == 0 || rate * 5 >= share * 4L ? limit : rate + rate / 4;
+}

@@ -1,0 +1,97 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>Creates torrent engines: one for the daemon, and a temporary one for each model being restored.</summary>
+internal interface ITorrentEngineFactory
+{
+    /// <summary>Creates an engine that listens on the address in the options.</summary>
+    /// <exception cref="TorrentEngineException">The address is in use or does not belong to this machine.</exception>
+    ITorrentEngine Create(TorrentEngineOptions options);
+}
+
+/// <summary>Creates libtorrent engines.</summary>
+internal sealed class LibtorrentEngineFactory : ITorrentEngineFactory
+{
+    public ITorrentEngine Create(TorrentEngineOptions options) => LibtorrentEngine.Create(options);
+}
+
+/// <summary>Owns the daemon's torrent engine, which stays open for the daemon's lifetime.</summary>
+internal sealed partial class TorrentEngineHost : IAsyncDisposable
+{
+    private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(8);
+
+    private readonly ILogger _log;
+
+    /// <summary>Starts the daemon's torrent engine.</summary>
+    /// <exception cref="DaemonSetupException">The port is unavailable.</exception>
+    public TorrentEngineHost(
+        DaemonOptions options, ITorrentEngineFactory factory, ILogger<TorrentEngineHost>? log = null)
+    {
+        _log = log ?? NullLogger<TorrentEngineHost>.Instance;
+        try
+        {
+            Engine = factory.Create(CreateOptions(options, options.TorrentPort) with
+            {
+                AnnounceOnDemand = true,
+                SavedState = options.IsLoopbackOnly ? default : DhtStateFile.Load(options.StateFolder),
+            });
+        }
+        catch (TorrentEngineException e)
+        {
+            throw new DaemonSetupException($"{e.Message}; choose another port with --torrent-port", e);
+        }
+    }
+
+    public ITorrentEngine Engine { get; }
+
+    /// <summary>
+    /// Creates the options for a torrent engine; port 0 means any free port. If the daemon listens on loopback only,
+    /// the engine sends no traffic off the machine.
+    /// </summary>
+    public static TorrentEngineOptions CreateOptions(DaemonOptions options, int port) =>
+        CreateOptions(new IPEndPoint(options.BindAddress, port)) with { DhtNodes = options.DhtNodes };
+
+    /// <summary>Creates engine options with the default DHT bootstrap nodes.</summary>
+    public static TorrentEngineOptions CreateOptions(IPEndPoint listen) => new()
+    {
+        Listen = listen,
+        UsesInternet = !IPAddress.IsLoopback(listen.Address),
+    };
+
+    /// <summary>
+    /// Removes a torrent and returns whether the engine released its files in time. An unresponsive disk keeps them
+    /// open.
+    /// </summary>
+    public async Task<bool> RemoveAsync(string key, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            await Engine.RemoveAsync(key, cancellation).WaitAsync(timeout, cancellation);
+            return true;
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Closes the engine. If its disk is unresponsive, cleanup is left to process exit.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            await Engine.DisposeAsync().AsTask().WaitAsync(_closeTimeout);
+        }
+        catch (TimeoutException)
+        {
+            LogNotClosed();
+        }
+    }
+
+    [LoggerMessage(3090, LogLevel.Warning,
+        "A disk is not responding; stopping without waiting for pending BitTorrent disk operations")]
+    private partial void LogNotClosed();
+}

@@ -1,0 +1,25 @@
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>Saves the node's total upload periodically and at shutdown.</summary>
+internal sealed class UploadTotalSaveLoop(TrafficMeter traffic, Clock clock, BackgroundFailureHandler failure)
+    : BackgroundLoop(failure)
+{
+    // Each save may wake a sleeping disk.
+    private static readonly TimeSpan _interval = TimeSpan.FromMinutes(10);
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(_interval, clock.Time);
+        try
+        {
+            do await traffic.SaveAsync(stopping);
+            while (await timer.WaitForNextTickAsync(stopping));
+        }
+        finally
+        {
+            await traffic.SaveAsync(CancellationToken.None);
+        }
+    }
+}

@@ -1,0 +1,20 @@
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>Classifies file system errors.</summary>
+internal static class DiskErrorClassifier
+{
+    /// <summary>ENOSPC, as found in the HResult of an <see cref="IOException"/>.</summary>
+    public const int NoSpace = 28;
+
+    private const int OverQuota = 122, WouldBlock = 11; // EDQUOT, EWOULDBLOCK of flock(2)
+    private const int InputOutput = 5, Unclean = 117; // EIO, EUCLEAN
+
+    /// <summary>Whether an exception means that the volume is full or the user's quota is exhausted.</summary>
+    public static bool IsNoSpace(Exception e) => e is IOException && e.HResult is NoSpace or OverQuota;
+
+    /// <summary>Whether an exception means that the disk or its file system is faulty.</summary>
+    public static bool IsDiskError(IOException e) => e.HResult is InputOutput or Unclean;
+
+    /// <summary>Whether an exception means that the file is already locked.</summary>
+    public static bool IsLocked(IOException e) => e.HResult == WouldBlock;
+}

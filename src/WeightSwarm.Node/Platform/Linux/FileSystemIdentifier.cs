@@ -1,0 +1,52 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>
+/// Identifies the file system that contains a folder. The device number is not enough: each btrfs subvolume has its
+/// own, although they all share the same free space.
+/// </summary>
+internal static class FileSystemIdentifier
+{
+    private const string Mounts = "/proc/self/mountinfo";
+
+    /// <summary>Returns an id shared by all folders on one file system for as long as it stays mounted.</summary>
+    /// <param name="folder">Absolute; must exist.</param>
+    /// <exception cref="IOException">The folder or the mount table cannot be read.</exception>
+    public static ulong GetId(string folder)
+    {
+        var stat = Posix.Statx(folder) ?? throw new DirectoryNotFoundException($"{folder} does not exist");
+        var device = MakeDeviceId(stat.DeviceMajor, stat.DeviceMinor);
+        // Major number 0 marks a virtual device; any other identifies a real disk.
+        return stat.DeviceMajor != 0 || stat.Mount is not { } mount ? device
+            : GetId(mount, File.ReadLines(Mounts)) ?? device;
+    }
+
+    /// <summary>Returns advice for a disk that is mounted read-only, with commands in backticks.</summary>
+    /// <param name="path">An absolute path on the disk.</param>
+    public static string FormatRemountHint(string path) =>
+        "remount the disk read-write with `sudo mount -o remount,rw $(findmnt -no TARGET -T " +
+        $"{ShellText.Quote(path)})`; if that fails, the disk has errors: see `sudo dmesg`";
+
+    /// <summary>Returns the file system id for a mount id, or null if the mount is not listed.</summary>
+    /// <param name="mount">See statx(2), stx_mnt_id.</param>
+    /// <param name="mounts">Lines as in proc_pid_mountinfo(5).</param>
+    internal static ulong? GetId(ulong mount, IEnumerable<string> mounts)
+    {
+        var start = FormattableString.Invariant($"{mount} ");
+        if (mounts.FirstOrDefault(line => line.StartsWith(start, StringComparison.Ordinal)) is not { } found)
+            return null;
+        var fields = found.Split(' ');
+        var dash = Array.IndexOf(fields, "-");
+        // The datasets of a ZFS pool are separate file systems that share the pool's space.
+        if (fields[dash + 1] == "zfs") return GetPoolId(fields[dash + 2].Split('/')[0]);
+        var device = fields[2].Split(':');
+        return MakeDeviceId(uint.Parse(device[0], provider: null), uint.Parse(device[1], provider: null));
+    }
+
+    private static ulong GetPoolId(string name) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
+
+    private static ulong MakeDeviceId(uint major, uint minor) => (ulong)major << 32 | minor;
+}

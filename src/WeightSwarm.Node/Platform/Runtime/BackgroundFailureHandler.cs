@@ -1,0 +1,35 @@
+using Microsoft.Extensions.Hosting;
+
+namespace WeightSwarm.Node.Platform.Runtime;
+
+/// <summary>Records the first background loop failure, stops the host, and determines the daemon's exit code.</summary>
+internal sealed partial class BackgroundFailureHandler
+{
+    private readonly Lock _lock = new();
+    private readonly IHostApplicationLifetime _lifetime;
+    private readonly ILogger<BackgroundFailureHandler> _logger;
+    private string? _reason;
+
+    public BackgroundFailureHandler(IHostApplicationLifetime lifetime, ILogger<BackgroundFailureHandler> logger) =>
+        (_lifetime, _logger) = (lifetime, logger);
+
+    /// <summary>A description of the first failure, or null if there was none.</summary>
+    public string? Reason
+    {
+        get { lock (_lock) return _reason; }
+    }
+
+    /// <summary>1 after a failure, otherwise 0.</summary>
+    public int ExitCode => Reason is null ? 0 : 1;
+
+    /// <summary>Logs the failure and stops the host.</summary>
+    public void Stop(string loop, Exception error)
+    {
+        lock (_lock) _reason ??= $"{loop} failed: {error.Message}";
+        LogStopping(error, loop, error.Message);
+        _lifetime.StopApplication();
+    }
+
+    [LoggerMessage(1, LogLevel.Critical, "{Loop} failed, and the daemon stops: {Message}")]
+    private partial void LogStopping(Exception error, string loop, string message);
+}

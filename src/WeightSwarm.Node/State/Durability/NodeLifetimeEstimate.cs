@@ -1,0 +1,47 @@
+namespace WeightSwarm.Node.State.Durability;
+
+/// <summary>Observations of how long nodes stay in the network.</summary>
+/// <param name="Nodes">Number of nodes observed.</param>
+/// <param name="Departed">Number of those that left permanently.</param>
+/// <param name="NodeDays">Total days observed, summed over all nodes.</param>
+/// <param name="Days">Days since the first observation.</param>
+internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double NodeDays, double Days)
+{
+    /// <summary>No observations.</summary>
+    public static NodeLifetimeObservations Empty { get; } = new(0, 0, 0, 0);
+}
+
+/// <summary>
+/// Estimates the mean of an exponential node lifetime: observed node-days divided by departures (maximum likelihood
+/// under censoring), with a prior of one departure in 180 days. The prior alone is used until the observations carry as
+/// much weight.
+/// </summary>
+/// <param name="Days">Mean lifetime in days.</param>
+/// <param name="IsMeasured">Whether the observations carry at least as much weight as the prior.</param>
+/// <param name="Record">The observations.</param>
+internal sealed record NodeLifetimeEstimate(double Days, bool IsMeasured, NodeLifetimeObservations Record)
+{
+    /// <summary>The node lifetime assumed without data, in days; also this prior's weight in node-days.</summary>
+    public const double AssumedDays = 180;
+
+    /// <summary>Upper limit on the estimate, since computers are replaced at least this often.</summary>
+    public const double MaxDays = 3650;
+
+    public static NodeLifetimeEstimate FromRecord(NodeLifetimeObservations record)
+    {
+        var isMeasured = record.Departed + (record.NodeDays / AssumedDays) >= 1;
+        var days = isMeasured ? (AssumedDays + record.NodeDays) / (1 + record.Departed) : AssumedDays;
+        return new NodeLifetimeEstimate(Math.Min(days, MaxDays), isMeasured, record);
+    }
+
+    /// <summary>
+    /// Formats the estimate: "a node stays 312 days on average (measured from 40 nodes over 200 days, …)".
+    /// </summary>
+    public string Describe() => IsMeasured
+        ? FormatInvariant(
+            $"a node stays {Days:0} days on average (measured from {Record.Nodes} nodes over {Record.Days:0} days, ")
+            + FormatInvariant($"of which {Record.Departed} left)")
+        : FormatInvariant($"a node stays {AssumedDays:0} days on average (assumed: not enough data yet to measure it)");
+
+    private static string FormatInvariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,149 @@
+using Tomlyn.Parsing;
+using Tomlyn.Syntax;
+
+namespace WeightSwarm.Node.State.Settings;
+
+/// <summary>A raw value from the configuration file.</summary>
+/// <param name="Name">Section, dot, key. Not yet checked against the known settings.</param>
+/// <param name="Item">Zero-based index of the repeated section; -1 if the section is not a <c>[[…]]</c>.</param>
+/// <param name="Texts">The single value, or the elements of a list.</param>
+/// <param name="Line">One-based line number.</param>
+internal sealed record ConfigFileEntry(string Name, int Item, ImmutableArray<string> Texts, int Line);
+
+/// <summary>The parsed entries and syntax errors of a TOML configuration file. Immutable.</summary>
+internal sealed class ConfigFile
+{
+    private const int MaxBytes = 1_000_000;
+
+    private readonly List<ConfigFileEntry> _entries = [];
+    private readonly List<(string Name, int Item, int Line)> _items = [];
+    private readonly List<SettingError> _faults = [];
+    private readonly HashSet<int> _badLines = [];
+
+    private ConfigFile(string path) => Path = path;
+
+    /// <summary>The absolute path of the configuration file.</summary>
+    public string Path { get; }
+
+    public bool Exists { get; private set; }
+
+    /// <summary>The values from all valid lines, in order.</summary>
+    public IReadOnlyList<ConfigFileEntry> Entries => _entries;
+
+    /// <summary>Every repeated TOML section header (<c>[[section]]</c>) in the file, in order.</summary>
+    public IReadOnlyList<(string Name, int Item, int Line)> Items => _items;
+
+    /// <summary>Errors in reading the file or parsing its lines.</summary>
+    public IReadOnlyList<SettingError> Faults => _faults;
+
+    /// <summary>Reads a file as UTF-8, unless a byte-order mark specifies another encoding.</summary>
+    /// <param name="path">Absolute path; empty for no file.</param>
+    /// <param name="isRequired">Whether a missing file is an error.</param>
+    public static ConfigFile Read(string path, bool isRequired)
+    {
+        var file = new ConfigFile(path);
+        try
+        {
+            if (path.Length == 0) return file;
+            file.Exists = true;
+            if (new FileInfo(path) is { Exists: true, Length: > MaxBytes })
+                file.AddFault(0, "", "the file is too large for a configuration file: specify another file");
+            else file.Parse(File.ReadAllText(path).Replace("\r\n", "\n").Replace('\r', '\n'));
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            file.Exists = false;
+            if (isRequired)
+                file.AddFault(0, "", "there is no such file: 'weightswarm config sample' prints one to start from");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            file.AddFault(0, "", Directory.Exists(path)
+                ? "this path is a folder: specify the file inside it"
+                : $"user '{Environment.UserName}' cannot read it ({e.Message}): 'chmod 644' lets every user read it");
+        }
+        return file;
+    }
+
+    private void Parse(string text)
+    {
+        if (text.Contains('\0', StringComparison.Ordinal))
+        {
+            AddFault(0, "", "the file is not UTF-8 text: save it with that encoding");
+            return;
+        }
+        // Invalid UTF-8 is harmless in a comment line. Anywhere else it is reported.
+        var lines = text.Split('\n').Select(line => line.TrimStart().StartsWith('#')
+            ? line.Replace(TomlErrorText.ReplacementChar, '?') : line).ToArray();
+        var document = SyntaxParser.Parse(string.Join('\n', lines), Path);
+        foreach (var message in document.Diagnostics.OrderBy(message => message.Span.Offset))
+        {
+            // Report only the first error per line, since the rest follow from it. An unclosed section header also
+            // causes an error on the next line.
+            var line = Math.Min(message.Span.Start.Line, lines.Length - 1);
+            var isNew = _badLines.Add(line + 1);
+            if (isNew && !(_badLines.Contains(line) && TomlErrorText.IsOpenSection(lines[line - 1])))
+                AddFault(line + 1, lines[line].Trim(), TomlErrorText.Explain(lines[line], message.Message));
+        }
+        foreach (var pair in document.KeyValues) AddEntries("", -1, pair);
+        var counts = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var table in document.Tables)
+        {
+            if (table.Name is null) continue;
+            var name = GetName(table.Name);
+            var item = -1;
+            if (table is TableArraySyntax)
+            {
+                counts[name] = item = counts.GetValueOrDefault(name, -1) + 1;
+                _items.Add((name, item, GetLine(table)));
+            }
+            foreach (var pair in table.Items) AddEntries(name, item, pair);
+        }
+    }
+
+    private void AddEntries(string section, int item, KeyValueSyntax pair)
+    {
+        if (pair.Key is null || pair.Value is null || _badLines.Contains(GetLine(pair))) return;
+        AddEntries(Join(section, GetName(pair.Key)), item, pair.Value, GetLine(pair));
+    }
+
+    private void AddEntries(string name, int item, ValueSyntax value, int line)
+    {
+        if (value is InlineTableSyntax table)
+            foreach (var inner in table.Items.Select(part => part.KeyValue).OfType<KeyValueSyntax>())
+                AddEntries(name, item, inner);
+        else if (value is not ArraySyntax array) _entries.Add(new ConfigFileEntry(name, item, [GetText(value)], line));
+        else if (array.Items.Any(part => part.Value is InlineTableSyntax))
+            foreach (var (part, index) in array.Items.Select((part, index) => (part, index)))
+            {
+                _items.Add((name, index, GetLine(part)));
+                if (part.Value is { } inner) AddEntries(name, index, inner, GetLine(part));
+            }
+        else
+            _entries.Add(new ConfigFileEntry(
+                name, item, [.. array.Items.Select(part => part.Value).OfType<ValueSyntax>().Select(GetText)], line));
+    }
+
+    private void AddFault(int line, string value, string problem) =>
+        _faults.Add(new SettingError(new SettingLocation(SettingSource.File, Path, line), "", value, problem));
+
+    private static int GetLine(SyntaxNode node) => node.Span.Start.Line + 1;
+
+    private static string Join(string section, string key) => section.Length == 0 ? key : $"{section}.{key}";
+
+    private static string GetName(KeySyntax key) =>
+        string.Join('.', key.DotKeys.Select(dot => dot.Key).Prepend(key.Key).Select(part => part switch
+        {
+            BareKeySyntax bare => bare.Key?.Text,
+            StringValueSyntax text => text.Value,
+            _ => null,
+        }));
+
+    private static string GetText(ValueSyntax value) => value switch
+    {
+        StringValueSyntax text => text.Value ?? "",
+        BooleanValueSyntax boolean => boolean.Value ? "true" : "false",
+        IntegerValueSyntax number => number.Value.ToString(CultureInfo.InvariantCulture),
+        _ => $"{value}".Split('#')[0].Trim(),
+    };
+}

@@ -1,0 +1,49 @@
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.State.Settings;
+
+/// <summary>
+/// The sources of a daemon's settings: configuration file path, environment and command-line options. They stay the
+/// same across reloads.
+/// </summary>
+/// <param name="File">Absolute path of the configuration file; empty for none.</param>
+/// <param name="IsExplicit">Whether the owner specified the file explicitly, in which case it must exist.</param>
+/// <param name="Environment">Reads an environment variable.</param>
+/// <param name="Flags">Command-line values by option.</param>
+public sealed record DaemonSettingInputs(
+    string File, bool IsExplicit, Func<string, string?> Environment,
+    ImmutableDictionary<string, ImmutableArray<string>> Flags)
+{
+    /// <summary>The system service's configuration file.</summary>
+    public const string SystemFile = "/etc/weightswarm/weightswarm.toml";
+
+    /// <summary>The environment variable that overrides the configuration file's path.</summary>
+    public const string FileVariable = "WEIGHTSWARM_CONFIG";
+
+    /// <summary>No sources, so every setting has its default.</summary>
+    public static DaemonSettingInputs Empty { get; } =
+        new("", false, _ => null, ImmutableDictionary<string, ImmutableArray<string>>.Empty);
+
+    /// <summary>
+    /// Selects the configuration file: the one specified, otherwise the system file if the state folder is the
+    /// system's, otherwise the user's file in $XDG_CONFIG_HOME or ~/.config.
+    /// </summary>
+    /// <param name="explicitPath">The value of <c>--config</c>; may be empty.</param>
+    /// <param name="stateFolder">Absolute.</param>
+    /// <param name="environment">Reads an environment variable.</param>
+    public static DaemonSettingInputs Resolve(
+        string? explicitPath, string stateFolder, Func<string, string?> environment)
+    {
+        if (string.IsNullOrEmpty(explicitPath)) explicitPath = environment(FileVariable);
+        var file = !string.IsNullOrEmpty(explicitPath) ? Path.GetFullPath(explicitPath)
+            : stateFolder == StateFolder.SystemPath ? SystemFile
+            : GetUserConfigFolder(environment) is { } folder ? Path.Combine(folder, "weightswarm", "weightswarm.toml")
+            : "";
+        return Empty with { File = file, IsExplicit = !string.IsNullOrEmpty(explicitPath), Environment = environment };
+    }
+
+    // The XDG base directory specification requires relative paths to be ignored.
+    private static string? GetUserConfigFolder(Func<string, string?> environment) =>
+        environment("XDG_CONFIG_HOME") is { } config && Path.IsPathRooted(config) ? config
+            : environment("HOME") is { Length: > 0 } home ? Path.Combine(home, ".config") : null;
+}

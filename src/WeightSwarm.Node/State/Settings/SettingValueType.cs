@@ -1,0 +1,110 @@
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.State.Settings;
+
+/// <summary>
+/// The type of a setting's value, with the parser used for command-line options, environment variables and the
+/// configuration file. Immutable.
+/// </summary>
+/// <param name="Name">The type's name with its article, such as "a port".</param>
+/// <param name="Placeholder">The placeholder in the command-line help.</param>
+/// <param name="Remedy">The expected format, with unit and range. Follows the word "write" in messages.</param>
+/// <param name="Read">Parses a value; returns null if the text is invalid.</param>
+public sealed record SettingValueType(string Name, string Placeholder, string Remedy, Func<string, object?> Read)
+{
+    /// <summary>
+    /// Minimum rate in bytes per second. Below it a 16 KiB block takes seconds, and peers disconnect.
+    /// </summary>
+    public const int MinRate = 10_000;
+
+    /// <summary>The setting type for an <see cref="IPAddress"/>.</summary>
+    public static SettingValueType Address { get; } = new(
+        "an IP address", "IP", "an address such as 0.0.0.0, 127.0.0.1 or ::",
+        text => IPAddress.TryParse(text, out var address) ? address : null);
+
+    /// <summary>The setting type for a port: an int from 0 to 65535.</summary>
+    public static SettingValueType Port { get; } = new(
+        "a port", "N", "a number from 0 to 65535",
+        text => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+            ? (int)port : null);
+
+    /// <summary>The setting type for a bool.</summary>
+    public static SettingValueType Boolean { get; } = new(
+        "a boolean", "true|false", "true or false", text => text.ToLowerInvariant() switch
+        {
+            "true" or "yes" or "on" or "1" => true,
+            "false" or "no" or "off" or "0" => false,
+            _ => null,
+        });
+
+    /// <summary>The setting type for a transfer rate: an int in bytes per second; 0 means unlimited.</summary>
+    public static SettingValueType Rate { get; } = new(
+        "a rate", "RATE", $"a rate from {ByteSize.Format(MinRate)} to {ByteSize.Format(int.MaxValue)} per second, " +
+        "such as 5 MB/s, or unlimited", ParseRate);
+
+    /// <summary>The setting type for a weekly time window (<see cref="WeeklyTimeWindow"/>).</summary>
+    public static SettingValueType Times { get; } = new(
+        "a time window", "TIMES", "a window such as 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'",
+        WeeklyTimeWindow.Parse);
+
+    /// <summary>The setting type for a size: a long, in bytes.</summary>
+    public static SettingValueType Size { get; } = new(
+        "a size", "SIZE", "a number with a unit, such as 500GB or 1.5TB",
+        text => ByteSize.TryParse(text, out var bytes) && bytes > 0 && char.IsLetter(text.Trim()[^1]) ? bytes : null);
+
+    /// <summary>The setting type for a folder: an absolute path, as a string.</summary>
+    public static SettingValueType Folder { get; } = new(
+        "an absolute path", "PATH", "a path that starts with /, such as /mnt/disk2/weightswarm",
+        text => Path.IsPathRooted(text) ? text : null);
+
+    /// <summary>The setting type for a DHT node address: HOST:PORT, as a string.</summary>
+    public static SettingValueType DhtNode { get; } = new(
+        "a DHT node", "HOST:PORT", "HOST:PORT, such as 10.0.0.1:6891 or [fd00::1]:6891",
+        text => IsDhtNode(text) ? text : null);
+
+    /// <summary>The setting type for a notification recipient (<see cref="Store.NotificationRecipient"/>).</summary>
+    public static SettingValueType Receiver { get; } = new(
+        "a notification recipient", "ADDRESS", "a mail address, an https:// URL, or the absolute path of a program",
+        text => Store.NotificationRecipient.Parse(text));
+
+    /// <summary>The setting type for a <see cref="LogLevel"/>.</summary>
+    public static SettingValueType Level { get; } = new(
+        "a log level", "LEVEL", "trace, debug, information, warning, error, critical or none",
+        text => LogLevelNames.Known.TryGetValue(text.Trim(), out var level) ? level : null);
+
+    /// <summary>Formats the error and remedy for a text that <see cref="Read"/> rejects.</summary>
+    public string FormatError(string text) => $"'{text}' is not {Name}: write {Remedy}";
+
+    /// <summary>Formats a rate for display.</summary>
+    public static string FormatRate(int rate) => rate == 0 ? "unlimited" : $"{ByteSize.Format(rate)}/s";
+
+    private static object? ParseRate(string text)
+    {
+        if (text.Trim().Equals("unlimited", StringComparison.OrdinalIgnoreCase)) return 0;
+        var size = text.TrimEnd();
+        if (size.EndsWith("/s", StringComparison.OrdinalIgnoreCase)) size = size[..^2];
+        return ByteSize.TryParse(size, out var bytes) && bytes is >= MinRate and <= int.MaxValue ? (int)bytes : null;
+    }
+
+    /// <summary>Checks for HOST:PORT. An IPv6 address must be in brackets.</summary>
+    private static bool IsDhtNode(string text)
+    {
+        var colon = text.LastIndexOf(':');
+        if (colon <= 0 || !ushort.TryParse(text.AsSpan(colon + 1), out var port) || port == 0) return false;
+        var host = text[..colon];
+        return host.StartsWith('[') && host.EndsWith(']') ? IPAddress.TryParse(host, out _)
+            : Uri.CheckHostName(host) is UriHostNameType.Dns or UriHostNameType.IPv4;
+    }
+
+    /// <summary>
+    /// The accepted log level names. A separate class, so that commands that do not log avoid loading the logging
+    /// library.
+    /// </summary>
+    private static class LogLevelNames
+    {
+        public static ImmutableDictionary<string, LogLevel> Known { get; } = Enum.GetValues<LogLevel>()
+            .SelectMany(level => new[] { $"{level}", $"{level:D}" }, (level, name) => KeyValuePair.Create(name, level))
+            .ToImmutableDictionary(StringComparer.OrdinalIgnoreCase)
+            .Add("info", LogLevel.Information).Add("warn", LogLevel.Warning);
+    }
+}

@@ -1,0 +1,87 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>A peer's signed response that failed a storage audit, together with the challenge it answered.</summary>
+/// <param name="Copy">The audited replica.</param>
+/// <param name="AtMs">Unix milliseconds.</param>
+/// <param name="Fault">A description of the failure.</param>
+/// <param name="Challenge">The Challenge message as sent.</param>
+/// <param name="Answer">The Answer message as received, signed by the holder.</param>
+internal sealed record FailedAuditEvidence(CopyKey Copy, long AtMs, string Fault, byte[] Challenge, byte[] Answer);
+
+/// <summary>Persists the results of the audits that this node runs on peers' replicas. Thread-safe.</summary>
+internal sealed class AuditResultStore
+{
+    /// <summary>Maximum number of failed audit responses kept as evidence; the newest are kept.</summary>
+    public const int MaxEvidence = 64;
+
+    private readonly Database _database;
+
+    internal AuditResultStore(Database database) => _database = database;
+
+    /// <summary>Loads the audit state of every replica.</summary>
+    public IReadOnlyList<KeyValuePair<CopyKey, ReplicaAuditHistory>> Load() => _database.Read(session => session.Query(
+        "SELECT holder, model, slice, passed_ms, failed_ms, fault, denied_ms, denied_start_ms, restart_ms, " +
+        "leaves_since, passes, fails, unclear, offline FROM audit_copy ORDER BY holder, model, slice",
+        row => KeyValuePair.Create(
+            new CopyKey(row.ReadNodeId(0), row.ReadHash(1), row.GetInt32(2)), new ReplicaAuditHistory
+        {
+            PassedMs = row.GetInt64(3),
+            FailedMs = row.GetInt64(4),
+            Fault = row.GetString(5),
+            DeniedMs = row.GetInt64(6),
+            DeniedStartMs = row.GetInt64(7),
+            RestartMs = row.GetInt64(8),
+            LeavesSince = row.GetInt32(9),
+            Passes = row.GetInt32(10),
+            Fails = row.GetInt32(11),
+            Unknown = row.GetInt32(12),
+            Offline = row.GetInt32(13),
+        })));
+
+    /// <summary>Saves or deletes the audit state of each given replica.</summary>
+    public void Save(IEnumerable<CoreOutput.SaveAudits> updates)
+    {
+        var all = updates.ToList();
+        if (all.Count == 0) return;
+        _database.Write(session =>
+        {
+            session.ExecuteEach(
+                "DELETE FROM audit_copy WHERE holder = $holder AND model = $model AND slice = $slice",
+                all.Where(k => k.Audits is null), k => ToKeyParameters(k.Copy));
+            session.ExecuteEach(
+                "INSERT OR REPLACE INTO audit_copy (holder, model, slice, passed_ms, failed_ms, fault, denied_ms, " +
+                "denied_start_ms, restart_ms, leaves_since, passes, fails, unclear, offline) VALUES (" +
+                "$holder, $model, $slice, $passed, $failed, $fault, $denied, $denied_start, $restart, $since, " +
+                "$passes, $fails, $unclear, $offline)",
+                all.Where(k => k.Audits is not null), k => ToParameters(k.Copy, k.Audits!));
+            return true;
+        });
+    }
+
+    /// <summary>Stores a failed audit response as evidence, replacing any earlier one for the same replica.</summary>
+    public void SaveEvidence(FailedAuditEvidence evidence) => _database.Write(session =>
+    {
+        session.Execute(
+            "INSERT OR REPLACE INTO audit_evidence (holder, model, slice, at_ms, fault, challenge, answer) " +
+            "VALUES ($holder, $model, $slice, $at, $fault, $challenge, $answer)",
+            [.. ToKeyParameters(evidence.Copy), ("$at", evidence.AtMs), ("$fault", evidence.Fault),
+                ("$challenge", evidence.Challenge), ("$answer", evidence.Answer)]);
+        return session.Execute(
+            "DELETE FROM audit_evidence WHERE rowid NOT IN " +
+            "(SELECT rowid FROM audit_evidence ORDER BY at_ms DESC, rowid DESC LIMIT $most)", ("$most", MaxEvidence));
+    });
+
+    private static (string Name, object? Value)[] ToParameters(CopyKey copy, ReplicaAuditHistory audits) =>
+    [
+        .. ToKeyParameters(copy), ("$passed", audits.PassedMs), ("$failed", audits.FailedMs), ("$fault", audits.Fault),
+        ("$denied", audits.DeniedMs), ("$denied_start", audits.DeniedStartMs), ("$restart", audits.RestartMs),
+        ("$since", audits.LeavesSince), ("$passes", audits.Passes), ("$fails", audits.Fails),
+        ("$unclear", audits.Unknown), ("$offline", audits.Offline),
+    ];
+
+    private static (string Name, object? Value)[] ToKeyParameters(CopyKey copy) =>
+        [("$holder", copy.Holder.Hash.ToArray()), ("$model", copy.Model.ToArray()), ("$slice", copy.Slice)];
+}

@@ -1,0 +1,120 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>The outcome of reading a manifest or .torrent file from the content-addressed store.</summary>
+internal enum ContentReadOutcome
+{
+    /// <summary>The content is present and matches its hash.</summary>
+    Found,
+    /// <summary>The content is not stored.</summary>
+    Absent,
+    /// <summary>The content did not match its hash. The file was quarantined and is now absent.</summary>
+    Quarantined,
+    /// <summary>The file could not be read and was left in place.</summary>
+    Unreadable,
+}
+
+/// <summary>The outcome of reading a manifest or .torrent file by its hash, with the bytes if it was found.</summary>
+/// <param name="Outcome">The kind of result.</param>
+/// <param name="Bytes">The content if found, otherwise null.</param>
+/// <param name="Detail">An error description for the log; empty if there was no error.</param>
+internal sealed record ContentReadResult(ContentReadOutcome Outcome, byte[]? Bytes, string Detail);
+
+/// <summary>
+/// Stores manifests and .torrent files by SHA-256, as content/HH/HASH under the state folder. Files are written
+/// atomically and hashed on every read, so nothing unverified is served. Thread-safe.
+/// </summary>
+internal sealed class ContentAddressedStore
+{
+    private const UnixFileMode FileMode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+
+    private readonly string _content;
+    private readonly string _quarantine;
+
+    internal ContentAddressedStore(string stateFolder)
+    {
+        _content = Path.Combine(stateFolder, "content");
+        _quarantine = Path.Combine(stateFolder, "quarantine");
+        Directory.CreateDirectory(_content);
+        foreach (var folder in Directory.EnumerateDirectories(_content))
+            foreach (var leftover in Directory.GetFiles(folder, ".*" + AtomicFile.TemporarySuffix))
+                File.Delete(leftover);
+    }
+
+    /// <summary>Stores the bytes durably and returns their hash. Idempotent.</summary>
+    /// <exception cref="IOException">The disk is full or faulty.</exception>
+    public Hash256 Put(ReadOnlySpan<byte> bytes)
+    {
+        var hash = Hash256.Compute(bytes);
+        var path = GetPath(hash);
+        if (Read(hash).Outcome == ContentReadOutcome.Found) return hash;
+        var folder = Path.GetDirectoryName(path)!;
+        if (!Directory.Exists(folder))
+        {
+            Directory.CreateDirectory(folder);
+            FileFlusher.FlushFolder(_content);
+        }
+        AtomicFile.Write(path, bytes, FileMode0640, replace: true);
+        return hash;
+    }
+
+    /// <summary>Reads and verifies the content with the given hash.</summary>
+    public ContentReadResult Read(Hash256 hash)
+    {
+        var path = GetPath(hash);
+        byte[] bytes;
+        try
+        {
+            bytes = File.ReadAllBytes(path);
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return new ContentReadResult(ContentReadOutcome.Absent, null, "");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return new ContentReadResult(ContentReadOutcome.Unreadable, null, $"{path}: {e.Message}");
+        }
+        return Hash256.Compute(bytes) == hash ? new ContentReadResult(ContentReadOutcome.Found, bytes, "")
+            : Quarantine(hash, path);
+    }
+
+    /// <summary>Returns the stored size in bytes without verifying the content, or null if it is absent.</summary>
+    public long? GetSize(Hash256 hash) =>
+        FileMetadata.Read(GetPath(hash)) is { Kind: FileKind.File } facts ? facts.Bytes : null;
+
+    /// <summary>Lists all stored hashes in ascending order, without verifying the content.</summary>
+    public IReadOnlyList<Hash256> List()
+    {
+        var hashes = new List<Hash256>();
+        foreach (var path in Directory.EnumerateFiles(_content, "*", SearchOption.AllDirectories))
+            if (Hash256.TryParseHex(Path.GetFileName(path), out var hash))
+                hashes.Add(hash);
+        hashes.Sort();
+        return hashes;
+    }
+
+    private string GetPath(Hash256 hash)
+    {
+        var name = hash.ToString();
+        return Path.Combine(_content, name[..2], name);
+    }
+
+    private ContentReadResult Quarantine(Hash256 hash, string path)
+    {
+        Directory.CreateDirectory(_quarantine);
+        var quarantinePath = Path.Combine(_quarantine, $"{hash}-{Guid.NewGuid():N}");
+        try
+        {
+            File.Move(path, quarantinePath);
+        }
+        catch (FileNotFoundException)
+        {
+            // Another reader has already quarantined the file.
+            return new ContentReadResult(ContentReadOutcome.Absent, null, "");
+        }
+        return new ContentReadResult(
+            ContentReadOutcome.Quarantined, null, $"{path} did not match its hash and was moved to {quarantinePath}");
+    }
+}

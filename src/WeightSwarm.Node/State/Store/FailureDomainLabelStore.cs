@@ -1,0 +1,34 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>Labels that the owner gives a node so that replicas can be spread across failure domains.</summary>
+/// <param name="Operator">The node's operator; empty if unspecified.</param>
+/// <param name="Site">The node's location; empty if unspecified.</param>
+/// <param name="Asn">The node's autonomous system number; 0 if unspecified.</param>
+/// <param name="Country">The country as upper-case ISO 3166-1 alpha-2; empty if unspecified.</param>
+internal sealed record FailureDomainLabels(string Operator, string Site, uint Asn, string Country)
+{
+    /// <summary>No labels.</summary>
+    public static FailureDomainLabels None { get; } = new("", "", 0, "");
+}
+
+/// <summary>
+/// Stores the node's failure domain labels (operator, site, autonomous system, country). Thread-safe.
+/// </summary>
+internal sealed class FailureDomainLabelStore
+{
+    private readonly Database _database;
+
+    internal FailureDomainLabelStore(Database database) => _database = database;
+
+    /// <summary>Returns the node's failure domain labels; initially <see cref="FailureDomainLabels.None"/>.</summary>
+    public FailureDomainLabels Get() => _database.Read(session => session.QueryOne(
+        "SELECT operator, site, asn, country FROM label",
+        row => new FailureDomainLabels(row.GetString(0), row.GetString(1), (uint)row.GetInt64(2), row.GetString(3))))
+        ?? FailureDomainLabels.None;
+
+    /// <summary>Durably replaces the node's failure domain labels.</summary>
+    public void Save(FailureDomainLabels labels) => _database.Write(session => session.Execute(
+        "INSERT OR REPLACE INTO label (id, operator, site, asn, country) VALUES (1, $operator, $site, $asn, $country)",
+        ("$operator", labels.Operator), ("$site", labels.Site), ("$asn", (long)labels.Asn),
+        ("$country", labels.Country)));
+}

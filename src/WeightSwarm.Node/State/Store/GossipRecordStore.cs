@@ -1,0 +1,75 @@
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>The key under which a gossip record is stored. There is one record per (author, kind, subject).</summary>
+/// <param name="Author">Id of the author's key.</param>
+/// <param name="Kind">The kind's wire number, which this version may not know.</param>
+/// <param name="Subject">Its meaning depends on the kind; at most 64 bytes.</param>
+internal sealed record StoredRecordKey(NodeId Author, uint Kind, ReadOnlyMemory<byte> Subject);
+
+/// <summary>A signed gossip record that this node has accepted, in its stored form. Immutable.</summary>
+/// <param name="Register">The record's register.</param>
+/// <param name="Seq">The author's sequence number.</param>
+/// <param name="ExpiresMs">Expiry time, Unix milliseconds.</param>
+/// <param name="Envelope">The bytes as received.</param>
+internal sealed record StoredRecord(StoredRecordKey Register, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope);
+
+/// <summary>
+/// Stores the signed gossip records that this node has accepted. Writes always replace the stored value; the swarm core
+/// decides which of two conflicting records wins. Thread-safe.
+/// </summary>
+internal sealed class GossipRecordStore
+{
+    private readonly Database _database;
+
+    internal GossipRecordStore(Database database) => _database = database;
+
+    /// <summary>
+    /// Writes gossip records in one transaction. A later record replaces an earlier one with the same key.
+    /// </summary>
+    public void Upsert(IEnumerable<StoredRecord> records) => _database.Write(session =>
+    {
+        Upsert(session, records);
+        return true;
+    });
+
+    internal static void Upsert(SqlSession session, IEnumerable<StoredRecord> records) =>
+        session.ExecuteEach(
+            "INSERT INTO record (author, kind, subject, seq, expires_ms, envelope) " +
+            "VALUES ($author, $kind, $subject, $seq, $expires, $envelope) " +
+            "ON CONFLICT DO UPDATE SET " +
+            "seq = excluded.seq, expires_ms = excluded.expires_ms, envelope = excluded.envelope",
+            records,
+            record => [
+                .. ToKeyParameters(record.Register), ("$seq", SqliteColumnCodec.ToSigned(record.Seq)),
+                ("$expires", record.ExpiresMs), ("$envelope", record.Envelope.ToArray())]);
+
+    /// <summary>Loads all gossip records, ordered by author, kind and subject.</summary>
+    public IReadOnlyList<StoredRecord> LoadAll() => _database.Read(session => session.Query(
+        "SELECT author, kind, subject, seq, expires_ms, envelope FROM record ORDER BY author, kind, subject",
+        row => new StoredRecord(
+            new StoredRecordKey(row.ReadNodeId(0), (uint)row.GetInt64(1), row.ReadBytes(2)),
+            row.ReadUnsigned(3), row.GetInt64(4), row.ReadBytes(5))));
+
+    /// <summary>
+    /// Loads the signed bytes of all records of one kind, including those that expired while the daemon was stopped.
+    /// </summary>
+    public IReadOnlyList<byte[]> LoadEnvelopes(RecordKind kind) => _database.Read(session => session.Query(
+        "SELECT envelope FROM record WHERE kind = $kind ORDER BY seq", row => row.ReadBytes(0), ("$kind", (int)kind)));
+
+    public long Count() => _database.Read(session => session.Scalar("SELECT count(*) FROM record")) ?? 0;
+
+    /// <summary>Removes the gossip records with these keys in one transaction.</summary>
+    public void Delete(IEnumerable<StoredRecordKey> registers) => _database.Write(session =>
+    {
+        session.ExecuteEach(
+            "DELETE FROM record WHERE author = $author AND kind = $kind AND subject = $subject", registers,
+            ToKeyParameters);
+        return true;
+    });
+
+    private static (string Name, object? Value)[] ToKeyParameters(StoredRecordKey register) => [
+        ("$author", register.Author.Hash.ToArray()), ("$kind", (long)register.Kind),
+        ("$subject", register.Subject.ToArray())];
+}

@@ -1,0 +1,92 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Stores the catalogue entry of every model that has files on this node, so that the files stay usable when no
+/// catalogue lists the model. The stored entry defines the slice numbers in all other tables, and is never marked as
+/// withdrawn. Thread-safe.
+/// </summary>
+internal sealed class LocalCatalogueEntryStore
+{
+    private readonly Database _database;
+    private readonly Lock _lock = new();
+    private volatile ImmutableDictionary<Hash256, Entry>? _cache;
+
+    internal LocalCatalogueEntryStore(Database database) => _database = database;
+
+    /// <summary>All locally stored catalogue entries by model id; the same instance until one changes.</summary>
+    internal ImmutableDictionary<Hash256, Entry> Snapshot => _cache ?? Load();
+
+    /// <summary>Returns the locally stored catalogue entry of a model, or null.</summary>
+    public Entry? Get(Hash256 model) => Snapshot.GetValueOrDefault(model);
+
+    /// <summary>Lists the locally stored catalogue entries, ordered by model id.</summary>
+    public IReadOnlyList<Entry> List() => [.. Snapshot.Values.OrderBy(entry => entry.ModelId)];
+
+    /// <summary>
+    /// Durably stores a catalogue entry. Does not replace an existing entry that has a different slice size.
+    /// </summary>
+    public void Save(Entry entry)
+    {
+        lock (_lock)
+            if (Get(entry.ModelId) is not { } stored || HaveSameSlices(stored, entry))
+                Replace(entry);
+    }
+
+    /// <summary>Removes a model's catalogue entry, unless the database still lists a folder for that model.</summary>
+    public void Remove(Hash256 model)
+    {
+        lock (_lock)
+        {
+            var removed = _database.Write(
+                "DELETE FROM local_entry WHERE model = $model " +
+                "AND NOT EXISTS (SELECT 1 FROM local_model WHERE model = $model)", ("$model", model.ToArray()));
+            if (removed > 0) _cache = Snapshot.Remove(model);
+        }
+    }
+
+    /// <summary>
+    /// Stores a catalogue entry and, if its slice size differs, renumbers the model's slices in the same transaction.
+    /// Only the replica storage code may change the slice size, and only while the model is not loaded.
+    /// </summary>
+    internal void Replace(Entry entry)
+    {
+        if (!entry.Active) entry = entry with { Active = true };
+        lock (_lock)
+        {
+            var stored = Get(entry.ModelId);
+            if (AreEqual(stored, entry)) return;
+            _database.Write(session =>
+            {
+                if (stored is not null && !HaveSameSlices(stored, entry))
+                    SliceRenumbering.Apply(session, stored, entry);
+                return session.Execute(
+                    "INSERT OR REPLACE INTO local_entry (model, entry) VALUES ($model, $entry)",
+                    ("$model", entry.ModelId.ToArray()), ("$entry", RecordBodies.MapEntry(entry).ToByteArray()));
+            });
+            _cache = Snapshot.SetItem(entry.ModelId, entry);
+        }
+    }
+
+    /// <summary>Whether two catalogue entries of one model divide it into the same slices.</summary>
+    internal static bool HaveSameSlices(Entry left, Entry right) =>
+        left.PiecesPerSlice == right.PiecesPerSlice && left.Pieces == right.Pieces;
+
+    /// <summary>
+    /// Compares two catalogue entries by value; record equality would compare their arrays by reference.
+    /// </summary>
+    internal static bool AreEqual(Entry? left, Entry? right) => ReferenceEquals(left, right)
+        || left is not null && right is not null && RecordBodies.MapEntry(left).Equals(RecordBodies.MapEntry(right));
+
+    private ImmutableDictionary<Hash256, Entry> Load()
+    {
+        lock (_lock)
+            return _cache ??= _database
+                .Read(session => session.Query("SELECT entry FROM local_entry", row => row.ReadBytes(0)))
+                .Select(bytes => RecordBodies.ParseEntry(bytes)).OfType<Entry>()
+                .ToImmutableDictionary(entry => entry.ModelId);
+    }
+}

@@ -1,0 +1,177 @@
+using Microsoft.Data.Sqlite;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Stores the location of each model's files and which slices are verified. Every change is on disk before the call
+/// returns, so whatever is advertised afterwards survives a crash. Thread-safe.
+/// </summary>
+internal sealed class LocalModelFolderStore
+{
+    private const string IdSubquery = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
+
+    private const string ModelColumns = "id, model, folder, donation";
+    private const string FileColumns = "path, bytes, mtime_ns, inode";
+
+    private readonly Database _database;
+    private readonly TimeProvider _time;
+    // Guarded by the database lock.
+    private HashSet<Hash256>? _ids;
+
+    private sealed record ModelRow(long Id, LocalModelKey Key, Guid? Donation);
+
+    internal LocalModelFolderStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
+
+    internal ModelFolderMarkStore Marks => new(_database);
+
+    /// <summary>Lists the ids of all local models, from a cache.</summary>
+    internal IReadOnlySet<Hash256> ListIds() => _database.Read(session =>
+        _ids ??= [.. session.Query("SELECT model FROM local_model", row => row.ReadHash(0))]);
+
+    /// <summary>Lists the folders of one model.</summary>
+    internal IReadOnlyList<LocalModelFolder> ListFolders(Hash256 model) => _database.Read(session => session
+        .Query($"SELECT {ModelColumns} FROM local_model WHERE model = $model ORDER BY folder", ReadModelRow,
+            ("$model", model.ToArray()))
+        .ConvertAll(row => ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id))));
+
+    /// <summary>Lists all local models, ordered by model and folder.</summary>
+    public IReadOnlyList<LocalModelFolder> List() => _database.Read(session =>
+    {
+        // Use three queries regardless of the number of models, which may be thousands.
+        var slices = session
+            .Query("SELECT local_model, slice FROM local_slice", row => (Id: row.GetInt64(0), Slice: row.GetInt32(1)))
+            .ToLookup(row => row.Id, row => row.Slice);
+        var files = session.Query(
+            $"SELECT {FileColumns}, local_model FROM local_file ORDER BY path", ReadFileAndModelId)
+            .ToLookup(row => row.Model, row => row.File);
+        return session.Query($"SELECT {ModelColumns} FROM local_model ORDER BY model, folder", ReadModelRow)
+            .ConvertAll(row => ToLocalModel(row, slices[row.Id], files[row.Id]));
+    });
+
+    /// <summary>Finds a local model; null if it is not recorded in that folder.</summary>
+    public LocalModelFolder? Find(LocalModelKey key) => _database.Read(session =>
+    {
+        var rows = session.Query(
+            $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND folder = $folder", ReadModelRow,
+            ToKeyParameters(key));
+        return rows is [var row] ? ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id)) : null;
+    });
+
+    /// <summary>Adds a model with no verified slices. An existing one keeps its slices and its donation.</summary>
+    /// <param name="key">The model and its folder.</param>
+    /// <param name="donation">The donation that contains the folder; null for in-place files.</param>
+    /// <param name="files">Stamps of the in-place files, which replace any existing ones.</param>
+    public void Add(LocalModelKey key, Guid? donation, IEnumerable<InPlaceFileStamp> files) =>
+        _database.Write(session =>
+    {
+        session.Execute(
+            "INSERT INTO local_model (model, folder, donation, resume) VALUES ($model, $folder, $donation, x'') " +
+            "ON CONFLICT DO NOTHING",
+            [.. ToKeyParameters(key), ("$donation", donation is { } id ? SqliteColumnCodec.ToBlob(id) : null)]);
+        _ids = null;
+        ModelFolderMarkStore.Clear(session, key, ModelFolderMark.Delete);
+        ReplaceFiles(session, key, files);
+        return true;
+    });
+
+    /// <summary>Removes all rows for a model's folder. The files are not touched.</summary>
+    public void Remove(LocalModelKey key) => _database.Write(session =>
+    {
+        _ids = null;
+        foreach (var mark in Enum.GetValues<ModelFolderMark>()) ModelFolderMarkStore.Clear(session, key, mark);
+        return session.Execute(
+            "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
+    });
+
+    /// <summary>
+    /// Atomically forgets the slices in a model's donation folders and marks those folders for deletion.
+    /// </summary>
+    internal void MarkForDeletion(Hash256 model) => _database.Write(session =>
+    {
+        foreach (var row in session.Query(
+            $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND donation IS NOT NULL", ReadModelRow,
+            ("$model", model.ToArray())))
+        {
+            ClearSlices(session, row.Id);
+            ModelFolderMarkStore.Set(session, row.Key, ModelFolderMark.Delete, 1);
+        }
+        return true;
+    });
+
+    /// <summary>Deletes every row that refers to a slice of a folder.</summary>
+    internal static void ClearSlices(SqlSession session, long id)
+    {
+        foreach (var table in new[] { "local_slice", "local_trash", "doubted_slice", "scrub_read", "scrub_cursor" })
+            session.Execute($"DELETE FROM {table} WHERE local_model = $id", ("$id", id));
+    }
+
+    /// <summary>
+    /// Records a slice as verified. The caller must already have synced its files and folder to disk.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
+    public void MarkSliceVerified(LocalModelKey key, int slice)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(slice);
+        var changed = _database.Write(
+            "INSERT INTO local_slice (local_model, slice, verified_ms) " +
+            "SELECT id, $slice, $now FROM local_model WHERE model = $model AND folder = $folder " +
+            "ON CONFLICT DO UPDATE SET verified_ms = excluded.verified_ms",
+            [.. ToKeyParameters(key), ("$slice", slice), ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds())]);
+        if (changed == 0) throw CreateUnknownModelError(key);
+    }
+
+    /// <summary>Records that a slice is no longer held. Does nothing if it was not held.</summary>
+    public void WithdrawSlice(LocalModelKey key, int slice) => _database.Write(
+        $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice",
+        [.. ToKeyParameters(key), ("$slice", slice)]);
+
+    /// <summary>Replaces the recorded size, modification time and inode of the owner's own files of a model.</summary>
+    /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
+    public void SaveFiles(LocalModelKey key, IEnumerable<InPlaceFileStamp> files) => _database.Write(session =>
+    {
+        ReplaceFiles(session, key, files);
+        return true;
+    });
+
+    private static ModelRow ReadModelRow(SqliteDataReader row) => new(
+        row.GetInt64(0), new LocalModelKey(row.ReadHash(1), row.GetString(2)), row.IsDBNull(3)
+            ? null : row.ReadGuid(3));
+
+    private static LocalModelFolder ToLocalModel(
+        ModelRow row, IEnumerable<int> slices, IEnumerable<InPlaceFileStamp> files) =>
+        new(row.Key, row.Donation, SliceSet.Create(slices), [.. files]);
+
+    private static List<int> LoadSlices(SqlSession session, long id) =>
+        session.Query("SELECT slice FROM local_slice WHERE local_model = $id", row => row.GetInt32(0), ("$id", id));
+
+    private static List<InPlaceFileStamp> LoadFiles(SqlSession session, long id) => session.Query(
+        $"SELECT {FileColumns} FROM local_file WHERE local_model = $id ORDER BY path", ReadFile, ("$id", id));
+
+    private static InPlaceFileStamp ReadFile(SqliteDataReader row) =>
+        new(row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.ReadUnsigned(3));
+
+    private static (long Model, InPlaceFileStamp File) ReadFileAndModelId(SqliteDataReader row) =>
+        (row.GetInt64(4), ReadFile(row));
+
+    private static void ReplaceFiles(SqlSession session, LocalModelKey key, IEnumerable<InPlaceFileStamp> files)
+    {
+        var id = session.Scalar(
+            "SELECT id FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key))
+            ?? throw CreateUnknownModelError(key);
+        session.Execute("DELETE FROM local_file WHERE local_model = $id", ("$id", id));
+        session.ExecuteEach(
+            "INSERT INTO local_file (local_model, path, bytes, mtime_ns, inode) " +
+            "VALUES ($id, $path, $bytes, $ns, $inode)",
+            files,
+            file => [
+                ("$id", id), ("$path", file.Path), ("$bytes", file.Bytes), ("$ns", file.ModifiedNs),
+                ("$inode", SqliteColumnCodec.ToSigned(file.Inode))]);
+    }
+
+    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
+        [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
+
+    private static InvalidOperationException CreateUnknownModelError(LocalModelKey key) =>
+        new($"the model {key.Model} is not recorded in {key.Folder}");
+}

@@ -1,0 +1,116 @@
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>A peer address from an invitation to join a network.</summary>
+/// <param name="EndPoint">The address to dial.</param>
+/// <param name="Node">The expected node id; null if the invite did not include one.</param>
+internal sealed record InvitePeer(IPEndPoint EndPoint, NodeId? Node);
+
+/// <summary>The network that this node belongs to. Immutable.</summary>
+/// <param name="Network">The network's id.</param>
+/// <param name="Charter">The charter's envelope as received; empty until a joining node receives it.</param>
+/// <param name="InvitePeers">First peers to dial.</param>
+/// <param name="JoinedMs">The time the node joined or created the network, Unix milliseconds.</param>
+internal sealed record NetworkMembership(
+    NetworkId Network, ReadOnlyMemory<byte> Charter, ImmutableArray<InvitePeer> InvitePeers, long JoinedMs);
+
+/// <summary>Stores the node's membership of at most one network. Thread-safe.</summary>
+internal sealed class NetworkMembershipStore
+{
+    private const string RecordColumns = "author, kind, subject, seq, expires_ms, envelope";
+
+    private static readonly string[] _networkTables =
+    [
+        "membership", "invite_peer", "record", "peer", "anchor", "acquaintance", "reached_peer", "ban", "peer_score",
+        "audit_copy", "audit_evidence", "drain", "offer", "offer_restriction",
+    ];
+
+    private readonly Database _database;
+    private readonly TimeProvider _time;
+
+    internal NetworkMembershipStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
+
+    /// <summary>Returns the membership, or null if the node has no network.</summary>
+    public NetworkMembership? Get() => _database.Read(session =>
+    {
+        var peers = session.Query(
+            "SELECT endpoint, node FROM invite_peer ORDER BY endpoint",
+            row => new InvitePeer(row.ReadEndPoint(0), row.IsDBNull(1) ? null : row.ReadNodeId(1)));
+        return session.QueryOne(
+            "SELECT network, charter, joined_ms FROM membership",
+            row => new NetworkMembership(
+                new NetworkId(row.ReadHash(0)), row.ReadBytes(1), [.. peers], row.GetInt64(2)));
+    });
+
+    /// <summary>
+    /// Durably joins a network. Joining the same one again adds the peers, and keeps the stored charter (network rules)
+    /// unless a new one is given.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The node belongs to another network.</exception>
+    public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InvitePeer> peers) => _database.Write(
+        session =>
+        {
+            var known = session.QueryOne("SELECT network FROM membership", row => row.ReadBytes(0));
+            if (known is not null && !known.AsSpan().SequenceEqual(network.Hash.ToArray()))
+                throw new InvalidOperationException($"this node belongs to a network other than {network}");
+            Insert(session, network, charter, peers);
+            return true;
+        });
+
+    /// <summary>
+    /// Leaves the current network, if any, and joins the new one, in one durable transaction. The old network's charter
+    /// and catalogue entries are archived and restored on rejoining, because no other node may have them.
+    /// </summary>
+    public void Replace(NetworkMembershipChange change) => _database.Write(session =>
+    {
+        session.Execute(
+            $"INSERT OR REPLACE INTO former_record (network, {RecordColumns}) " +
+            $"SELECT network, {RecordColumns} FROM membership, record WHERE kind IN ($charter, $entry)",
+            ("$charter", (int)RecordKind.Charter), ("$entry", (int)RecordKind.Entry));
+        // Without a WHERE clause SQLite does not call the hook that refreshes the database's backup.
+        foreach (var table in _networkTables) session.Execute($"DELETE FROM {table} WHERE true");
+        session.Execute(
+            "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
+        ModelOfferStore.Restrict(session, change.Restrictions);
+        if (change.Network is { } network) Enter(session, network, change);
+        return true;
+    });
+
+    /// <summary>Replaces the stored signed charter (network rules) with a newer one.</summary>
+    /// <exception cref="InvalidOperationException">The node belongs to no network.</exception>
+    public void SaveCharter(ReadOnlyMemory<byte> envelope)
+    {
+        if (_database.Write("UPDATE membership SET charter = $charter", ("$charter", envelope.ToArray())) == 0)
+            throw new InvalidOperationException("a node without a network has no charter");
+    }
+
+    private void Enter(SqlSession session, NetworkId network, NetworkMembershipChange change)
+    {
+        (string, object?) id = ("$network", network.Hash.ToArray());
+        session.Execute(
+            $"INSERT INTO record ({RecordColumns}) SELECT {RecordColumns} FROM former_record WHERE network = $network",
+            id);
+        session.Execute("DELETE FROM former_record WHERE network = $network", id);
+        GossipRecordStore.Upsert(session, change.Records.Select(r => new StoredRecord(
+            new StoredRecordKey(r.Author, (uint)r.Kind, r.Subject.ToArray()), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
+        var charter = session.QueryOne(
+            "SELECT envelope FROM record WHERE kind = $kind", row => row.ReadBytes(0),
+            ("$kind", (int)RecordKind.Charter));
+        Insert(session, network, charter, change.Peers);
+        ModelOfferStore.Save(session, change.Offers);
+    }
+
+    private void Insert(
+        SqlSession session, NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InvitePeer> peers)
+    {
+        session.Execute(
+            "INSERT INTO membership (id, network, charter, joined_ms) VALUES (1, $network, $charter, $now) " +
+            "ON CONFLICT DO UPDATE SET charter = excluded.charter WHERE length(excluded.charter) > 0",
+            ("$network", network.Hash.ToArray()), ("$charter", charter.ToArray()),
+            ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
+        session.ExecuteEach(
+            "INSERT OR REPLACE INTO invite_peer (endpoint, node) VALUES ($endpoint, $node)", peers,
+            peer => [("$endpoint", peer.EndPoint.ToString()), ("$node", peer.Node?.Hash.ToArray())]);
+    }
+}

@@ -1,0 +1,29 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>The owner's request to drain the node, that is, to move all its replicas to other nodes.</summary>
+/// <param name="SinceMs">The time of the request, Unix milliseconds.</param>
+/// <param name="DeadlineMs">The <see cref="DeletionDeadlineClock"/> time at which to stop waiting for other nodes; null
+/// for never.</param>
+internal sealed record NodeDrainRequest(long SinceMs, long? DeadlineMs);
+
+/// <summary>Stores the owner's request to drain the node (move all its replicas to other nodes). Thread-safe.</summary>
+internal sealed class NodeDrainRequestStore
+{
+    private readonly Database _database;
+
+    internal NodeDrainRequestStore(Database database) => _database = database;
+
+    /// <summary>Returns the owner's drain request, or null if the node is not being drained.</summary>
+    public NodeDrainRequest? Get() => _database.Read(session => session.QueryOne(
+        "SELECT since_ms, deadline_ms FROM drain",
+        row => new NodeDrainRequest(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))));
+
+    /// <summary>Durably replaces the owner's drain request; null ends the drain.</summary>
+    public void Save(NodeDrainRequest? request) => _database.Write(session =>
+    {
+        session.Execute("DELETE FROM drain WHERE true");
+        return request is null ? 0 : session.Execute(
+            "INSERT INTO drain (id, since_ms, deadline_ms) VALUES (1, $since, $deadline)",
+            ("$since", request.SinceMs), ("$deadline", request.DeadlineMs));
+    });
+}

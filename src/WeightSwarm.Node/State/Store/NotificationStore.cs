@@ -1,0 +1,85 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>A node problem about which a notification has been sent to a recipient.</summary>
+/// <param name="Name">The problem's name.</param>
+/// <param name="About">The affected folder, model or node; empty for this node.</param>
+/// <param name="Text">The description, reused in the message that reports it resolved.</param>
+/// <param name="NotifiedMs">The time of the last message that mentioned it, Unix milliseconds.</param>
+/// <param name="Occurrences">Number of occurrences reported, including the first.</param>
+/// <param name="ResolvedMs">The time it was reported resolved, Unix milliseconds; 0 if unresolved.</param>
+internal sealed record NotifiedProblem(
+    string Name, string About, string Text, long NotifiedMs, int Occurrences, long ResolvedMs);
+
+/// <summary>The notification history of one recipient.</summary>
+/// <param name="SentMs">The time of the last delivered message, Unix milliseconds; 0 if there was none.</param>
+/// <param name="GapMs">Minimum delay before the next message.</param>
+/// <param name="Diagnostics">The reported problems that are open or were resolved in the last few days.</param>
+internal sealed record NotificationHistory(long SentMs, long GapMs, ImmutableArray<NotifiedProblem> Diagnostics)
+{
+    /// <summary>An empty history.</summary>
+    public static NotificationHistory Empty { get; } = new(0, 0, []);
+}
+
+/// <summary>Stores notification recipients and their histories. Thread-safe.</summary>
+internal sealed class NotificationStore
+{
+    // The tables keyed by a recipient's address.
+    private static readonly string[] _tables = ["receiver", "notice", "told_trouble"];
+
+    private readonly Database _database;
+
+    internal NotificationStore(Database database) => _database = database;
+
+    /// <summary>Lists the notification recipients that were added through the CLI, ordered by address.</summary>
+    public IReadOnlyList<NotificationRecipient> ListReceivers() => _database.Read(session => session.Query(
+        "SELECT address, is_for_life FROM receiver ORDER BY address",
+        row => new NotificationRecipient(row.GetString(0), row.GetInt64(1) != 0)));
+
+    /// <summary>Adds a recipient, or updates the one with the same address.</summary>
+    public void Add(NotificationRecipient receiver) => _database.Write(
+        "INSERT INTO receiver (address, is_for_life) VALUES ($address, $life) " +
+        "ON CONFLICT DO UPDATE SET is_for_life = excluded.is_for_life",
+        ("$address", receiver.Address), ("$life", receiver.IsHeartbeat ? 1 : 0));
+
+    /// <summary>Removes a recipient and its history.</summary>
+    public void Remove(string address) => _database.Write(session =>
+    {
+        foreach (var table in _tables)
+            session.Execute($"DELETE FROM {table} WHERE address = $address", ("$address", address));
+        return true;
+    });
+
+    /// <summary>Returns a recipient's notification history.</summary>
+    public NotificationHistory GetHistory(string address) => _database.Read(session =>
+    {
+        var diagnostics = session.Query(
+            "SELECT name, about, text, told_ms, times, over_ms FROM told_trouble WHERE address = $address",
+            row => new NotifiedProblem(
+                row.GetString(0), row.GetString(1), row.GetString(2), row.GetInt64(3), row.GetInt32(4),
+                row.GetInt64(5)),
+            ("$address", address));
+        return session.Query(
+            "SELECT sent_ms, gap_ms FROM notice WHERE address = $address",
+            row => new NotificationHistory(row.GetInt64(0), row.GetInt64(1), [.. diagnostics]), ("$address", address))
+            .FirstOrDefault(NotificationHistory.Empty);
+    });
+
+    /// <summary>Durably replaces a recipient's notification history.</summary>
+    public void Save(string address, NotificationHistory history) => _database.Write(session =>
+    {
+        session.Execute(
+            "INSERT OR REPLACE INTO notice (address, sent_ms, gap_ms) VALUES ($address, $sent, $gap)",
+            ("$address", address), ("$sent", history.SentMs), ("$gap", history.GapMs));
+        session.Execute("DELETE FROM told_trouble WHERE address = $address", ("$address", address));
+        session.ExecuteEach(
+            "INSERT INTO told_trouble (address, name, about, text, told_ms, times, over_ms) " +
+            "VALUES ($address, $name, $about, $text, $told, $times, $over)",
+            history.Diagnostics, diagnostic =>
+            [
+                ("$address", address), ("$name", diagnostic.Name), ("$about", diagnostic.About),
+                ("$text", diagnostic.Text),
+                ("$told", diagnostic.NotifiedMs), ("$times", diagnostic.Occurrences), ("$over", diagnostic.ResolvedMs),
+            ]);
+        return true;
+    });
+}

@@ -1,0 +1,80 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>A model's replica count from a point in time onwards.</summary>
+/// <param name="Model">Model id.</param>
+/// <param name="SinceMs">Unix milliseconds.</param>
+/// <param name="Copies">The number of replicas that count, for the least replicated slice.</param>
+internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int Copies);
+
+/// <summary>
+/// Stores a year of replica counts per model: one row per change, and at most one per hour, holding that hour's
+/// minimum. An unchanged model gets one row per month, so that gaps in observation can be distinguished from periods
+/// without change. Thread-safe.
+/// </summary>
+internal sealed class ReplicaCountHistoryStore
+{
+    /// <summary>One hour in milliseconds. Replica count changes within this time are merged into one row.</summary>
+    public const long HourMs = 3_600_000;
+
+    /// <summary>
+    /// One month in milliseconds. After this time a new row is written even if the count is unchanged.
+    /// </summary>
+    public const long MonthMs = 30 * 24 * HourMs;
+
+    private const long RetentionMs = 13 * MonthMs;
+
+    private readonly Database _database;
+    private readonly Lock _lock = new();
+    private Dictionary<Hash256, ReplicaCountHistoryEntry>? _latest;
+
+    internal ReplicaCountHistoryStore(Database database) => _database = database;
+
+    /// <summary>Records the current replica counts and deletes rows more than a year old.</summary>
+    /// <param name="counts">At most one count per model. Other models are unaffected.</param>
+    /// <param name="nowMs">Unix milliseconds.</param>
+    public void Record(IEnumerable<(Hash256 Model, int Copies)> counts, long nowMs)
+    {
+        lock (_lock)
+        {
+            // Rows written with the clock far ahead would block new ones until their date.
+            var horizonMs = nowMs + 24 * HourMs;
+            if (_latest is null || _latest.Values.Any(row => row.SinceMs > horizonMs)) _latest = LoadLatest(horizonMs);
+            var rows = counts.Select(count => GetRowToWrite(count.Model, count.Copies, nowMs))
+                .OfType<ReplicaCountHistoryEntry>().ToList();
+            if (rows.Count == 0) return;
+            _database.Write(session =>
+            {
+                session.ExecuteEach(
+                    "INSERT OR REPLACE INTO copy_count (model, since_ms, copies) VALUES ($model, $since, $copies)",
+                    rows,
+                    row => [("$model", row.Model.ToArray()), ("$since", row.SinceMs), ("$copies", row.Copies)]);
+                return session.Execute("DELETE FROM copy_count WHERE since_ms < $old", ("$old", nowMs - RetentionMs));
+            });
+            foreach (var row in rows) _latest[row.Model] = row;
+        }
+    }
+
+    /// <summary>Returns a model's history, oldest first.</summary>
+    public IReadOnlyList<ReplicaCountHistoryEntry> GetHistory(Hash256 model) => _database.Read(session => session.Query(
+        "SELECT since_ms, copies FROM copy_count WHERE model = $model ORDER BY since_ms",
+        row => new ReplicaCountHistoryEntry(model, row.GetInt64(0), row.GetInt32(1)), ("$model", model.ToArray())));
+
+    /// <summary>Returns the history row to write for a model's replica count, or null if none is needed.</summary>
+    private ReplicaCountHistoryEntry? GetRowToWrite(Hash256 model, int copies, long nowMs)
+    {
+        if (_latest!.GetValueOrDefault(model) is not { } last)
+            return new ReplicaCountHistoryEntry(model, nowMs, copies);
+        var age = nowMs - last.SinceMs;
+        // Do not overwrite history after the clock is set back.
+        if (age < 0) return null;
+        if (age < HourMs) return copies < last.Copies ? last with { Copies = copies } : null;
+        return copies != last.Copies || age >= MonthMs ? new ReplicaCountHistoryEntry(model, nowMs, copies) : null;
+    }
+
+    private Dictionary<Hash256, ReplicaCountHistoryEntry> LoadLatest(long untilMs) =>
+        _database.Read(session => session.Query(
+        // SQLite takes the other columns from the row with the maximum.
+        "SELECT model, max(since_ms), copies FROM copy_count WHERE since_ms <= $until GROUP BY model",
+        row => new ReplicaCountHistoryEntry(row.ReadHash(0), row.GetInt64(1), row.GetInt32(2)),
+        ("$until", untilMs))).ToDictionary(row => row.Model);
+}

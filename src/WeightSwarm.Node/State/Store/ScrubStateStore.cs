@@ -1,0 +1,128 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>The time a local slice was last read in full from disk and found intact.</summary>
+/// <param name="Key">The model and its folder.</param>
+/// <param name="Slice">The slice index.</param>
+/// <param name="VerifiedMs">The time it was verified on being fetched or added, Unix milliseconds.</param>
+/// <param name="ReadMs">The time of the last scrub, Unix milliseconds; 0 to scrub it first; null if never
+/// scrubbed.</param>
+internal sealed record SliceScrubTime(LocalModelKey Key, int Slice, long VerifiedMs, long? ReadMs);
+
+/// <summary>The progress of an unfinished scrub of a slice.</summary>
+/// <param name="Key">The model and its folder.</param>
+/// <param name="Slice">The slice index.</param>
+/// <param name="Piece">The next piece to read.</param>
+/// <param name="StartedMs">The time the first piece was read, Unix milliseconds.</param>
+internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long StartedMs);
+
+/// <summary>A recorded disk fault.</summary>
+/// <param name="Folder">The donation folder, or a folder of the owner's own files.</param>
+/// <param name="AtMs">Unix milliseconds.</param>
+/// <param name="BadPieces">The number of bad pieces it counts as.</param>
+/// <param name="Description">A description of the fault.</param>
+internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string Description);
+
+/// <summary>Stores scrub times and progress, suspect slices and disk faults. Thread-safe.</summary>
+internal sealed class ScrubStateStore
+{
+    private const string SelectModelRow =
+        "SELECT id, $slice, $value FROM local_model WHERE model = $model AND folder = $folder";
+
+    private readonly Database _database;
+    private readonly TimeProvider _time;
+
+    internal ScrubStateStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
+
+    /// <summary>Lists every verified slice with the time it was last scrubbed.</summary>
+    public IReadOnlyList<SliceScrubTime> ListReadTimes() => _database.Read(session => session.Query(
+        "SELECT m.model, m.folder, s.slice, s.verified_ms, r.read_ms FROM local_slice s " +
+        "JOIN local_model m ON m.id = s.local_model " +
+        "LEFT JOIN scrub_read r ON r.local_model = s.local_model AND r.slice = s.slice " +
+        "ORDER BY m.model, m.folder, s.slice",
+        row => new SliceScrubTime(
+            new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
+            row.IsDBNull(4) ? null : row.GetInt64(4))));
+
+    /// <summary>Lists the saved positions of all unfinished slice scrubs.</summary>
+    public IReadOnlyList<ScrubCursor> ListCursors() => _database.Read(session => session.Query(
+        "SELECT m.model, m.folder, c.slice, c.piece, c.started_ms FROM scrub_cursor c " +
+        "JOIN local_model m ON m.id = c.local_model ORDER BY m.model, m.folder",
+        row => new ScrubCursor(
+            new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt32(3), row.GetInt64(4))));
+
+    /// <summary>Records finished scrubs and the progress of unfinished ones. Removed models are skipped.</summary>
+    /// <param name="reads">Model, slice and Unix milliseconds.</param>
+    /// <param name="cursors">The complete set of cursors; all others are deleted.</param>
+    public void Save(
+        IReadOnlyCollection<(LocalModelKey Key, int Slice, long ReadMs)> reads,
+        IReadOnlyCollection<ScrubCursor> cursors) => _database.Write(session =>
+    {
+        session.ExecuteEach(
+            $"INSERT INTO scrub_read (local_model, slice, read_ms) {SelectModelRow} " +
+            "ON CONFLICT DO UPDATE SET read_ms = excluded.read_ms",
+            reads, read => ToParameters(read.Key, read.Slice, read.ReadMs));
+        session.Execute("DELETE FROM scrub_cursor");
+        session.ExecuteEach(
+            "INSERT INTO scrub_cursor (local_model, slice, piece, started_ms) " +
+            "SELECT id, $slice, $value, $started FROM local_model WHERE model = $model AND folder = $folder",
+            cursors, cursor =>
+                [.. ToParameters(cursor.Key, cursor.Slice, cursor.Piece), ("$started", cursor.StartedMs)]);
+        return true;
+    });
+
+    /// <summary>
+    /// Marks a slice as suspect: no longer trusted, though probably mostly intact. It will be re-verified and repaired,
+    /// and scrubbed first once it is held again.
+    /// </summary>
+    public void MarkSuspect(LocalModelKey key, int slice) => _database.Write(session =>
+    {
+        var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        session.Execute(
+            $"INSERT INTO doubted_slice (local_model, slice, since_ms) {SelectModelRow} ON CONFLICT DO NOTHING",
+            ToParameters(key, slice, now));
+        return session.Execute(
+            $"INSERT INTO scrub_read (local_model, slice, read_ms) {SelectModelRow} " +
+            "ON CONFLICT DO UPDATE SET read_ms = excluded.read_ms",
+            ToParameters(key, slice, 0));
+    });
+
+    /// <summary>Clears the suspect mark of a slice that is held again.</summary>
+    public void ClearSuspect(LocalModelKey key, int slice) => _database.Write(
+        "DELETE FROM doubted_slice WHERE slice = $slice AND local_model = " +
+        "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)",
+        [.. ToKeyParameters(key), ("$slice", slice)]);
+
+    /// <summary>Lists a model's suspect slices.</summary>
+    public IReadOnlyList<int> ListSuspect(LocalModelKey key) => _database.Read(session => session.Query(
+        "SELECT d.slice FROM doubted_slice d JOIN local_model m ON m.id = d.local_model " +
+        "WHERE m.model = $model AND m.folder = $folder ORDER BY d.slice", row => row.GetInt32(0),
+        ToKeyParameters(key)));
+
+    /// <summary>Counts the suspect slices of all models.</summary>
+    public long CountSuspect() =>
+        _database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
+
+    /// <summary>Records a disk fault.</summary>
+    public void AddFault(DiskFault fault) => _database.Write(
+        "INSERT INTO disk_fault (folder, at_ms, bad_pieces, what) VALUES ($folder, $at, $pieces, $what)",
+        ("$folder", fault.Folder), ("$at", fault.AtMs), ("$pieces", fault.BadPieces), ("$what", fault.Description));
+
+    /// <summary>Deletes faults before the given time and returns the rest, oldest first.</summary>
+    public IReadOnlyList<DiskFault> GetFaultsSince(long unixMs) => _database.Write(session =>
+    {
+        session.Execute("DELETE FROM disk_fault WHERE at_ms < $ms", ("$ms", unixMs));
+        // A fault dated in the future by a wrong clock would count as recent until that date.
+        session.Execute(
+            "UPDATE disk_fault SET at_ms = $now WHERE at_ms > $now",
+            ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
+        return session.Query(
+            "SELECT folder, at_ms, bad_pieces, what FROM disk_fault ORDER BY at_ms, id",
+            row => new DiskFault(row.GetString(0), row.GetInt64(1), row.GetInt32(2), row.GetString(3)));
+    });
+
+    private static (string Name, object? Value)[] ToParameters(LocalModelKey key, int slice, long value) =>
+        [.. ToKeyParameters(key), ("$slice", slice), ("$value", value)];
+
+    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
+        [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
+}

@@ -1,0 +1,52 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// A file beside the database that holds the highest record sequence number that may have been issued. A rebuilt or
+/// restored database has too low a number, so this file prevents reuse.
+/// </summary>
+internal sealed class SequenceHighWaterMark(string path)
+{
+    private const int Digits = 19; // of the largest 64-bit integer
+
+    /// <summary>
+    /// Returns the sequence number high-water mark, or 0 if there is no valid file. Any lower number may have been
+    /// issued.
+    /// </summary>
+    internal long Read()
+    {
+        try
+        {
+            return File.Exists(path) && long.TryParse(
+                Encoding.ASCII.GetString(Posix.ReadUnlocked(path, Digits)), NumberStyles.None,
+                CultureInfo.InvariantCulture, out var mark) ? mark : 0;
+        }
+        catch (IOException)
+        {
+            return 0; // The database also has the number.
+        }
+    }
+
+    /// <summary>
+    /// Durably writes the sequence number high-water mark. Overwriting in place is safe because such a small write is
+    /// atomic on disk.
+    /// </summary>
+    /// <exception cref="NodeStoreException">The file cannot be written.</exception>
+    internal void Write(long reserved)
+    {
+        try
+        {
+            using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+            var text = reserved.ToString($"D{Digits}", CultureInfo.InvariantCulture) + "\n";
+            RandomAccess.Write(file, Encoding.ASCII.GetBytes(text), 0);
+            RandomAccess.FlushToDisk(file);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new NodeStoreException(
+                $"{path} cannot be written: {e.Message.TrimEnd('.')}. Check the free space and the permissions of " +
+                "its folder", e);
+        }
+    }
+}

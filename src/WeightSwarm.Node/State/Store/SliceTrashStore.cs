@@ -1,0 +1,106 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>A slice that the node has given up but whose bytes are still on disk.</summary>
+/// <param name="Key">The model and its folder.</param>
+/// <param name="Slice">The slice index.</param>
+/// <param name="TrashedMs">The release time, by the <see cref="DeletionDeadlineClock"/>.</param>
+/// <param name="Reason">The reason for the release.</param>
+/// <param name="CopiesLeft">Replicas on other nodes at the time of release.</param>
+/// <param name="Unproven">Whether it was released at the owner's deadline, without proofs of possession for those
+/// replicas.</param>
+/// <param name="Emptying">Whether deletion has started, so that it can no longer be restored.</param>
+internal sealed record TrashedSlice(
+    LocalModelKey Key, int Slice, long TrashedMs, SliceReleaseReason Reason, int CopiesLeft, bool Unproven,
+    bool Emptying);
+
+/// <summary>
+/// Tracks the slices in the trash: given up, but not yet deleted. A slice is either verified or trashed, never both. It
+/// is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted data.
+/// Thread-safe.
+/// </summary>
+internal sealed class SliceTrashStore
+{
+    private const string IdSubquery = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
+
+    private readonly Database _database;
+    private readonly TimeProvider _time;
+    private readonly DeletionDeadlineClock _deadlines;
+
+    internal SliceTrashStore(Database database, TimeProvider time, DeletionDeadlineClock deadlines) =>
+        (_database, _time, _deadlines) = (database, time, deadlines);
+
+    /// <summary>Lists all trashed slices, oldest first.</summary>
+    public IReadOnlyList<TrashedSlice> List() => _database.Read(session => session.Query(
+        "SELECT model, folder, slice, trashed_ms, reason, copies_left, unproven, emptying FROM local_trash " +
+        "JOIN local_model ON local_model.id = local_trash.local_model ORDER BY trashed_ms, model, folder, slice",
+        row => new TrashedSlice(
+            new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
+            Enum.Parse<SliceReleaseReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
+
+    /// <summary>Returns a model's trashed slices that are still intact.</summary>
+    public SliceSet GetRestorable(LocalModelKey key) => _database.Read(session => SliceSet.Create(session.Query(
+        $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery} AND emptying = 0 ORDER BY slice",
+        row => row.GetInt32(0), ToKeyParameters(key))));
+
+    /// <summary>
+    /// Moves a verified slice to the trash. Returns false and changes nothing if it was not verified.
+    /// </summary>
+    public bool Put(LocalModelKey key, int slice, SliceReleaseReason reason, int copiesLeft, bool unproven)
+    {
+        var trashedMs = _deadlines.StartTimer();
+        return _database.Write(session =>
+        {
+            (string, object?)[] parameters = [.. ToKeyParameters(key), ("$slice", slice)];
+            var held = session.Execute(
+                $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice", parameters) > 0;
+            if (held)
+                session.Execute(
+                    "INSERT OR REPLACE INTO local_trash " +
+                    "(local_model, slice, trashed_ms, reason, copies_left, unproven, emptying) " +
+                    $"VALUES ({IdSubquery}, $slice, $now, $reason, $left, $unproven, 0)",
+                    [.. parameters, ("$now", trashedMs), ("$reason", reason.ToString()), ("$left", copiesLeft),
+                        ("$unproven", unproven)]);
+            return held;
+        });
+    }
+
+    /// <summary>Restores a trashed slice as verified. Returns false unless it is in the trash and intact.</summary>
+    public bool Restore(LocalModelKey key, int slice) => _database.Write(session =>
+    {
+        (string, object?)[] parameters = [.. ToKeyParameters(key), ("$slice", slice)];
+        var kept = session.Execute(
+            $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 0",
+            parameters) > 0;
+        if (kept)
+            session.Execute(
+                $"INSERT INTO local_slice (local_model, slice, verified_ms) VALUES ({IdSubquery}, $slice, $now)",
+                [.. parameters, ("$now", Now)]);
+        return kept;
+    });
+
+    /// <summary>Marks trashed slices whose bytes are about to be deleted from disk.</summary>
+    public void MarkEmptying(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
+    {
+        session.ExecuteEach(
+            $"UPDATE local_trash SET emptying = 1 WHERE local_model = {IdSubquery} AND slice = $slice", slices,
+            slice => [.. ToKeyParameters(key), ("$slice", slice)]);
+        return true;
+    });
+
+    /// <summary>Removes the rows of trashed slices whose bytes have been deleted from disk.</summary>
+    public void RemoveEmptied(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
+    {
+        session.ExecuteEach(
+            $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 1", slices,
+            slice => [.. ToKeyParameters(key), ("$slice", slice)]);
+        return true;
+    });
+
+    private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
+        [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
+}

@@ -1,0 +1,43 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>The result of one test restore of a model.</summary>
+/// <param name="Model">Model id.</param>
+/// <param name="AtMs">Start time, Unix milliseconds.</param>
+/// <param name="TookMs">Duration in milliseconds.</param>
+/// <param name="Bytes">Bytes restored and verified; 0 unless the restore succeeded.</param>
+/// <param name="Ok">Whether every file was fetched and verified.</param>
+/// <param name="Outcome">"ok", or the error code.</param>
+internal sealed record TestRestoreRecord(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome);
+
+/// <summary>Stores the most recent test restores of each model. Thread-safe.</summary>
+internal sealed class TestRestoreStore
+{
+    /// <summary>Maximum number of results stored per model.</summary>
+    public const int MaxPerModel = 20;
+
+    private readonly Database _database;
+
+    internal TestRestoreStore(Database database) => _database = database;
+
+    /// <summary>Adds a result and deletes all but the model's last <see cref="MaxPerModel"/>.</summary>
+    public void Add(TestRestoreRecord drill) => _database.Write(session =>
+    {
+        session.Execute(
+            "INSERT INTO restore_drill (model, at_ms, took_ms, bytes, ok, outcome) " +
+            "VALUES ($model, $at, $took, $bytes, $ok, $outcome)",
+            ("$model", drill.Model.ToArray()), ("$at", drill.AtMs), ("$took", drill.TookMs), ("$bytes", drill.Bytes),
+            ("$ok", drill.Ok ? 1 : 0), ("$outcome", drill.Outcome));
+        return session.Execute(
+            "DELETE FROM restore_drill WHERE model = $model AND id NOT IN " +
+            "(SELECT id FROM restore_drill WHERE model = $model ORDER BY id DESC LIMIT $kept)",
+            ("$model", drill.Model.ToArray()), ("$kept", MaxPerModel));
+    });
+
+    /// <summary>Returns the latest test restore of each model.</summary>
+    public IReadOnlyList<TestRestoreRecord> GetLatest() => _database.Read(session => session.Query(
+        "SELECT model, at_ms, took_ms, bytes, ok, outcome FROM restore_drill " +
+        "WHERE id IN (SELECT max(id) FROM restore_drill GROUP BY model) ORDER BY model",
+        row => new TestRestoreRecord(
+            row.ReadHash(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4) != 0,
+            row.GetString(5))));
+}

@@ -1,0 +1,52 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Stores the models that the owner has stopped sharing. Their replicas in donation folders are handed over to other
+/// nodes. Thread-safe.
+/// </summary>
+internal sealed class UnsharedModelStore
+{
+    /// <summary>
+    /// The key prefix in the <c>meta</c> table for a model that is no longer shared. The value is the number of the
+    /// rule that declines the model.
+    /// </summary>
+    internal const string Prefix = "unshared:";
+
+    /// <summary>
+    /// The lowest number of a local decline rule. Such a rule refuses to host one model by id, is not published to the
+    /// network, and does not count towards the maximum number of rules.
+    /// </summary>
+    internal const int FirstLocalRule = 100_001;
+
+    private readonly Database _database;
+
+    internal UnsharedModelStore(Database database) => _database = database;
+
+    /// <summary>Lists the models that the owner has stopped sharing.</summary>
+    public IReadOnlySet<Hash256> List() => _database.Read(session => session.Query(
+        $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
+        .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
+
+    /// <summary>Durably marks a model as no longer shared, for as long as the given decline rule exists.</summary>
+    public void Add(Hash256 model, int rule) => _database.Write(session => session.SetMeta(Prefix + model, rule));
+
+    /// <summary>
+    /// Marks a model as no longer shared, creating an unpublished decline rule for it unless it already has a rule.
+    /// Returns the rule's number.
+    /// </summary>
+    internal int AddWithLocalRule(Hash256 model) => _database.Write(session =>
+    {
+        session.Execute(
+            $"INSERT OR IGNORE INTO meta (key, value) SELECT $key, max({FirstLocalRule}, coalesce(max(value), 0) + 1) "
+                + $"FROM meta WHERE key GLOB '{Prefix}*'", ("$key", Prefix + model));
+        return (int)session.GetMeta(Prefix + model)!.Value;
+    });
+
+    /// <summary>Lists the unpublished rules that each decline to host one model, with the model id in hex.</summary>
+    internal IReadOnlyList<(int Number, string Model)> ListLocalRules() => _database.Read(session => session.Query(
+        $"SELECT value, substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*' "
+            + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
+
+    /// <summary>Shares the model again. Does nothing if it is already shared.</summary>
+    public void Remove(Hash256 model) => _database.Write(session => session.SetMeta(Prefix + model, null));
+}

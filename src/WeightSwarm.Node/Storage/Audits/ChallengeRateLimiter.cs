@@ -1,0 +1,35 @@
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Rate-limits each peer's proof-of-possession challenges to an initial burst and then one every two seconds, because a
+/// proof costs up to eight piece reads. Thread-safe.
+/// </summary>
+internal sealed class ChallengeRateLimiter(TimeProvider time)
+{
+    /// <summary>Maximum number of challenges in a burst.</summary>
+    public const int Burst = 64;
+
+    private const int MaxPeers = 4096;
+    private static readonly TimeSpan _refill = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
+
+    /// <summary>
+    /// Counts one challenge against a peer's rate limit. Returns false if the limit has been reached.
+    /// </summary>
+    public bool TryTake(NodeId peer)
+    {
+        lock (_lock)
+        {
+            var now = time.GetTimestamp();
+            var (since, spent) = _peers.GetValueOrDefault(peer, (now, 0));
+            var refilled = (int)Math.Min(spent, time.GetElapsedTime(since, now) / _refill);
+            if (refilled > 0) (since, spent) = (now, spent - refilled);
+            if (spent >= Burst) return false;
+            if (_peers.Count >= MaxPeers && !_peers.ContainsKey(peer)) _peers.Clear();
+            _peers[peer] = (spent == 0 ? now : since, spent + 1);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Challenges nodes that claim to be fetching a slice to prove the download progress that they report.
+/// </summary>
+internal sealed partial class FetchProgressChallengeSender(
+    ProofChallengeExchange exchange, AuditLeafMapCache layouts, SwarmInbox inbox, BackgroundFailureHandler failure,
+    ILogger<FetchProgressChallengeSender> log) : ProofChallengeSender<CoreOutput.RequestProgressProof>(inbox, failure)
+{
+    private readonly EcdsaVerifier _verifier = new();
+    private readonly SwarmInbox _inbox = inbox;
+
+    protected override async Task<CoreInput> RunChallengeAsync(
+        CoreOutput.RequestProgressProof request, CancellationToken cancellation)
+    {
+        var verdict = await ChallengeAsync(request, cancellation);
+        if (verdict.Outcome == ChallengeOutcome.Failed)
+            LogFault(request.Claim.Holder.ShortId, request.Claim.Slice, request.Claim.Model.ToString(), verdict.Fault);
+        return new CoreInput.ProgressEnded(request.Claim, request.Nonce, verdict.Outcome, verdict.Fault);
+    }
+
+    private async Task<ChallengeVerdict> ChallengeAsync(
+        CoreOutput.RequestProgressProof request, CancellationToken cancellation)
+    {
+        var claim = request.Claim;
+        if (await layouts.GetAsync(claim.Model, cancellation) is not { } layout)
+            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "the manifest is unavailable");
+        var challenge = new FetchProgressChallenge(request.Nonce, claim.Model, claim.Slice, request.Parts);
+        var (answer, _) = await exchange.SendAsync(claim.Holder, request.Nonce, challenge.ToMessage(),
+            TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
+        if (answer is null) return new ChallengeVerdict(ChallengeOutcome.Offline, 0, "");
+        if (await _inbox.QueryAsync(core => core?.Network, cancellation) is not { } network)
+            return new ChallengeVerdict(ChallengeOutcome.Offline, 0, "");
+        return FetchProgressAnswer.Check(answer, claim.Holder, network, _verifier, challenge, layout);
+    }
+
+    [LoggerMessage(3060, LogLevel.Warning,
+        "{Claimant} claims to be fetching slice {Slice} of {Model} but sent an invalid proof: {Fault}")]
+    private partial void LogFault(string claimant, int slice, string model, string fault);
+}

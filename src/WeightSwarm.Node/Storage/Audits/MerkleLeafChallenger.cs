@@ -1,0 +1,30 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Challenges a holder to return random Merkle leaves of a slice, and verifies them against the manifest.
+/// </summary>
+internal sealed class MerkleLeafChallenger(ProofChallengeExchange exchange, SwarmInbox inbox)
+{
+    private readonly EcdsaVerifier _verifier = new();
+
+    /// <summary>
+    /// Challenges a holder to prove that it has the data, dialling it if necessary, and verifies the response.
+    /// </summary>
+    /// <returns>The verdict and the answer, which is null if none arrived.</returns>
+    internal async Task<(ChallengeVerdict Verdict, Answer? Answer)> ChallengeAsync(
+        NodeId holder, PossessionChallenge challenge, SliceMerkleLeafMap layout, TimeSpan timeout,
+        CancellationToken cancellation)
+    {
+        var (answer, _) = await exchange.SendAsync(
+            holder, challenge.Nonce, challenge.ToMessage(), timeout, cancellation);
+        if (answer is null) return (new ChallengeVerdict(ChallengeOutcome.Offline, 0, ""), null);
+        if (await inbox.QueryAsync(core => core?.Network, cancellation) is not { } network)
+            return (new ChallengeVerdict(ChallengeOutcome.Offline, 0, ""), null);
+        return (PossessionChallengeAnswer.Check(answer, holder, network, _verifier, challenge, layout), answer);
+    }
+}

@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Sends proof challenges to other nodes and matches their responses to the waiting callers. Thread-safe.
+/// </summary>
+internal sealed class ProofChallengeExchange(SwarmInbox inbox, GossipStreamTable sessions, Clock clock)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
+
+    /// <summary>
+    /// Delivers a challenge response to its waiting caller. Returns false and drops it if there is none.
+    /// </summary>
+    public bool TryDeliver(Answer answer) =>
+        Nonce.TryRead(answer.Nonce.Span, out var nonce) && _waiting.TryRemove(nonce, out var waiter) &&
+        waiter.TrySetResult(answer);
+
+    /// <summary>
+    /// Sends a challenge and waits for the response, dialling the peer if it is not connected.
+    /// <paramref name="timeout"/> includes dialling.
+    /// </summary>
+    /// <returns>The answer, or null on timeout, and the time elapsed since the challenge was sent.</returns>
+    internal async Task<(Answer? Answer, TimeSpan Took)> SendAsync(
+        NodeId peer, Nonce nonce, Challenge challenge, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var started = clock.Time.GetTimestamp();
+        if (!await EnsureConnectedAsync(peer, timeout, cancellation)) return (null, timeout);
+        var remaining = timeout - clock.Time.GetElapsedTime(started);
+        if (remaining <= TimeSpan.Zero) return (null, timeout);
+        // Register before sending, because the answer may arrive immediately.
+        var waiting = WaitAsync(nonce, remaining, cancellation);
+        var sent = clock.Time.GetTimestamp();
+        sessions.SendTo(peer, new Frame { Challenge = challenge });
+        return (await waiting, clock.Time.GetElapsedTime(sent));
+    }
+
+    /// <summary>
+    /// Dials the peer if necessary, and returns whether a gossip connection has completed its handshake.
+    /// </summary>
+    internal async Task<bool> EnsureConnectedAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (await IsConnectedAsync(peer, cancellation)) return true;
+        var addresses = await inbox.QueryAsync(core => PeerAddresses.GetGossipAddresses(core, peer), cancellation);
+        if (addresses.Count == 0) return false;
+        foreach (var address in addresses) sessions.Dial(address, peer);
+        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
+        for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)
+        {
+            await timer.WaitForNextTickAsync(cancellation);
+            if (await IsConnectedAsync(peer, cancellation)) return true;
+        }
+        return false;
+    }
+
+    private Task<bool> IsConnectedAsync(NodeId peer, CancellationToken cancellation) =>
+        inbox.QueryAsync(core => core is not null && core.Peers.Any(p => p.Peer == peer), cancellation);
+
+    private async Task<Answer?> WaitAsync(Nonce nonce, TimeSpan wait, CancellationToken cancellation)
+    {
+        var waiter = _waiting.GetOrAdd(nonce, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
+        try
+        {
+            return await waiter.Task.WaitAsync(wait, clock.Time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
+        finally
+        {
+            _waiting.TryRemove(nonce, out _);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>An existing donation folder that the user wants this node to take over, as found on disk.</summary>
+/// <param name="Path">Absolute, links resolved.</param>
+/// <param name="Marker">Null if it is missing or damaged.</param>
+/// <param name="UsedBytes">The size of its contents, by blocks.</param>
+/// <param name="CutFiles">See <see cref="DonationMarker.CutFiles"/>.</param>
+/// <param name="Rejection">The reason that no node could take it over as it is; otherwise null.</param>
+internal sealed record DonationTakeOverCandidate(
+    string Path, DonationMarker? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
+{
+    /// <summary>
+    /// Finds the donation at a path: the folder itself, or the subfolder that the system service created.
+    /// </summary>
+    public static string Locate(string path)
+    {
+        var real = DonationPaths.Resolve(path);
+        var nested = System.IO.Path.Combine(real, ServiceSandbox.Subfolder);
+        return Directory.Exists(nested) && !DonationFolder.IsDonation(real) ? DonationPaths.Resolve(nested) : real;
+    }
+
+    /// <summary>
+    /// Inspects a donation folder before it is taken over, checking every directory entry. Reads no model data and
+    /// changes nothing.
+    /// </summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public static DonationTakeOverCandidate Inspect(string given, CancellationToken cancellation)
+    {
+        var path = Locate(given);
+        DonationTakeOverCandidate Reject(DonateResult rejection) => new(path, null, 0, false, rejection);
+        if (Directory.Exists(path) && CheckEntry(path, path) is { } inaccessible) return Reject(inaccessible);
+        if (!DonationFolder.IsDonation(path))
+            return Reject(DonateResult.Reject(
+                DonateOutcome.NotFound,
+                $"{path} is not a donated folder, so there is nothing to take over: check that its disk is mounted. " +
+                $"`weightswarm ls --wide --from {ShellText.Quote(path)}` finds donations below it"));
+        var hasSliceFiles = false;
+        var pending = new Stack<string>(DonationFolder.ListDataFolders(path));
+        while (pending.TryPop(out var entry))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (CheckEntry(entry, path) is { } rejection) return Reject(rejection);
+            hasSliceFiles |= DonationFolder.IsSliceFile(System.IO.Path.GetFileName(entry));
+            if (!Directory.Exists(entry)) continue;
+            foreach (var child in Directory.EnumerateFileSystemEntries(entry)) pending.Push(child);
+        }
+        var marker = TryReadMarker(path);
+        return new DonationTakeOverCandidate(
+            path, marker, DonationFolder.CountBytes(path, cancellation), marker?.CutFiles ?? hasSliceFiles, null);
+    }
+
+    private static DonateResult? CheckEntry(string entry, string donation)
+    {
+        if (FileMetadata.Read(entry) is not { } facts) return null;
+        // The daemon would write through a link, to wherever the disk's last owner pointed it.
+        if (facts.Kind is not (FileKind.File or FileKind.Folder))
+            return DonateResult.Reject(
+                DonateOutcome.NotOurs,
+                $"{entry} is a link or a special file, which a donation never contains: move it out of {donation}");
+        if (Posix.GetWriteError(entry) is not { } reason) return null;
+        var fault = DonationValidator.CreateNotWritableFault(donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
+        return DonateResult.Reject(
+            DonateOutcome.Away, $"{fault}. `weightswarm restore --from` works without write access");
+    }
+
+    private static DonationMarker? TryReadMarker(string path)
+    {
+        try
+        {
+            return DonationMarker.Read(path) is { Node: not null } marker ? marker : null;
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
+}

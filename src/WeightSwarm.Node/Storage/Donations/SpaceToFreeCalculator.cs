@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>
+/// Computes how much data must be removed from a donation: everything if it is being given back, the node is draining
+/// or its disk failed; otherwise enough to stay within the quota and keep the volume's reserve free.
+/// </summary>
+internal static class SpaceToFreeCalculator
+{
+    /// <summary>
+    /// Returns how much space must be freed in a donation, and why; null if none, or if the donation is unavailable.
+    /// </summary>
+    /// <param name="status">The donation's current status.</param>
+    /// <param name="spareBytes">Bytes that are deleted first, such as trash, and so count as free.</param>
+    /// <param name="drain">The node's drain request, or null.</param>
+    /// <param name="getHeldSlices">Returns the slices held in a donation; called only when there is a demand.</param>
+    public static SpaceReleaseRequest? Compute(
+        DonationStatus status, long spareBytes, NodeDrainRequest? drain,
+        Func<Guid, ImmutableSortedDictionary<Hash256, SliceSet>> getHeldSlices)
+    {
+        if (status.State == DonationState.Away || GetRequiredRelease(status, spareBytes, drain) is not { } wanted)
+            return null;
+        var held = getHeldSlices(status.Donation.Id);
+        return held.IsEmpty ? null
+            : new SpaceReleaseRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, wanted.DeadlineMs, held);
+    }
+
+    /// <summary>Returns the excess bytes in a donation, including trash; zero or negative if there are none.</summary>
+    public static long GetExcessBytes(DonationStatus status) => status.State == DonationState.Away ? 0 : Math.Max(
+        status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
+        status.Donation.ReserveBytes - status.VolumeFreeBytes);
+
+    private static (SliceReleaseReason Reason, long Bytes, long? DeadlineMs)? GetRequiredRelease(
+        DonationStatus status, long spareBytes, NodeDrainRequest? drain)
+    {
+        var donation = status.Donation;
+        if (donation.Returning || drain is not null)
+            return (SliceReleaseReason.Drain, long.MaxValue,
+                GetEarlier(donation.Returning ? donation.DeadlineMs : null, drain?.DeadlineMs));
+        if (donation.Drain is not null) return (SliceReleaseReason.DiskFault, long.MaxValue, null);
+        var over = status.UsedBytes - spareBytes - donation.QuotaBytes;
+        if (over > 0) return (SliceReleaseReason.Shrink, over, donation.DeadlineMs);
+        var low = donation.ReserveBytes - status.VolumeFreeBytes - spareBytes;
+        return low > 0 ? (SliceReleaseReason.LowSpace, low, null) : null;
+    }
+
+    private static long? GetEarlier(long? a, long? b) => a is null ? b : b is null ? a : Math.Min(a.Value, b.Value);
+}

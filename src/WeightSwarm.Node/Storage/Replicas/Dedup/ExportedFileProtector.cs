@@ -1,0 +1,34 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Dedup;
+
+/// <summary>Makes read-only exported files writable while a slice in them is fetched or repaired.</summary>
+internal sealed class ExportedFileProtector(IdenticalFileFinder identical)
+{
+    /// <summary>
+    /// Makes a slice's files writable. Call before the BitTorrent engine is asked to download its pieces.
+    /// </summary>
+    public static void Unprotect(LocalReplica replica, int slice)
+    {
+        foreach (var file in DonatedFile.ListForSlice(replica, slice)) FileWriteProtection.TryClear(file.Path);
+    }
+
+    /// <summary>
+    /// Makes a slice's exported files (those with a hard link outside the donation) read-only. Call once the slice is
+    /// stored.
+    /// </summary>
+    public void Protect(LocalReplica replica, int slice)
+    {
+        foreach (var file in DonatedFile.ListForSlice(replica, slice))
+        {
+            if (file.Stat() is not { Links: > 1 and var links }) continue;
+            var others = identical.FindHardLinks(file);
+            if (links > 1 + others.Count && !others.Append(file).Any(IsBeingFetched))
+                FileWriteProtection.TrySet(file.Path);
+        }
+    }
+
+    private static bool IsBeingFetched(DonatedFile file) =>
+        file.Slices.Any(slice => file.Replica[slice] is SliceState.Scanning or SliceState.Fetching);
+}

@@ -1,0 +1,88 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Dedup;
+
+/// <summary>
+/// Finds files that are identical across models, such as revisions and re-uploads. Within a donation they are stored
+/// once, as hard links. The links are recorded only in the file system, so no crash or restored backup can make that
+/// record wrong. <para> Sharing is safe because a file is linked only when complete and verified. After that, no holes
+/// are punched in it, its slices are scanned before fetching so that only corrupt pieces are written, and a corrupt
+/// piece becomes suspect in every model. </para>
+/// </summary>
+internal sealed class IdenticalFileFinder(ReplicaTable table)
+{
+    /// <summary>
+    /// Returns the absolute paths of a donation's fully held files, keyed by the hex SHA-256 from their manifests.
+    /// Thread-safe.
+    /// </summary>
+    public ILookup<string, string> GetHeldFiles(Guid donation) =>
+        ListFiles(donation).Where(file => file.IsHeld)
+            .ToLookup(file => file.ManifestEntry.Sha256.ToString(), file => file.Path);
+
+    /// <summary>
+    /// Returns the donations that already hold at least half of a model's bytes in other models' files.
+    /// </summary>
+    internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ModelContent content)
+    {
+        var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
+        return
+        [
+            .. table.Models.Values.SelectMany(DonatedFile.List)
+                .Where(file => roots.Contains(file.Layout.PiecesRoot) && file.IsHeld)
+                .GroupBy(file => file.Replica.Donation!.Value, file => GetKey(file))
+                .Where(files => 2 * files.Distinct().Sum(file => file.Bytes) >= content.Entry.Bytes)
+                .Select(files => files.Key),
+        ];
+    }
+
+    /// <summary>
+    /// Returns, for each given file of one model, the identical files in its donation, including itself.
+    /// </summary>
+    internal IReadOnlyList<(DonatedFile File, IReadOnlyList<DonatedFile> Alike)> FindIdentical(
+        IEnumerable<DonatedFile> files)
+    {
+        var own = files.ToList();
+        if (own.Count == 0) return [];
+        var keys = own.Select(GetKey).ToHashSet();
+        var identical = ListFiles(own[0].Replica.Donation).Where(file => keys.Contains(GetKey(file))).ToLookup(GetKey);
+        return [.. own.Select(file => (file, (IReadOnlyList<DonatedFile>)[.. identical[GetKey(file)]]))];
+    }
+
+    /// <summary>Returns a file's other hard links among the models of its donation.</summary>
+    internal IReadOnlyList<DonatedFile> FindHardLinks(DonatedFile file) => file.Stat() is not { Links: > 1 } own ? []
+        : [.. FindIdentical([file])[0].Alike.Where(other => other != file && other.Stat()?.Inode == own.Inode)];
+
+    /// <summary>
+    /// Before a slice is fetched, hard-links any of its files that are already fully held under another path. On a
+    /// volume without hard links this does nothing, and the files are fetched.
+    /// </summary>
+    /// <returns>Whether the slice overlaps a hard-linked file, and so must be scanned first.</returns>
+    internal bool Link(LocalReplica replica, int slice)
+    {
+        // A running or just-finished fetch may still write unverified bytes.
+        var untouched = DonatedFile.ListForSlice(replica, slice).Where(file => file.Stat() is null
+            && file.Slices.All(s => replica[s] == SliceState.Missing && !replica.PartlyCounted.Contains(s)));
+        foreach (var (file, identical) in FindIdentical(untouched))
+            if (identical.Where(other => other.IsHeld).Select(other => other.Path).FirstOrDefault() is { } held)
+                HardLink.TryCreate(held, file.Path, file.Layout.Bytes);
+        return DonatedFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
+    }
+
+    /// <summary>
+    /// Called after a hard link to a shared file is deleted. If one model now has the only link, the parts of the file
+    /// that it does not hold can be freed.
+    /// </summary>
+    internal static void OnUnlinked(IEnumerable<DonatedFile> others)
+    {
+        foreach (var last in others.Where(other => other.Stat() is { Links: 1 }))
+            last.Replica.LeftByOthers.UnionWith(last.Slices.Except(last.Replica.NotMissing.Slices));
+    }
+
+    private IEnumerable<DonatedFile> ListFiles(Guid? donation) =>
+        table.Models.Values.Where(replica => replica.Donation == donation).SelectMany(DonatedFile.List);
+
+    // The root is verified with every piece, whereas the SHA-256 is only the curator's assertion.
+    private static (Hash256 Root, long Bytes) GetKey(DonatedFile file) => (file.Layout.PiecesRoot, file.Layout.Bytes);
+}

@@ -1,0 +1,76 @@
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Storage.Replicas.Fetch;
+
+/// <summary>
+/// Moves a fully downloaded model into its folder in a donation with one rename. If the donation uses one file per
+/// slice, the files are split slice by slice, which needs extra space for only one slice.
+/// </summary>
+internal static class DownloadedFileMover
+{
+    private const int BufferBytes = 1 << 20;
+
+    /// <summary>
+    /// Moves the files; durable on return. After a crash, data is either complete or gone from its old location.
+    /// </summary>
+    /// <param name="from">The source folder, which is removed.</param>
+    /// <param name="folder">The model's save folder. Its existing contents are deleted.</param>
+    /// <param name="metainfo">Lists the files to keep; others are deleted.</param>
+    /// <param name="layout">The target layout.</param>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    public static void Place(string from, string folder, Metainfo metainfo, ModelDiskLayout layout)
+    {
+        var destination = Path.Combine(folder, metainfo.Name);
+        if (from == destination) return;
+        if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
+        Directory.CreateDirectory(folder);
+        DeleteUnlistedFiles(from, metainfo);
+        if (layout.SlicePieces == 0) Directory.Move(from, destination);
+        else
+        {
+            foreach (var file in metainfo.Files) SplitFile(file, from, destination, layout, metainfo.PieceLength);
+            Directory.Delete(from, recursive: true);
+        }
+        FileFlusher.FlushFolder(folder);
+        FileFlusher.FlushFolder(Path.GetDirectoryName(folder)!);
+    }
+
+    /// <summary>Deletes files that are not part of the model, such as a key file that came with the download.</summary>
+    private static void DeleteUnlistedFiles(string from, Metainfo metainfo)
+    {
+        var known = metainfo.Files.Select(file => Path.Combine(from, file.Path)).ToHashSet(StringComparer.Ordinal);
+        foreach (var path in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
+            if (!known.Contains(path))
+                File.Delete(path);
+    }
+
+    private static void SplitFile(
+        MetainfoFile file, string from, string destination, ModelDiskLayout layout, long pieceLength)
+    {
+        var (source, target) = (Path.Combine(from, file.Path), Path.Combine(destination, file.Path));
+        var parts = layout.All.Where(part => part.FirstPiece >= file.FirstPiece && part.Pieces > 0
+            && part.FirstPiece < file.FirstPiece + file.Pieces).ToList();
+        Directory.CreateDirectory(parts.Count > 1 ? target : Path.GetDirectoryName(target)!);
+        if (parts.Count > 1)
+        {
+            using var input = new FileStream(source, FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0);
+            // Work from the end, so that truncating frees the space immediately.
+            foreach (var part in parts.AsEnumerable().Reverse())
+            {
+                input.Position = (part.FirstPiece - file.FirstPiece) * pieceLength;
+                using var output = new FileStream(
+                    Path.Combine(destination, part.Path), FileMode.Create, FileAccess.Write, FileShare.None, 0);
+                var start = input.Position;
+                input.CopyTo(output, BufferBytes);
+                output.Flush(flushToDisk: true);
+                input.SetLength(start);
+            }
+            FileFlusher.FlushFolder(target);
+            File.Delete(source);
+        }
+        else File.Move(source, target);
+        FileFlusher.FlushFolder(Path.GetDirectoryName(target)!);
+    }
+}

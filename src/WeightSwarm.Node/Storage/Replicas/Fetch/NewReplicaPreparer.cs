@@ -1,0 +1,144 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+
+namespace WeightSwarm.Node.Storage.Replicas.Fetch;
+
+/// <summary>
+/// Prepares to store a model that the planner wants and that has no local data yet: fetches its manifest and .torrent,
+/// then creates its folder in a donation.
+/// </summary>
+internal sealed partial class NewReplicaPreparer(
+    SwarmInbox inbox, FetchQueue queue, ModelMetadataProvider contents, NodeStore store, DonationLedger ledger,
+    ReplicaTable table, ReplicaWarnings warnings, SliceTrashBin trash, ModelTorrentManager torrents,
+    IdenticalFileFinder identical,
+    LocalModelServer locals, ModelListingLookup listings, ILogger<NewReplicaPreparer> log)
+{
+    // Slices waiting for their model's metadata.
+    private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
+
+    /// <summary>
+    /// Starts fetching the metadata that a slice needs. The result is queued as
+    /// <see cref="FetchQueue.ContentPrepared"/>.
+    /// </summary>
+    public void Prepare(Hash256 model, int slice, CancellationToken stopping)
+    {
+        if (!_waiting.TryGetValue(model, out var slices))
+        {
+            _waiting[model] = slices = [];
+            queue.RunInBackground(() => PrepareAsync(model, stopping));
+        }
+        slices.Add(slice);
+    }
+
+    /// <summary>
+    /// Removes a slice that is waiting for its model's metadata, because the planner no longer wants it.
+    /// </summary>
+    public void Forget(Hash256 model, int slice) => _waiting.GetValueOrDefault(model)?.Remove(slice);
+
+    /// <summary>Cancels and returns the slices that are waiting for a model's metadata (null: for any model).</summary>
+    public IReadOnlyList<(Hash256 Model, int Slice)> Cancel(Hash256? model)
+    {
+        var cancelled = _waiting.Where(waiting => model is null || waiting.Key == model)
+            .SelectMany(waiting => waiting.Value.Select(slice => (waiting.Key, slice))).ToList();
+        foreach (var (id, slice) in cancelled) Forget(id, slice);
+        return cancelled;
+    }
+
+    /// <summary>
+    /// Removes and returns the slices that were waiting for a model's metadata, once fetching it has finished.
+    /// </summary>
+    public IReadOnlyCollection<int> DequeueWaiting(FetchQueue.ContentPrepared prepared)
+    {
+        if (!_waiting.Remove(prepared.Model, out var slices)) return [];
+        if (prepared.Content is null) LogNotPrepared(prepared.Model, prepared.Problem);
+        return slices;
+    }
+
+    /// <summary>
+    /// Returns a model's replica, creating it in the donation with the most space if necessary. Returns null if no
+    /// donation has <paramref name="sliceBytes"/> (the largest wanted slice) free, or the folder is unusable.
+    /// </summary>
+    public async Task<LocalReplica?> OpenAsync(ModelContent content, long sliceBytes, CancellationToken stopping)
+    {
+        // The owner may have added the model in place during preparation; do not replace it.
+        if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
+        if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
+        if (await ChooseDonationAsync(content, sliceBytes, stopping) is not { } donation) return null;
+        var folder = DonationFolder.GetModelFolder(donation.Path, content.Entry.ModelId);
+        var key = new LocalModelKey(content.Entry.ModelId, folder);
+        ModelDiskLayout files;
+        try
+        {
+            Directory.CreateDirectory(folder);
+            locals.SaveEntry(content.Entry);
+            files = locals.OpenFiles(content, key, donation.Id);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            warnings.Set(new ReplicaWarnings.ModelFilesSubject(folder),
+                $"{content.Entry.Model}: cannot create {folder}: {e.Message}",
+                $"Check who owns the parent folders: `namei -l {ShellText.Quote(folder)}`");
+            return null;
+        }
+        store.Models.Add(key, donation.Id, []);
+        var replica = new LocalReplica(content, key, donation.Id, SliceStates.CreateAllMissing(content.Entry))
+        {
+            SaveFolder = folder,
+            DiskFiles = files,
+            // An earlier run may have left verified pieces of an incomplete slice.
+            VerifiesOnLoad = Directory.EnumerateFileSystemEntries(folder).Any(),
+        };
+        await locals.OnCreatedAsync(content, donation.Id, folder, stopping);
+        return await torrents.AddAsync(replica, trustedPieces: null, stopping) ? replica : null;
+    }
+
+    /// <summary>
+    /// Chooses a donation with space, preferring one that already has the model's files. If none has space, uses the
+    /// one with the most space after emptying its trash.
+    /// </summary>
+    private async Task<Donation?> ChooseDonationAsync(ModelContent content, long bytes, CancellationToken stopping)
+    {
+        if (ledger.Choose(bytes, identical.FindDonationsWithSharedFiles(content)) is { } chosen) return chosen;
+        var best = ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsSuspended: false })
+            .MaxBy(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id))?.Donation;
+        return best is not null && await trash.FreeSpaceAsync(best.Id, bytes, stopping) ? best : null;
+    }
+
+    private async Task<FetchQueue.Work?> PrepareAsync(Hash256 model, CancellationToken stopping)
+    {
+        try
+        {
+            var (entry, holders) = await inbox.QueryAsync(core => (
+                core?.View?.Find(model)?.Entry,
+                ModelSourcePeers.GetHolders(core, model)), stopping);
+            var (content, problem) = entry is null
+                ? (null, "the entry is no longer in the catalogue")
+                : await contents.GetAsync(entry, holders, stopping);
+            return new FetchQueue.ContentPrepared(model, content, problem);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The state folder's volume is full or faulty. This is retried when the planner next wants the model.
+            return new FetchQueue.ContentPrepared(
+                model, null, $"its manifest and .torrent cannot be saved: {e.Message}");
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            LogPreparationStopped(model);
+            return null;
+        }
+    }
+
+    [LoggerMessage(2001, LogLevel.Warning, "Cannot fetch {Model} yet: {Problem}")]
+    private partial void LogNotPrepared(Hash256 model, string problem);
+
+    [LoggerMessage(2003, LogLevel.Debug, "Stopped while preparing {Model}")]
+    private partial void LogPreparationStopped(Hash256 model);
+}

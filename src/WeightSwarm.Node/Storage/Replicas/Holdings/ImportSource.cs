@@ -1,4 +1,0 @@
-namespace WeightSwarm.Node.Storage.Replicas.Holdings;
-
-/// <summary>An additional folder with data of a model that this node serves from a different folder.</summary>
-internal sealed record ImportSource(Guid Donation, string Folder);

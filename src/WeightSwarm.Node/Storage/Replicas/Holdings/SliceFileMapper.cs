@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>Maps between slices and files. Files start on piece boundaries, so each piece is in one file.</summary>
+internal static class SliceFileMapper
+{
+    /// <summary>
+    /// Flushes a slice's files and their parent folders, so that earlier writes survive a power failure.
+    /// </summary>
+    /// <exception cref="IOException">A file is missing, or the disk is faulty.</exception>
+    public static void Sync(HeldModel model, int slice)
+    {
+        var root = model.Root;
+        var folders = new SortedSet<string>(StringComparer.Ordinal) { Path.GetDirectoryName(root)!, root };
+        var (first, count) = model.Content.Entry.GetPieceRange(slice);
+        foreach (var file in model.Files.GetFiles(first, count))
+        {
+            var path = Path.Combine(root, file.Path);
+            FileFlusher.FlushFile(path);
+            for (var folder = Path.GetDirectoryName(path)!; folders.Add(folder) && folder.Length > root.Length;)
+                folder = Path.GetDirectoryName(folder)!;
+        }
+        foreach (var folder in folders) FileFlusher.FlushFolder(folder);
+    }
+
+    /// <summary>
+    /// Returns the slices that overlap a file; all slices if the path is not one of the model's files.
+    /// </summary>
+    public static IEnumerable<int> GetSlices(Metainfo metainfo, Entry entry, string path, string saveFolder)
+    {
+        var relative = Path.GetRelativePath(Path.Combine(saveFolder, metainfo.Name), path);
+        var file = metainfo.Files.FirstOrDefault(f => f.Path == relative)
+            ?? metainfo.Files.OrderByDescending(f => f.Path.Length)
+                .FirstOrDefault(f => path.EndsWith("/" + f.Path, StringComparison.Ordinal));
+        return GetSlices(metainfo, entry, file?.Path ?? "");
+    }
+
+    /// <summary>Returns the slices that overlap a file, given its path relative to the model's folder.</summary>
+    public static IEnumerable<int> GetSlices(Metainfo metainfo, Entry entry, string relativePath)
+    {
+        var file = metainfo.Files.FirstOrDefault(f => f.Path == relativePath);
+        if (file is null) return Enumerable.Range(0, entry.Slices);
+        if (file.Pieces == 0) return [];
+        var first = entry.GetSliceIndex(file.FirstPiece);
+        return Enumerable.Range(first, entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1) - first + 1);
+    }
+}

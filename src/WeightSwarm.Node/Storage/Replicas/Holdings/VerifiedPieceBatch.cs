@@ -1,0 +1,40 @@
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>
+/// Consecutive verified pieces of one torrent, as a single queue item that grows until it is handled. The engine
+/// reports every piece of a model that is loaded, up to a million per terabyte, while the replica loop is busy loading
+/// the next one. Thread-safe.
+/// </summary>
+internal sealed record VerifiedPieceBatch(PieceVerified First) : FetchQueue.Work
+{
+    private readonly Lock _lock = new();
+    private int _count = 1;
+    private bool _isClosed;
+
+    /// <summary>
+    /// Appends a piece; returns false if it does not directly follow the last one, or the batch is closed.
+    /// </summary>
+    public bool TryAppend(PieceVerified next)
+    {
+        lock (_lock)
+        {
+            if (_isClosed
+                || (next.Key, next.AdditionId, next.Piece) != (First.Key, First.AdditionId, First.Piece + _count))
+                return false;
+            _count++;
+            return true;
+        }
+    }
+
+    /// <summary>Closes the batch and returns its pieces.</summary>
+    public IEnumerable<int> Close()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            return Enumerable.Range(First.Piece, _count);
+        }
+    }
+}

@@ -1,0 +1,240 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.InPlace;
+
+/// <summary>
+/// Serves the owner's own model files from where they are. They may change or disappear at any time and are never
+/// written to. The database records the verified slices and each file's stamp (size, timestamp and inode number) at
+/// that time; only files whose stamps still match are served and advertised.
+/// </summary>
+internal sealed partial class InPlaceFileServer(
+    NodeStore store, StateFolder state, FetchQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    HoldingTracker holdings, ModelTorrentManager torrents, LocalModelServer locals, UnchangedFileRecogniser recogniser,
+    InPlaceChangeTracker findings, ILogger<InPlaceFileServer> log)
+{
+    private const int MaxListed = 5;
+
+    // In-place models of which nothing is currently served because their files changed.
+    private readonly SortedDictionary<Hash256, ModelContent> _changed = [];
+
+    /// <summary>
+    /// Starts serving a model, or some of its files, that the owner added and that have just been hashed.
+    /// </summary>
+    /// <exception cref="IOException">Only some files were added, and a donation already holds some of the
+    /// model.</exception>
+    public async Task AdoptAsync(FetchQueue.Adopt adopt, CancellationToken stopping)
+    {
+        var entry = adopt.Content.Entry;
+        var key = new LocalModelKey(entry.ModelId, adopt.SourceFolder);
+        if (table.Models.TryGetValue(entry.ModelId, out var known))
+        {
+            if (known.LocalKey != key && known.Held.Count == entry.Slices
+                && InPlaceFolder.FindChanges(known.LocalKey.Folder, known.Files).IsEmpty) return;
+            if (!known.InPlace && adopt.Slices.Count < entry.Slices)
+                throw new IOException($"{entry.Model} is already stored in one of this node's donations");
+            await torrents.UnloadAsync(known, stopping);
+        }
+        _changed.Remove(entry.ModelId);
+        ForgetOldLocations(key);
+        locals.SaveEntry(entry);
+        store.Models.Add(key, donation: null, adopt.Files);
+        store.Unshared.Remove(entry.ModelId);
+        foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
+        foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
+        findings.Set(key, []);
+        warnings.Clear(new ReplicaWarnings.ModelFilesSubject(key.Folder));
+        await ServeUnchangedAsync(
+            adopt.Content, new LocalModelFolder(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices,
+            stopping);
+        queue.SignalInPlace();
+    }
+
+    /// <summary>Permanently stops serving a model from the owner's files.</summary>
+    public async Task ForgetAsync(Hash256 model, CancellationToken stopping)
+    {
+        if (table.Models.TryGetValue(model, out var known) && known.InPlace)
+        {
+            holdings.PublishDropped(model);
+            await torrents.UnloadAsync(known, stopping);
+        }
+        _changed.Remove(model);
+        // Remove the links first: after a crash, the rebuilder would adopt the folder that they point to.
+        InPlaceFolder.Unlink(InPlaceFolder.GetSaveFolder(state, model));
+        foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
+        {
+            locals.Forget(local.Key);
+            warnings.Clear(new ReplicaWarnings.ModelFilesSubject(local.Key.Folder));
+            ModelSymlinkFolders.Remove(state, local.Key.Folder);
+        }
+        queue.SignalInPlace();
+    }
+
+    /// <summary>Resumes serving a model that an earlier run served in place.</summary>
+    public async Task ResumeAsync(ModelContent content, LocalModelFolder local, CancellationToken stopping)
+    {
+        if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
+        local = await recogniser.RecogniseAsync(content, local, stopping);
+        var changes = DetectChanges(local);
+        var served = GetUnchangedSlices(content, local.Verified, changes);
+        UpdateWarning(content.Entry, local.Key, changes);
+        await ServeUnchangedAsync(content, local, changes, served, stopping);
+        // The network still has the holding that the last run advertised.
+        holdings.PublishLost(local.Key.Model, local.Verified.Slices.Except(served.Slices));
+    }
+
+    /// <summary>
+    /// Checks whether the owner's files have changed since they were hashed, and stops or resumes advertising their
+    /// slices accordingly.
+    /// </summary>
+    public async Task CheckAsync(LocalModelKey key, CancellationToken stopping)
+    {
+        var known = table.Models.GetValueOrDefault(key.Model);
+        var content = known is null ? _changed.GetValueOrDefault(key.Model) : known.Content;
+        if (content is null || store.Models.Find(key) is not { InPlace: true } local) return;
+        if (store.Entries.Get(key.Model) is { } entry && !LocalCatalogueEntryStore.HaveSameSlices(entry, content.Entry))
+            return;
+        // While the files were unavailable, this node may have started another replica in a donation.
+        var other = known?.LocalKey == key ? null : known;
+        if (other is not null && !other.IsSupersededBy(local.Verified)) return;
+        local = await recogniser.RecogniseAsync(content, local, stopping);
+        if (other is not null)
+        {
+            var restored = GetUnchangedSlices(
+                content, local.Verified, InPlaceFolder.FindChanges(key.Folder, local.Files));
+            if (!other.IsSupersededBy(restored)) return;
+            holdings.PublishLost(key.Model, other.Held.Slices);
+            await torrents.CancelAndUnloadAsync(other, stopping);
+        }
+        await SyncWithFilesAsync(content, local, stopping);
+    }
+
+    /// <summary>
+    /// Whether a BitTorrent engine error was caused by the owner changing this file (null: any file). If so, its slices
+    /// are no longer advertised, and can be served again when the file is restored.
+    /// </summary>
+    public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
+    {
+        if (!replica.InPlace) return false;
+        await CheckAsync(replica.LocalKey, stopping);
+        if (!table.IsCurrent(replica)) return true;
+        return file is not null && InPlaceFolder.FindChanges(replica.LocalKey.Folder, replica.Files)
+            .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
+    }
+
+    private async Task SyncWithFilesAsync(ModelContent content, LocalModelFolder local, CancellationToken stopping)
+    {
+        var key = local.Key;
+        var known = table.Models.GetValueOrDefault(key.Model);
+        if (known is not null) known.Files = local.Files;
+        var changes = DetectChanges(local);
+        var served = GetUnchangedSlices(content, local.Verified, changes);
+        UpdateWarning(content.Entry, key, changes);
+        if (known is null ? HasNothingToLoad(served, key) : known.Held.Equals(served)) return;
+        // Notify the network before the engine closes the files.
+        if (known is not null)
+        {
+            holdings.PublishLost(key.Model, known.Held.Slices.Except(served.Slices));
+            await torrents.UnloadAsync(known, stopping);
+        }
+        try
+        {
+            await ServeUnchangedAsync(content, local, changes, served, stopping);
+        }
+        catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
+        {
+            holdings.PublishLost(key.Model, served.Slices);
+            _changed[key.Model] = content;
+            warnings.Set(new ReplicaWarnings.ModelFilesSubject(key.Folder),
+                $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
+                $"Fix the problem, then run `weightswarm add {ShellText.Quote(key.Folder)}`", key.Model);
+        }
+    }
+
+    private ImmutableArray<FileChange> DetectChanges(LocalModelFolder local)
+    {
+        var changes = InPlaceFolder.FindChanges(local.Key.Folder, local.Files);
+        findings.Set(local.Key, changes);
+        return changes;
+    }
+
+    /// <summary>
+    /// Forgets a model's earlier locations in which every file has changed, since it was evidently moved from there.
+    /// </summary>
+    private void ForgetOldLocations(LocalModelKey key)
+    {
+        warnings.ClearModel(key.Model);
+        foreach (var old in store.Models.List().Where(m => m.InPlace && m.Key.Model == key.Model && m.Key != key))
+            if (InPlaceFolder.FindChanges(old.Key.Folder, old.Files).Length == old.Files.Length)
+            {
+                store.Models.Remove(old.Key);
+                ModelSymlinkFolders.Remove(state, old.Key.Folder);
+            }
+    }
+
+    private async Task ServeUnchangedAsync(
+        ModelContent content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
+        CancellationToken stopping)
+    {
+        var model = content.Entry.ModelId;
+        _changed.Remove(model);
+        if (HasNothingToLoad(served, local.Key))
+        {
+            _changed[model] = content;
+            return;
+        }
+        var unchanged = local.Files.Select(file => file.Path).Except(changes.Select(change => change.Path)).ToHashSet();
+        var isComplete = content.Metainfo.Files.All(file => file.Bytes == 0 || unchanged.Contains(file.Path));
+        if (!isComplete)
+            InPlaceFolder.LinkUnchanged(
+                content.Metainfo, local.Key.Folder, InPlaceFolder.GetUnchangedFolder(state, model), unchanged);
+        await locals.ServeAsync(content, local with { Verified = served }, isComplete, stopping);
+    }
+
+    /// <summary>
+    /// Whether a model has no slices to serve or re-verify. Suspect slices are not served, but the model must be loaded
+    /// into the BitTorrent engine to re-verify them.
+    /// </summary>
+    private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
+        served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0
+        && !store.Models.Marks.Has(key, ModelFolderMark.Scan);
+
+    private static SliceSet GetUnchangedSlices(
+        ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>
+        SliceSet.Create(verified.Slices.Except(changes.SelectMany(
+            change => SliceFileMapper.GetSlices(content.Metainfo, content.Entry, change.Path))));
+
+    private void UpdateWarning(Entry entry, LocalModelKey key, ImmutableArray<FileChange> changes)
+    {
+        var subject = new ReplicaWarnings.ModelFilesSubject(key.Folder);
+        if (changes.IsEmpty)
+        {
+            if (warnings.Clear(subject)) LogUnchanged(entry.Model, key.Folder);
+            return;
+        }
+        var folder = ModelSymlinkFolders.GetOwnerFolder(state, key.Folder);
+        var more = changes.Length > MaxListed ? $", and {changes.Length - MaxListed} more" : "";
+        var description = string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
+        var isNew = warnings.Set(
+            subject, $"{entry.Model}: no longer fully served from {folder}: {description}",
+            Directory.Exists(key.Folder) && folder == key.Folder
+                ? $"Restore the original files, or run `weightswarm add {ShellText.Quote(folder)}` to serve the " +
+                    "current files and clear this problem"
+                : $"Restore the original files, or run `weightswarm unshare {ShellText.Quote(entry.Model)}` to clear " +
+                    "this problem",
+            key.Model);
+        if (isNew) LogChanged(entry.Model, folder, description);
+    }
+
+    [LoggerMessage(2020, LogLevel.Warning, "{Model} is no longer fully served from {Folder}: {Change}")]
+    private partial void LogChanged(string model, string folder, string change);
+
+    [LoggerMessage(2022, LogLevel.Information,
+        "{Model}: the files in {Folder} are back to their original state and are served again")]
+    private partial void LogUnchanged(string model, string folder);
+}

@@ -1,0 +1,65 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Replicas.InPlace;
+
+/// <summary>
+/// Maps files that another program stores under different names to their names in the model, using a folder of symbolic
+/// links under the state folder. That folder is served in place; no data is copied or written.
+/// </summary>
+internal static class ModelSymlinkFolders
+{
+    private const int NameLength = 16;
+
+    /// <summary>
+    /// Creates the link folder and returns its absolute path. The same files always yield the same folder.
+    /// <paramref name="files"/> maps each path in the model to its path on disk, which is empty for an empty file.
+    /// </summary>
+    public static string Create(StateFolder state, ImmutableSortedDictionary<string, string> files)
+    {
+        var list = string.Concat(files.Select(file => $"{file.Key}\0{file.Value}\0"));
+        var name = Hash256.Compute(Encoding.UTF8.GetBytes(list)).ToString()[..NameLength];
+        var folder = Path.Combine(GetRoot(state), name);
+        foreach (var (path, place) in files)
+        {
+            var link = Path.Combine(folder, path);
+            Directory.CreateDirectory(Path.GetDirectoryName(link)!);
+            if (new FileInfo(link) is not { Exists: false, LinkTarget: null }) continue;
+            if (place.Length > 0) File.CreateSymbolicLink(link, place);
+            else File.Create(link).Dispose();
+        }
+        return folder;
+    }
+
+    /// <summary>Deletes a link folder, never its targets. Any other folder is left alone.</summary>
+    public static void Remove(StateFolder state, string folder)
+    {
+        if (IsLinkFolder(state, folder) && Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
+    }
+
+    /// <summary>
+    /// Returns the folder to show to the owner: for a generated folder of symbolic links, the parent of the first
+    /// link's target.
+    /// </summary>
+    public static string GetOwnerFolder(StateFolder state, string folder)
+    {
+        if (!IsLinkFolder(state, folder) || !Directory.Exists(folder)) return folder;
+        var target = Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+            .Select(file => new FileInfo(file).LinkTarget).FirstOrDefault(target => target is not null);
+        return Path.GetDirectoryName(target) ?? folder;
+    }
+
+    /// <summary>The absolute paths of the owner's files from which a model is served in place.</summary>
+    public static HashSet<string> ListSourcePaths(StateFolder state, LocalModelFolder local)
+    {
+        var isLinkFolder = IsLinkFolder(state, local.Key.Folder);
+        return [.. local.Files.Select(file => Path.Combine(local.Key.Folder, file.Path))
+            .Select(path => isLinkFolder ? new FileInfo(path).LinkTarget ?? path : path)];
+    }
+
+    private static bool IsLinkFolder(StateFolder state, string folder) =>
+        Path.GetDirectoryName(folder) == GetRoot(state);
+
+    // Resolve symbolic links, to match the paths that a folder scan returns.
+    private static string GetRoot(StateFolder state) => Path.Combine(Posix.RealPath(state.FolderPath), "adopted");
+}

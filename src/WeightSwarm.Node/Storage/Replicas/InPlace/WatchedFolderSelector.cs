@@ -1,0 +1,48 @@
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Replicas.InPlace;
+
+/// <summary>A folder that is watched for changes to in-place files.</summary>
+/// <param name="Path">Absolute.</param>
+/// <param name="Name">The only entry to watch, which is a folder of model files; empty for all entries.</param>
+/// <param name="IsRecursive">Whether to watch subfolders too.</param>
+internal sealed record WatchedFolder(string Path, string Name, bool IsRecursive);
+
+/// <summary>Selects the folders to watch for changes to in-place files.</summary>
+internal static class WatchedFolderSelector
+{
+    // Each uses one of the user's 128 inotify instances.
+    private const int MaxFolders = 32;
+
+    /// <summary>Returns the folders to watch for file changes, up to the maximum number of watches.</summary>
+    public static HashSet<WatchedFolder> List(IEnumerable<LocalModelFolder> locals) =>
+        [.. locals.SelectMany(List).Distinct().Take(MaxFolders)];
+
+    private static IEnumerable<WatchedFolder> List(LocalModelFolder local)
+    {
+        var folder = local.Key.Folder;
+        // Recurse only when needed: the parent folder of a single file may be an entire disk.
+        yield return new WatchedFolder(
+            folder, "", local.Files.Any(file => file.Path.Contains('/', StringComparison.Ordinal)));
+        if (Path.GetDirectoryName(folder) is { } parent)
+            yield return new WatchedFolder(parent, Path.GetFileName(folder), IsRecursive: false);
+        foreach (var file in local.Files)
+            if (GetTargetFolder(Path.Combine(folder, file.Path)) is { } target)
+                yield return new WatchedFolder(target, "", IsRecursive: false);
+    }
+
+    /// <summary>Returns the folder of a link's target; null if the file is not a link or is missing.</summary>
+    private static string? GetTargetFolder(string path)
+    {
+        try
+        {
+            return File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName is { } target
+                ? Path.GetDirectoryName(target)
+                : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+}

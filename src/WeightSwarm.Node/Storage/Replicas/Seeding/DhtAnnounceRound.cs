@@ -1,0 +1,37 @@
+namespace WeightSwarm.Node.Storage.Replicas.Seeding;
+
+/// <summary>A model to announce in the DHT.</summary>
+/// <param name="Key">The engine's key for its torrent.</param>
+/// <param name="V1Key">The key of its v1 torrent; empty if there is none.</param>
+/// <param name="Holders">The number of nodes that hold any of it.</param>
+internal sealed record DhtAnnouncedModel(string Key, string V1Key, int Holders);
+
+/// <summary>
+/// The order and rate of one round of DHT announcements. DHT nodes expire an announcement after 32 to 45 minutes, so a
+/// round must finish by then. Each announcement contacts dozens of nodes, which home routers must track for a while, so
+/// announcements are spread out where possible.
+/// </summary>
+internal sealed class DhtAnnounceRound
+{
+    private const long MinRoundMs = 15 * 60_000, TargetRoundMs = 25 * 60_000, MaxGapMs = 1000, MinGapMs = 100;
+
+    private readonly HashSet<string> _announced = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// Returns up to <paramref name="maxCount"/> torrents not yet announced in this round: models with the fewest
+    /// holders first, then their BitTorrent v1 torrents in the same order. Includes models added since the round
+    /// started.
+    /// </summary>
+    public IReadOnlyList<string> NextBatch(IEnumerable<DhtAnnouncedModel> models, int maxCount)
+    {
+        var ordered = models.OrderBy(m => m.Holders).ThenBy(m => m.Key, StringComparer.Ordinal).ToList();
+        var torrents = ordered.Select(m => m.Key).Concat(ordered.Select(m => m.V1Key).Where(v1Key => v1Key.Length > 0));
+        return [.. torrents.Where(t => !_announced.Contains(t)).Take(maxCount).Where(_announced.Add)];
+    }
+
+    /// <summary>Returns the interval between two announcements, in milliseconds.</summary>
+    public static long GetGapMs(int torrents) => Math.Clamp(TargetRoundMs / Math.Max(torrents, 1), MinGapMs, MaxGapMs);
+
+    /// <summary>Returns the time from the start of one round to the next, in milliseconds.</summary>
+    public static long GetLengthMs(int torrents) => Math.Max(MinRoundMs, torrents * GetGapMs(torrents));
+}

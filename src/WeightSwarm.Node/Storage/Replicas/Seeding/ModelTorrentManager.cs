@@ -1,0 +1,172 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.Seeding;
+
+/// <summary>
+/// Manages the models in the torrent engine, each with exactly the pieces that this node trusts. The engine keeps a
+/// model's files open between <see cref="AddAsync"/> and <see cref="CloseAsync"/>, and nothing else may modify them in
+/// that time.
+/// </summary>
+internal sealed partial class ModelTorrentManager(
+    TorrentEngineHost host, SwarmInbox inbox, NatConnectBackRequester natHolders, HoldingTracker holdings,
+    V1TorrentSeeder v1Torrents,
+    ReplicaTable table, ModelListingLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
+{
+    private long _additions;
+
+    private ITorrentEngine Engine => host.Engine;
+
+    /// <summary>
+    /// Loads a model, and adds it to the engine if it is shared. <paramref name="trustedPieces"/> flags the trusted
+    /// pieces; null means those of held and trashed slices. Returns false if the engine rejects it.
+    /// </summary>
+    public async Task<bool> AddAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
+    {
+        replica.Origin?.Dispose();
+        if (replica.Addition == 0)
+        {
+            var listing = await listings.FindAsync(replica.Entry.ModelId, stopping);
+            (replica.Listing, replica.IsShared) = (listing.State, listing.Shares(replica.Entry));
+            replica.IsPrivate = listing.IsPrivate;
+        }
+        replica.Addition = ++_additions;
+        try
+        {
+            replica.Key = !replica.IsShared ? "" : await Engine.AddAsync(new TorrentSpec
+            {
+                Metainfo = replica.Content.Metainfo.ToEngineBytes(),
+                SaveFolder = replica.SaveFolder,
+                SlicePieces = replica.DiskFiles.SlicePieces,
+                PiecePriorities = replica.GetPriorities(),
+                VerifiedPieces = trustedPieces ?? replica.GetVerifiedPieces(),
+                ReadOnly = replica.InPlace,
+                Private = replica.IsPrivate,
+                AdditionId = replica.Addition,
+            }, stopping);
+        }
+        catch (TorrentEngineException e)
+        {
+            LogRejectedByEngine(replica.Entry.Model, e.Message);
+            return false;
+        }
+        table.Models[replica.Entry.ModelId] = replica;
+        return true;
+    }
+
+    /// <summary>Closes a model's files in the engine, so that they can be modified until it is reopened.</summary>
+    public async Task CloseAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        await v1Torrents.DropAsync(replica, stopping);
+        if (replica.IsShared) await Engine.RemoveAsync(replica.Key, stopping);
+        replica.Stopped = false;
+    }
+
+    /// <summary>
+    /// Adds a model to the BitTorrent engine again after its files were closed. If the engine rejects it, none of its
+    /// slices are advertised any more.
+    /// </summary>
+    public async Task ReopenAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
+    {
+        if (await AddAsync(replica, trustedPieces, stopping))
+        {
+            if (replica.Wanted.Count > 0) await ConnectAsync(replica, stopping);
+            return;
+        }
+        table.Models.TryRemove(replica.Entry.ModelId, out _);
+        foreach (var slice in replica.Held.Slices)
+            holdings.Withdraw(replica, slice, "the torrent engine could not reopen it");
+        FailFetches(replica);
+    }
+
+    /// <summary>
+    /// Re-adds a model with exactly its intact pieces, after some were found corrupt or discovered on disk.
+    /// </summary>
+    public async Task ReloadAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        await CloseAsync(replica, stopping);
+        await ReopenAsync(replica, replica.GetPresentPieces(), stopping);
+    }
+
+    /// <summary>Unbans peers that sent a corrupt piece if the fetch has stalled since.</summary>
+    public async Task LiftBansAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        if (!replica.Bans.MayHaveBans || replica.Stopped || replica.Fetching.IsEmpty || !replica.Flushing.IsEmpty
+            || await Engine.GetStatusAsync(replica.Key, stopping) is not { State: TorrentState.Downloading } status)
+            return;
+        if (replica.Bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
+            await ReloadAsync(replica, stopping);
+    }
+
+    /// <summary>Restarts a torrent that a failed write stopped, with only its trusted pieces.</summary>
+    public async Task RestartAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        await CloseAsync(replica, stopping);
+        // Pieces that arrived before a write failed may never have reached the files.
+        foreach (var slice in replica.Flushing.Slices) holdings.FailFetch(replica, slice);
+        replica.Pieces.KeepOnly(replica.Held);
+        await ReopenAsync(replica, trustedPieces: null, stopping);
+    }
+
+    /// <summary>Cancels the fetches of a model and unloads it.</summary>
+    public Task CancelAndUnloadAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        FailFetches(replica);
+        return UnloadAsync(replica, stopping);
+    }
+
+    /// <summary>Stops serving and fetching a model. Its files and records are kept.</summary>
+    public Task UnloadAsync(LocalReplica replica, CancellationToken stopping) =>
+        UnloadAsync(replica, Timeout.InfiniteTimeSpan, stopping);
+
+    /// <summary>Stops serving and fetching a model. Returns whether the engine closed its files in time.</summary>
+    public async Task<bool> UnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
+    {
+        foreach (var slice in replica.Reserved.Keys.ToList()) holdings.EndReservation(replica, slice);
+        var isV1Removed = await v1Torrents.DropAsync(replica, timeout, stopping);
+        var isRemoved = !replica.IsShared
+            || await host.RemoveAsync(replica.Key, isV1Removed ? timeout : TimeSpan.Zero, stopping);
+        replica.Stopped = false;
+        replica.Origin?.Dispose();
+        table.Models.TryRemove(replica.Entry.ModelId, out _);
+        return isV1Removed && isRemoved;
+    }
+
+    /// <summary>Sets the engine's piece priorities so that it requests only wanted pieces.</summary>
+    public Task PrioritiseAsync(LocalReplica replica, CancellationToken stopping) => replica.IsShared
+        ? Engine.SetPiecePrioritiesAsync(replica.Key, replica.GetPriorities(), stopping) : Task.CompletedTask;
+
+    /// <summary>Returns a flag for each piece that the engine has; null if the model is not in the engine.</summary>
+    public Task<bool[]?> GetPiecesAsync(LocalReplica replica, CancellationToken stopping) =>
+        Engine.GetPiecesAsync(replica.Key, stopping);
+
+    /// <summary>
+    /// Connects to every online holder and to peers fetching the same model. The engine ignores known peers.
+    /// </summary>
+    public async Task ConnectAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        if (!replica.IsShared) return;
+        var peers = await inbox.QueryAsync(
+            core => ModelSourcePeers.GetSourceAddresses(core, replica.Entry.ModelId), stopping);
+        foreach (var peer in peers) await Engine.ConnectPeerAsync(replica.Key, peer, stopping);
+        await natHolders.CallAsync(replica.Entry.ModelId, Engine, stopping);
+    }
+
+    /// <summary>Dials a peer that cannot dial this node and has asked for a connection for one model.</summary>
+    public Task ConnectAsync(Hash256 model, IPEndPoint peer, CancellationToken stopping) =>
+        table.Models.TryGetValue(model, out var replica) && replica.IsShared
+            ? Engine.ConnectPeerAsync(replica.Key, peer, stopping)
+            : Task.CompletedTask;
+
+    private void FailFetches(LocalReplica replica)
+    {
+        foreach (var slice in replica.Wanted.Concat(replica.Flushing.Slices)) holdings.FailFetch(replica, slice);
+    }
+
+    [LoggerMessage(2002, LogLevel.Error, "The engine rejected {Model}: {Problem}")]
+    private partial void LogRejectedByEngine(string model, string problem);
+}

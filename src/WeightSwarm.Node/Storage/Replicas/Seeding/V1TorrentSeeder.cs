@@ -1,0 +1,58 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.Seeding;
+
+/// <summary>
+/// Serves each model's files read-only as a v1 torrent under a second info-hash, for stock clients that cannot read
+/// hybrid torrents. It is recreated when the held slices change, and never fetches anything.
+/// </summary>
+internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1TorrentSeeder> log)
+{
+    /// <summary>Updates a model's v1 torrent to serve the held slices.</summary>
+    public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        // While slices keep arriving, wait and recreate it once at the end.
+        if (replica.V1Held.Equals(replica.Held) || replica.IsBusy && replica.Held.Count > replica.V1Held.Count)
+            return;
+        await DropAsync(replica, stopping);
+        if (replica.Held.IsEmpty || !replica.Content.Metainfo.IsHybrid) return;
+        replica.V1Held = replica.Held;
+        try
+        {
+            replica.V1Key = await host.Engine.AddAsync(new TorrentSpec
+            {
+                Metainfo = replica.Content.Metainfo.ToVersion1Bytes(),
+                SaveFolder = replica.SaveFolder,
+                SlicePieces = replica.DiskFiles.SlicePieces,
+                PiecePriorities = new byte[replica.Entry.Pieces],
+                VerifiedPieces = replica.GetVerifiedPieces(),
+                ReadOnly = true,
+                Private = replica.IsPrivate,
+            }, stopping);
+        }
+        catch (TorrentEngineException e)
+        {
+            LogNoV1Torrent(replica.Entry.Model, e.Message);
+        }
+    }
+
+    /// <summary>Removes a model's v1 torrent from the engine.</summary>
+    public Task DropAsync(LocalReplica replica, CancellationToken stopping) =>
+        DropAsync(replica, Timeout.InfiniteTimeSpan, stopping);
+
+    /// <summary>Removes a model's v1 torrent. Returns whether the engine closed its files in time.</summary>
+    public async Task<bool> DropAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
+    {
+        replica.V1Held = SliceSet.Empty;
+        if (replica.V1Key.Length == 0) return true;
+        var key = replica.V1Key;
+        replica.V1Key = "";
+        return await host.RemoveAsync(key, timeout, stopping);
+    }
+
+    [LoggerMessage(2041, LogLevel.Warning, "{Model} is not served to v1-only clients: {Problem}")]
+    private partial void LogNoV1Torrent(string model, string problem);
+}

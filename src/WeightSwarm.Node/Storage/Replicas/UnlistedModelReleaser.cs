@@ -1,0 +1,66 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Handles demands to free the space of models that are not in the catalogue. No node copies those, so waiting for
+/// other replicas would never end: they stay until the owner deletes them or the owner's deadline passes.
+/// </summary>
+internal sealed class UnlistedModelReleaser(ReplicaTable table, HoldingTracker holdings, SliceTrashBin trash)
+{
+    /// <summary>Returns a demand to free space, restricted to the models that are in the catalogue.</summary>
+    public SpaceReleaseRequest KeepCatalogued(SpaceReleaseRequest demand) =>
+        demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
+
+    /// <summary>
+    /// Records, for each replica, the slices that cannot be freed without the owner's command, and moves those past the
+    /// deadline to the trash.
+    /// </summary>
+    /// <param name="demands">All current demands.</param>
+    /// <param name="nowMs">Unix milliseconds; null if the clock is suspect.</param>
+    public void Update(IEnumerable<SpaceReleaseRequest> demands, long? nowMs)
+    {
+        Dictionary<LocalReplica, BlockedSliceRelease> blocked = [];
+        foreach (var demand in demands.Where(demand => demand.From.Keys.Any(IsUnlisted)))
+        {
+            // A low-space deadline is automatic, not set by the owner.
+            var isOverdue = demand.Reason != SliceReleaseReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
+            foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Replica, chosen => chosen.Slice))
+                if (isOverdue) Release(slices.Key, slices, demand.Reason);
+                else blocked.TryAdd(slices.Key, new BlockedSliceRelease(demand.Reason, SliceSet.Create(slices)));
+        }
+        foreach (var (_, replica) in table.Models) replica.BlockedRelease = blocked.GetValueOrDefault(replica);
+    }
+
+    private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ModelListingState.Catalogued;
+
+    /// <summary>
+    /// Selects which slices of uncatalogued models to free. Catalogued models count towards the demand first, since
+    /// other nodes can take them over.
+    /// </summary>
+    private IEnumerable<(LocalReplica Replica, int Slice)> Choose(SpaceReleaseRequest demand)
+    {
+        var wanted = demand.Bytes;
+        foreach (var (model, slices) in demand.From.OrderBy(held => IsUnlisted(held.Key)))
+            foreach (var slice in slices.Slices)
+            {
+                if (wanted <= 0) yield break;
+                wanted -= table.Models[model].Entry.GetSliceBytes(slice);
+                if (IsUnlisted(model)) yield return (table.Models[model], slice);
+            }
+    }
+
+    private void Release(LocalReplica replica, IEnumerable<int> slices, SliceReleaseReason reason)
+    {
+        var model = replica.Entry.ModelId;
+        holdings.PublishDropped(model);
+        foreach (var slice in slices)
+            trash.Put(new CoreOutput.MoveToTrash(model, slice, reason, CopiesLeft: 0, Unproven: true));
+        holdings.PublishHeld(replica);
+        holdings.PublishTrash(replica);
+    }
+}

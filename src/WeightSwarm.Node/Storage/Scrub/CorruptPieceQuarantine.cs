@@ -1,0 +1,107 @@
+using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Storage.Scrub;
+
+/// <summary>
+/// Keeps corrupt bytes in their donation for later analysis. Limited to 256 MiB and a tenth of the donation, evicting
+/// the oldest first, and always within the owner's quota and reserve. A failure is only logged, because the repair
+/// matters more.
+/// </summary>
+internal sealed partial class CorruptPieceQuarantine(
+    DonationLedger ledger, TimeProvider time, ILogger<CorruptPieceQuarantine> log)
+{
+    private const long MaxBytes = 256L << 20;
+
+    /// <summary>
+    /// Copies corrupt bytes to the quarantine folder, and moves there any entry that is not a regular file.
+    /// </summary>
+    public void Add(HeldModel model, IEnumerable<BadPiece> bad)
+    {
+        if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)
+            return;
+        var folder = DonationFolder.GetQuarantineFolder(status.Donation.Path);
+        foreach (var piece in bad)
+            try
+            {
+                Add(model, piece, status, folder);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                LogNotQuarantined(piece.Detail, e.Message);
+            }
+    }
+
+    private void Add(HeldModel model, BadPiece bad, DonationStatus status, string folder)
+    {
+        var path = Path.Combine(model.Root, bad.Path);
+        var stamp = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var kept = Path.Combine(folder, string.Create(
+            CultureInfo.InvariantCulture, $"{stamp:D14}-{model.Key.Model.ToString()[..16]}-{bad.Piece:D7}"));
+        Directory.CreateDirectory(folder);
+        if (bad.Fault == PieceFault.NotAFile)
+        {
+            if (Path.Exists(path) || new FileInfo(path).LinkTarget is not null) Directory.Move(path, kept);
+            return;
+        }
+        // Holes and missing or unreadable pieces have no bytes to keep.
+        if (bad.Fault is not (PieceFault.HashMismatch or PieceFault.Truncated)) return;
+        using var source = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var metainfo = model.Content.Metainfo;
+        var offset = (bad.Piece - model.Files.GetFile(bad.Piece).FirstPiece) * metainfo.PieceLength;
+        var bytes = Math.Min(metainfo.GetPieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
+        // The engine pads a truncated file with zeros when it opens it.
+        if (bytes <= 0 || IsAllZeros(source, offset, bytes)) return;
+        if (!FreeSpace(folder, bytes, status)) throw new IOException("the donation has no space for it");
+        using (var target = File.OpenHandle(kept, FileMode.Create, FileAccess.Write))
+            ForEachBlock(source, offset, bytes, (block, at) =>
+            {
+                RandomAccess.Write(target, block, at - offset);
+                return true;
+            });
+        ledger.AddUsed(status.Donation.Id, bytes);
+    }
+
+    private bool FreeSpace(string folder, long bytes, DonationStatus status)
+    {
+        var max = Math.Min(MaxBytes, status.Donation.QuotaBytes / 10);
+        var kept = new Queue<FileInfo>(new DirectoryInfo(folder).EnumerateFiles()
+            .OrderBy(file => file.Name, StringComparer.Ordinal));
+        var used = kept.Sum(file => file.Length);
+        while (used + bytes > max && kept.TryDequeue(out var oldest))
+        {
+            var freed = oldest.Length;
+            oldest.Delete();
+            ledger.AddUsed(status.Donation.Id, -freed);
+            used -= freed;
+        }
+        var now = ledger.GetStatus(status.Donation.Id) ?? status;
+        return used + bytes <= max
+            && now.UsedBytes + now.ReservedBytes + bytes <= now.Donation.QuotaBytes
+            && now.VolumeFreeBytes - now.Donation.ReserveBytes >= bytes;
+    }
+
+    private static bool IsAllZeros(SafeFileHandle source, long offset, long bytes)
+    {
+        var empty = true;
+        ForEachBlock(source, offset, bytes, (block, _) => empty = !block.ContainsAnyExcept((byte)0));
+        return empty;
+    }
+
+    private static void ForEachBlock(SafeFileHandle source, long offset, long bytes, BlockVisitor visit)
+    {
+        var block = new byte[Math.Min(bytes, 1 << 20)];
+        for (var end = offset + bytes; offset < end;)
+        {
+            var read = RandomAccess.Read(source, block.AsSpan(0, (int)Math.Min(end - offset, block.Length)), offset);
+            if (read == 0 || !visit(block.AsSpan(0, read), offset)) return;
+            offset += read;
+        }
+    }
+
+    // Returns whether to continue.
+    private delegate bool BlockVisitor(ReadOnlySpan<byte> block, long offset);
+
+    [LoggerMessage(2065, LogLevel.Warning, "Cannot quarantine a bad piece ({What}): {Problem}")]
+    private partial void LogNotQuarantined(string what, string problem);
+}

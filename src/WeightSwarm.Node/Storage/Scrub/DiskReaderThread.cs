@@ -1,0 +1,46 @@
+using System.Collections.Concurrent;
+
+namespace WeightSwarm.Node.Storage.Scrub;
+
+/// <summary>
+/// A dedicated reader thread, because I/O priority is per thread and a slow disk must not block others.
+/// </summary>
+internal sealed class DiskReaderThread : IDisposable
+{
+    private readonly BlockingCollection<Action> _work = [];
+
+    /// <summary>
+    /// Starts the thread. If <paramref name="idle"/> is set, it gets disk time only when nothing else needs it.
+    /// </summary>
+    public DiskReaderThread(string name, bool idle) => new Thread(() =>
+    {
+        ScrubSyscalls.LowerPriority(idle);
+        foreach (var work in _work.GetConsumingEnumerable()) work();
+        _work.Dispose();
+    })
+    {
+        IsBackground = true,
+        Name = name,
+    }.Start();
+
+    /// <summary>Runs work on the thread, propagating its exceptions to the caller.</summary>
+    public Task<T> RunAsync<T>(Func<T> work)
+    {
+        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _work.Add(() =>
+        {
+            try
+            {
+                done.SetResult(work());
+            }
+            catch (Exception e)
+            {
+                done.SetException(e);
+            }
+        });
+        return done.Task;
+    }
+
+    /// <summary>Stops the thread once its queued work is done.</summary>
+    public void Dispose() => _work.CompleteAdding();
+}

@@ -1,0 +1,90 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Storage.Scrub;
+
+/// <summary>The result of verifying a model: its state at the start, the bytes read and every bad piece.</summary>
+internal sealed record ModelVerificationResult(HeldModel Model, long Bytes, IReadOnlyList<BadPiece> Bad);
+
+/// <summary>Progress of a verification: the current model's name, the bytes read and the total to read.</summary>
+internal sealed record VerificationProgress(string Model, long Bytes, long TotalBytes);
+
+/// <summary>
+/// Verifies held data on demand, as fast as the disk allows but at lower priority than other I/O. Corruption is handled
+/// in the same way as in a scrub.
+/// </summary>
+internal sealed class OnDemandModelVerifier(
+    IHeldModelSource held, Func<IScrubReader> readers, ScrubProgressTracker progress, DiskReadSpeedTracker speed,
+    DonationLedger ledger, Clock clock)
+{
+    // Corruption often continues into the next slice, and dropping more bad pieces also makes the engine discard
+    // in-flight ones. Repairs therefore wait for an intact slice, or for this many corrupt ones.
+    private const int MaxPendingRepairs = 8;
+
+    /// <summary>
+    /// Verifies one model, or all if <paramref name="only"/> is null, skipping unavailable volumes. Progress is
+    /// reported and cancellation checked after every piece.
+    /// </summary>
+    public async Task<IReadOnlyList<ModelVerificationResult>> RunAsync(
+        Hash256? only, Action<VerificationProgress> report, CancellationToken cancellation)
+    {
+        using var thread = new DiskReaderThread("verify", idle: false);
+        var reader = readers();
+        var models = held.List().Where(model => only is null || model.Key.Model == only)
+            .Where(model => !model.IsEmpty && IsAvailable(model))
+            .OrderBy(model => model.Content.Entry.Model, StringComparer.Ordinal).ToList();
+        var total = models.Sum(model => model.Held.Slices.Sum(model.Content.Entry.GetSliceBytes));
+        var (done, results) = (0L, new List<ModelVerificationResult>());
+        foreach (var model in models)
+        {
+            var (bytes, bad) = (0L, new List<BadPiece>());
+            var damaged = new Queue<SliceVerificationResult>();
+            try
+            {
+                foreach (var slice in model.Held.Slices)
+                {
+                    var reading = SliceVerifier.Resume(model, slice, cursor: null, reader, clock.Now.UnixMs);
+                    while (!reading.IsDone)
+                    {
+                        cancellation.ThrowIfCancellationRequested();
+                        bytes += await ReadNextPieceAsync(thread, reading);
+                        report(new VerificationProgress(model.Content.Entry.Model, done + bytes, total));
+                    }
+                    bad.AddRange(reading.Finding.Bad);
+                    if (!reading.Finding.Bad.IsEmpty) damaged.Enqueue(reading.Finding);
+                    if (reading.Finding.Bad.IsEmpty || damaged.Count == MaxPendingRepairs) await RepairAsync(damaged);
+                }
+            }
+            finally
+            {
+                await RepairAsync(damaged);
+            }
+            done += bytes;
+            results.Add(new ModelVerificationResult(model, bytes, bad));
+        }
+        progress.Save(force: true);
+        return results;
+    }
+
+    /// <summary>Requests repair of slices that have been read in full.</summary>
+    private async Task RepairAsync(Queue<SliceVerificationResult> damaged)
+    {
+        while (damaged.TryDequeue(out var finding)) await held.ReportFindingAsync(finding);
+    }
+
+    private bool IsAvailable(HeldModel model) =>
+        model.Donation is not { } id || ledger.GetStatus(id) is { State: not DonationState.Away };
+
+    private async Task<long> ReadNextPieceAsync(DiskReaderThread thread, SliceVerifier reading)
+    {
+        var started = clock.Now;
+        var (bytes, bad) = await thread.RunAsync(reading.VerifyNextPiece);
+        speed.Add(reading.Model, bytes, clock.Now.Since(started));
+        var finding = reading.Finding;
+        if (reading.IsDone)
+            progress.RecordFinished(reading.Model.Key, reading.Slice, finding.Bad.IsEmpty ? reading.StartedMs : null);
+        if (!finding.Bad.IsEmpty && (reading.IsDone || bad is not null && finding.Bad.Length == 1))
+            await held.ReportFindingAsync(finding with { IsComplete = false });
+        return bytes;
+    }
+}

@@ -1,0 +1,64 @@
+namespace WeightSwarm.Node.Storage.Scrub;
+
+/// <summary>Detects when the machine is too busy to scrub.</summary>
+internal interface ISystemLoadGauge
+{
+    /// <summary>Whether tasks are waiting for the disk or the CPU. Thread-safe.</summary>
+    bool IsBusy { get; }
+}
+
+/// <summary>
+/// Reports the machine as busy when Linux pressure stall information shows a task waiting for I/O in more than 40% of
+/// the last ten seconds, twice what the scrub itself may cause. On kernels without it, uses a load average above two
+/// per processor.
+/// </summary>
+internal sealed class SystemLoadGauge : ISystemLoadGauge
+{
+    private const double MaxStalled = 40, MaxPerProcessor = 2;
+
+    private readonly string _pressure;
+    private readonly string _loads;
+    private readonly int _processors;
+
+    /// <summary>Reads this machine's /proc files.</summary>
+    public SystemLoadGauge() : this("/proc/pressure/io", "/proc/loadavg", Environment.ProcessorCount)
+    {
+    }
+
+    /// <summary>
+    /// Reads I/O pressure and load average from the given files, which have the same formats as those in /proc.
+    /// </summary>
+    public SystemLoadGauge(string pressure, string loads, int processors) =>
+        (_pressure, _loads, _processors) = (pressure, loads, processors);
+
+    public bool IsBusy => ReadStallPercent() is { } percent
+        ? percent > MaxStalled
+        : ParseNumber(ReadFirstLine(_loads), 0) > MaxPerProcessor * _processors;
+
+    // Parses "some avg10=0.13 avg60=…". With measurement disabled, the file exists but cannot be read.
+    private double? ReadStallPercent()
+    {
+        const string prefix = "some avg10=";
+        var line = ReadFirstLine(_pressure);
+        return line.StartsWith(prefix, StringComparison.Ordinal) ? ParseNumber(line, prefix.Length) : null;
+    }
+
+    private static string ReadFirstLine(string path)
+    {
+        try
+        {
+            return File.ReadLines(path).FirstOrDefault("");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return "";
+        }
+    }
+
+    private static double? ParseNumber(string line, int from)
+    {
+        var end = line.IndexOf(' ', from);
+        var text = end < 0 ? line.AsSpan(from) : line.AsSpan(from, end - from);
+        return double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+    }
+}

@@ -1,0 +1,186 @@
+using System.Threading.Channels;
+using WeightSwarm.Torrent.Interop;
+
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>Reads libtorrent's alerts on a dedicated thread and turns them into events and replies.</summary>
+internal sealed class LibtorrentAlertReader
+{
+    private const int NoSpace = 28; // ENOSPC
+    private const int QuotaExceeded = 122; // EDQUOT
+    private const int InputOutput = 5; // EIO
+    private const int Unclean = 117; // EUCLEAN
+
+    private readonly NativeTorrentSession _session;
+    private readonly TorrentTable _torrents;
+    private readonly LibtorrentSessionReplies _replies;
+    private readonly Channel<TorrentEvent> _events;
+    private readonly Thread _thread;
+    private volatile bool _stopping;
+
+    public LibtorrentAlertReader(
+        NativeTorrentSession session, TorrentTable torrents, LibtorrentSessionReplies replies,
+        Channel<TorrentEvent> events)
+    {
+        _session = session;
+        _torrents = torrents;
+        _replies = replies;
+        _events = events;
+        _thread = new Thread(Run) { IsBackground = true, Name = "torrent alerts" };
+    }
+
+    public void Start() => _thread.Start();
+
+    public void Stop()
+    {
+        _stopping = true;
+        _session.Wake();
+        _thread.Join();
+    }
+
+    private void Run()
+    {
+        try
+        {
+            while (!_stopping)
+                if (_session.WaitForAlerts())
+                    foreach (ref readonly var alert in _session.PopAlerts())
+                        Handle(in alert);
+            _events.Writer.TryComplete();
+        }
+        catch (Exception error)
+        {
+            // Notify event readers that no more events will arrive.
+            var fatal = new TorrentEngineException(
+                "The torrent engine's alert reader failed; restart the daemon.", error);
+            _events.Writer.TryComplete(fatal);
+            _replies.Fail(fatal);
+            foreach (var torrent in _torrents.All)
+                torrent.Fail(fatal);
+        }
+    }
+
+    private void Handle(in NativeAlert alert)
+    {
+        if (alert.Type == NativeAlertType.Dropped)
+            CatchUp();
+        else if (_torrents.FindByTag(alert.Tag) is { } torrent)
+            HandleTorrent(torrent, in alert);
+        else
+            _replies.Handle(in alert);
+    }
+
+    private void HandleTorrent(EngineTorrent torrent, in NativeAlert alert)
+    {
+        switch (alert.Type)
+        {
+            case NativeAlertType.PieceVerified:
+                if (torrent.TryAnnounce((int)alert.A))
+                    Publish(torrent, new PieceVerified(torrent.Key, (int)alert.A));
+                break;
+            case NativeAlertType.PieceFailed:
+                Publish(torrent, new PieceHashFailed(torrent.Key, (int)alert.A));
+                break;
+            case NativeAlertType.Checked:
+                EndCheck(torrent);
+                break;
+            case NativeAlertType.Finished:
+                torrent.Flushes.Expect();
+                if (torrent.Finish())
+                    Publish(torrent, new TorrentFinished(torrent.Key));
+                break;
+            case NativeAlertType.Removed:
+                _torrents.Forget(torrent);
+                torrent.Removed.TrySetResult();
+                break;
+            case NativeAlertType.FileError or NativeAlertType.TorrentError:
+                ReportError(torrent, in alert);
+                break;
+            default:
+                HandleReply(torrent, in alert);
+                break;
+        }
+    }
+
+    private static void HandleReply(EngineTorrent torrent, in NativeAlert alert)
+    {
+        switch (alert.Type)
+        {
+            case NativeAlertType.Paused:
+                torrent.Flushes.Expect();
+                break;
+            case NativeAlertType.Flushed:
+                if (torrent.Flushes.OnFlushed())
+                    RunUnlessRemoved(torrent.Native.Flush, torrent);
+                break;
+            case NativeAlertType.ResumeData:
+                torrent.ResumeData.CompleteNext(alert.Data.Bytes.ToArray());
+                break;
+            case NativeAlertType.ResumeDataFailed:
+                torrent.ResumeData.FailNext(new TorrentEngineException(
+                    $"Torrent {torrent.Key} cannot save resume data: {alert.Message.Text}"));
+                break;
+        }
+    }
+
+    private void EndCheck(EngineTorrent torrent)
+    {
+        RunUnlessRemoved(() =>
+        {
+            var (pieces, finished) = torrent.EndCheck(torrent.Native.GetHave(torrent.Pieces));
+            foreach (var piece in pieces)
+                Publish(torrent, new PieceVerified(torrent.Key, piece));
+            Publish(torrent, new TorrentChecked(torrent.Key));
+            if (finished)
+                Publish(torrent, new TorrentFinished(torrent.Key));
+        }, torrent);
+    }
+
+    // libtorrent reports each failure twice: as a file error, then as a torrent error.
+    private void ReportError(EngineTorrent torrent, in NativeAlert alert)
+    {
+        var file = alert.Text.Text;
+        RunUnlessRemoved(() => StopIfRunning(torrent), torrent);
+        var message = alert.Message.Text;
+        if (!torrent.Stop(file.Length == 0 ? message : $"{file}: {message}"))
+            return;
+        // The code is an errno value if A is 1.
+        var code = alert.A == 1 ? alert.Code : 0;
+        Publish(torrent, new TorrentFileError(torrent.Key, file, message, code is NoSpace or QuotaExceeded)
+        {
+            IsDiskError = code is InputOutput or Unclean,
+        });
+    }
+
+    // libtorrent stops requesting when a write fails, but keeps serving when a read fails.
+    private static void StopIfRunning(EngineTorrent torrent)
+    {
+        if (!torrent.Native.GetStatus().IsStopped(torrent.ReadOnly))
+            torrent.Native.Stop();
+    }
+
+    private void CatchUp()
+    {
+        foreach (var torrent in _torrents.All)
+            RunUnlessRemoved(() =>
+            {
+                foreach (var piece in torrent.CatchUp(torrent.Native.GetHave(torrent.Pieces)))
+                    Publish(torrent, new PieceVerified(torrent.Key, piece));
+            }, torrent);
+    }
+
+    // Another thread may remove the torrent between an alert and the resulting call.
+    private static void RunUnlessRemoved(Action call, EngineTorrent torrent)
+    {
+        try
+        {
+            call();
+        }
+        catch (TorrentEngineException) when (torrent.IsRemoving)
+        {
+        }
+    }
+
+    private void Publish(EngineTorrent torrent, TorrentEvent torrentEvent) =>
+        _events.Writer.TryWrite(torrentEvent with { AdditionId = torrent.AdditionId });
+}

@@ -1,0 +1,153 @@
+using System.Globalization;
+using System.Net;
+using System.Text;
+
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>Converts options to libtorrent settings, one name=value per line.</summary>
+internal static class LibtorrentSettingsBuilder
+{
+    // Long-lived bootstrap nodes of the mainline DHT, run by the makers of BitTorrent clients.
+    private const string BootstrapNodes =
+        "dht.libtorrent.org:25401,router.bittorrent.com:6881,dht.transmissionbt.com:6881";
+
+    private const int DiskThreadsPerCore = 4, DhtBytesPerSecond = 32_000;
+
+    // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
+    private const int NeverSeconds = 30 * 24 * 3600;
+
+    /// <summary>Builds the engine's initial settings.</summary>
+    public static string FromOptions(TorrentEngineOptions options)
+    {
+        var text = new StringBuilder();
+        AddDisk(text, options);
+        AddPeers(text, options);
+        AddNetwork(text, options);
+        if (options.PrivateDht && !options.UsesInternet)
+            AddPrivateDht(text);
+        // If a name appears twice, the last line wins.
+        text.AppendJoin('\n', options.Settings);
+        return text.ToString();
+    }
+
+    /// <summary>Formats the two rate limits, in bytes per second; 0 is unlimited.</summary>
+    public static string FormatLimits(int upload, int download)
+    {
+        var text = new StringBuilder();
+        Add(text, "upload_rate_limit", upload);
+        Add(text, "download_rate_limit", download);
+        return text.ToString();
+    }
+
+    /// <summary>Formats the setting for the DHT bootstrap nodes.</summary>
+    public static string FormatDhtBootstrap(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
+
+    /// <summary>
+    /// Returns the bootstrap nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.
+    /// </summary>
+    public static string GetBootstrapNodes(TorrentEngineOptions options) => !options.UsesInternet ? ""
+        : options.DhtNodes.Count > 0 ? string.Join(',', options.DhtNodes) : BootstrapNodes;
+
+    // The values were chosen with `tests/bench engine`; see docs/measurements/engine-settings.md. With models of
+    // several GiB the kernel blocks writers, and spare threads keep reading and hashing going.
+    private static void AddDisk(StringBuilder text, TorrentEngineOptions options)
+    {
+        var threads = options.DiskThreads > 0 ? options.DiskThreads : DiskThreadsPerCore * Environment.ProcessorCount;
+        Add(text, "aio_threads", threads);
+        Add(text, "hashing_threads", 1);
+        // Use plain reads and writes, never memory-mapped files, so that a full volume or a truncated file is an
+        // ordinary error. With mapped files it is SIGBUS, for which libtorrent would replace the runtime's signal
+        // handlers.
+        Add(text, "mmap_file_size_cutoff", int.MaxValue);
+        Add(text, "disk_write_mode", 0);
+        Add(text, "max_queued_disk_bytes", 8 << 20);
+        Add(text, "file_pool_size", 256);
+    }
+
+    private static void AddPeers(StringBuilder text, TorrentEngineOptions options)
+    {
+        var localOnly = !options.UsesInternet;
+        Add(text, "user_agent", $"WeightSwarm/{options.Version}");
+        Add(text, "peer_fingerprint", FormatFingerprint(options.Version));
+        Add(text, "allow_multiple_connections_per_ip", 1);
+        Add(text, "no_connect_privileged_ports", 0);
+        Add(text, "connections_limit", 800);
+        // Serve every interested peer: the planner, not the choker, decides who gets what.
+        Add(text, "unchoke_slots_limit", -1);
+        Add(text, "connection_speed", localOnly ? 500 : 50);
+        Add(text, "smooth_connects", 0);
+        // Peers are connected once per tick, and half a second is too long for local peers.
+        Add(text, "tick_interval", localOnly ? 100 : 500);
+        Add(text, "torrent_connect_boost", 255);
+        Add(text, "min_reconnect_time", localOnly ? 1 : 30);
+        Add(text, "max_failcount", localOnly ? 1000 : 10);
+        Add(text, "peer_connect_timeout", localOnly ? 3 : 15);
+        Add(text, "peer_turnover", 0);
+        Add(text, "alert_queue_size", 200_000);
+        AddWebSeeds(text, localOnly);
+    }
+
+    // A web seed is the daemon's own server on loopback. It holds a request open while the origin is slow, and closes
+    // the connection when the request should be retried later.
+    private static void AddWebSeeds(StringBuilder text, bool localOnly)
+    {
+        Add(text, "urlseed_timeout", 120);
+        Add(text, "urlseed_pipeline_size", 4);
+        Add(text, "urlseed_wait_retry", localOnly ? 1 : 15);
+        Add(text, "max_web_seed_connections", 3);
+    }
+
+    private static void AddNetwork(StringBuilder text, TorrentEngineOptions options)
+    {
+        var internet = options.UsesInternet;
+        Add(text, "listen_interfaces", FormatInterfaces(options.Listen));
+        // Fail if the port is in use, rather than listen on another one.
+        Add(text, "max_retry_port_bind", 0);
+        Add(text, "listen_system_port_fallback", 0);
+        Add(text, "enable_dht", internet || options.PrivateDht);
+        Add(text, "enable_lsd", internet);
+        Add(text, "enable_upnp", internet);
+        Add(text, "enable_natpmp", internet);
+        // uTP stalls with loopback's large packets.
+        Add(text, "enable_outgoing_utp", internet);
+        Add(text, "enable_incoming_utp", internet);
+        Add(text, "mixed_mode_algorithm", 0);
+        if (options.AnnounceOnDemand) Add(text, "dht_announce_interval", NeverSeconds);
+        // If a large node's announces exhaust this limit, it stops responding to other nodes' queries.
+        Add(text, "dht_upload_rate_limit", DhtBytesPerSecond);
+        text.Append(FormatDhtBootstrap(GetBootstrapNodes(options)));
+    }
+
+    // By default libtorrent restricts DHT nodes from the same subnet, distrusts unverified ids and limits its rate.
+    private static void AddPrivateDht(StringBuilder text)
+    {
+        Add(text, "dht_restrict_routing_ips", 0);
+        Add(text, "dht_restrict_search_ips", 0);
+        Add(text, "dht_ignore_dark_internet", 0);
+        Add(text, "dht_prefer_verified_node_ids", 0);
+        Add(text, "dht_block_ratelimit", 1_000_000);
+        Add(text, "dht_upload_rate_limit", 1_000_000);
+    }
+
+    // libtorrent's IPv6 sockets are IPv6-only, so listening on all addresses needs both families.
+    private static string FormatInterfaces(IPEndPoint listen) =>
+        listen.Address.Equals(IPAddress.IPv6Any) ? $"{IPAddress.Any}:{listen.Port},{listen}" : $"{listen}";
+
+    // Azureus style: -WS, then a digit each for major, minor and patch, then 0.
+    private static string FormatFingerprint(string version)
+    {
+        var parts = version.Split('.', '-', '+');
+        var digits = new StringBuilder("-WS");
+        for (var i = 0; i < 3; i++)
+            digits.Append(i < parts.Length && int.TryParse(parts[i], out var part) ? Math.Clamp(part, 0, 9) : 0);
+        return digits.Append("0-").ToString();
+    }
+
+    private static void Add(StringBuilder text, string name, bool value) => Add(text, name, value ? 1 : 0);
+
+    private static void Add(StringBuilder text, string name, int value) =>
+        Add(text, name, value.ToString(CultureInfo.InvariantCulture));
+
+    private static void Add(StringBuilder text, string name, string value) =>
+        text.Append(name).Append('=').Append(value).Append('\n');
+}

@@ -1,0 +1,88 @@
+namespace WeightSwarm.Torrent.Engine;
+
+/// <summary>
+/// Tracks the external TCP ports that routers last reported forwarding to this machine: one to the engine, and one to
+/// another port that the engine maps on behalf of another component.
+/// </summary>
+internal sealed class RouterPortMappingTracker
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<PortMappingKey, (int Port, long Order)> _mapped = [];
+    private int _otherPort;
+    private HashSet<int> _others = [], _own = [];
+    private long _order;
+
+    /// <summary>
+    /// Identifies a router port mapping. Its number is unique only for one protocol and local address.
+    /// </summary>
+    /// <param name="Protocol">0 NAT-PMP, 1 UPnP.</param>
+    /// <param name="Address">The local address.</param>
+    /// <param name="Number">The number assigned by libtorrent.</param>
+    public readonly record struct PortMappingKey(ulong Protocol, string Address, int Number);
+
+    /// <summary>
+    /// The additional local port, besides the engine's own, that the router was asked to forward; 0 if there is none.
+    /// </summary>
+    public int OtherPort
+    {
+        get
+        {
+            lock (_lock) return _otherPort;
+        }
+    }
+
+    /// <summary>
+    /// Records that the router was asked to forward an additional local port, besides the engine's own.
+    /// </summary>
+    /// <param name="port">The local port.</param>
+    /// <param name="others">The mapping numbers for that port.</param>
+    /// <param name="own">The mapping numbers for the engine's own port, which was requested again.</param>
+    public void RecordRequest(int port, IEnumerable<int> others, IEnumerable<int> own)
+    {
+        lock (_lock) (_otherPort, _others, _own) = (port, [.. others], [.. own]);
+    }
+
+    /// <summary>Clears all requested port mappings and returns their libtorrent mapping numbers.</summary>
+    public IReadOnlyList<int> ReleaseAll()
+    {
+        lock (_lock)
+        {
+            int[] numbers = [.. _others.Union(_own)];
+            foreach (var mapping in _mapped.Keys.Where(m => numbers.Contains(m.Number)).ToList())
+                _mapped.Remove(mapping);
+            (_others, _own) = ([], []);
+            return numbers;
+        }
+    }
+
+    /// <summary>Records that a router forwards an external port to this machine.</summary>
+    public void OnMapped(PortMappingKey mapping, int port)
+    {
+        lock (_lock) _mapped[mapping] = (port, ++_order);
+    }
+
+    /// <summary>Records that a mapping failed or was lost.</summary>
+    public void OnMappingFailed(PortMappingKey mapping)
+    {
+        lock (_lock) _mapped.Remove(mapping);
+    }
+
+    /// <summary>Drops the mappings to addresses that this machine no longer has.</summary>
+    public void RetainAddresses(IReadOnlySet<string> addresses)
+    {
+        lock (_lock)
+            foreach (var mapping in _mapped.Keys.Where(m => !addresses.Contains(m.Address)).ToList())
+                _mapped.Remove(mapping);
+    }
+
+    /// <summary>
+    /// Returns the external port that the router forwards to the engine, or to the additional local port if
+    /// <paramref name="isOther"/> is set; null if there is none.
+    /// </summary>
+    public int? GetExternalPort(bool isOther)
+    {
+        lock (_lock)
+            return _mapped.Where(m => _others.Contains(m.Key.Number) == isOther).OrderByDescending(m => m.Value.Order)
+                .Select(m => (int?)m.Value.Port).FirstOrDefault();
+    }
+}

@@ -1,0 +1,168 @@
+using System.Net;
+using System.Text;
+using static WeightSwarm.Torrent.Interop.NativeCallResults;
+
+namespace WeightSwarm.Torrent.Interop;
+
+/// <summary>
+/// Wraps the native libtorrent session, replacing pointers and error codes with spans, strings and exceptions.
+/// </summary>
+internal sealed unsafe class NativeTorrentSession : IDisposable
+{
+    private readonly LibtorrentSessionHandle _handle;
+
+    private NativeTorrentSession(LibtorrentSessionHandle handle) => _handle = handle;
+
+    public static NativeTorrentSession Create(string settings, ReadOnlySpan<byte> savedState, bool plainPeers)
+    {
+        NativeLibraryCheck.Run();
+        var bytes = Encoding.UTF8.GetBytes(settings);
+        fixed (byte* text = bytes)
+        fixed (byte* state = savedState)
+        {
+            NativeError error;
+            nint session;
+            var result = NativeMethods.ws_session_create(
+                new NativeSpan(text, bytes.Length), new NativeSpan(state, savedState.Length), plainPeers ? 1 : 0,
+                &session, &error);
+            Check(result, &error, "start the torrent engine");
+            return new NativeTorrentSession(new LibtorrentSessionHandle(session));
+        }
+    }
+
+    public void Dispose() => _handle.Dispose();
+
+    /// <summary>
+    /// Returns a wrapper for the torrent with the given numeric ID (tag), whether or not it has been added yet.
+    /// </summary>
+    public NativeTorrent GetTorrent(ulong tag) => new(_handle, tag);
+
+    /// <summary>Adds a torrent from a magnet link to fetch only its metadata.</summary>
+    public NativeTorrent AddMagnet(ulong tag, string magnet)
+    {
+        var bytes = Encoding.UTF8.GetBytes(magnet);
+        fixed (byte* text = bytes)
+        {
+            NativeError error;
+            var result = NativeMethods.ws_magnet_add(_handle, tag, new NativeSpan(text, bytes.Length), &error);
+            Check(result, &error, $"look for {magnet}");
+            return GetTorrent(tag);
+        }
+    }
+
+    public void Apply(string settings)
+    {
+        var bytes = Encoding.UTF8.GetBytes(settings);
+        fixed (byte* text = bytes)
+        {
+            NativeError error;
+            var result = NativeMethods.ws_session_apply(_handle, new NativeSpan(text, bytes.Length), &error);
+            Check(result, &error, "apply settings");
+        }
+    }
+
+    public byte[] SaveState()
+    {
+        NativeError error;
+        NativeBuffer state;
+        Check(NativeMethods.ws_session_save_state(_handle, &state, &error), &error, "save the engine's state");
+        return CopyAndFree(&state);
+    }
+
+    public void ListenAgain()
+    {
+        NativeError error;
+        Check(NativeMethods.ws_session_listen_again(_handle, &error), &error, "listen on this machine's addresses");
+    }
+
+    public void Pause()
+    {
+        NativeError error;
+        Check(NativeMethods.ws_session_pause(_handle, &error), &error, "pause the engine");
+    }
+
+    public void Resume()
+    {
+        NativeError error;
+        Check(NativeMethods.ws_session_resume(_handle, &error), &error, "resume the engine");
+    }
+
+    /// <summary>Waits indefinitely for alerts. Returns false if woken without any.</summary>
+    public bool WaitForAlerts()
+    {
+        NativeError error;
+        return Check(NativeMethods.ws_wait_alerts(_handle, -1, &error), &error, "wait for alerts") > 0;
+    }
+
+    /// <summary>Returns the pending alerts, which are valid until the next call.</summary>
+    public ReadOnlySpan<NativeAlert> PopAlerts()
+    {
+        NativeError error;
+        NativeAlert* alerts;
+        var count = Check(NativeMethods.ws_pop_alerts(_handle, &alerts, &error), &error, "read alerts");
+        return new ReadOnlySpan<NativeAlert>(alerts, count);
+    }
+
+    public void Wake()
+    {
+        NativeError error;
+        Check(NativeMethods.ws_wake(_handle, &error), &error, "wake the alert reader");
+    }
+
+    public static string[] GetCounterNames()
+    {
+        NativeError error;
+        NativeBuffer names;
+        Check(NativeMethods.ws_counter_names(&names, &error), &error, "read the counter names");
+        return Encoding.UTF8.GetString(CopyAndFree(&names)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
+
+    public void PostCounters()
+    {
+        NativeError error;
+        Check(NativeMethods.ws_post_counters(_handle, &error), &error, "read the counters");
+    }
+
+    public int[] MapPort(int port)
+    {
+        Span<int> mappings = stackalloc int[64];
+        fixed (int* buffer = mappings)
+        {
+            NativeError error;
+            var result = NativeMethods.ws_map_port(_handle, port, buffer, mappings.Length, &error);
+            var count = Check(result, &error, $"map port {port}");
+            return [.. mappings[..Math.Min(count, mappings.Length)].ToArray().Where(mapping => mapping >= 0)];
+        }
+    }
+
+    public void UnmapPort(int mapping)
+    {
+        NativeError error;
+        Check(NativeMethods.ws_unmap_port(_handle, mapping, &error), &error, "remove a port mapping");
+    }
+
+    public void DhtAddNode(IPEndPoint node)
+    {
+        NativeError error;
+        var endpoint = NativeEndpoint.FromEndPoint(node);
+        Check(NativeMethods.ws_dht_add_node(_handle, &endpoint, &error), &error, $"add the DHT node {node}");
+    }
+
+    public void DhtAnnounce(ReadOnlySpan<byte> key, int port)
+    {
+        fixed (byte* bytes = key)
+        {
+            NativeError error;
+            Check(NativeMethods.ws_dht_announce(_handle, bytes, port, &error), &error, "announce in the DHT");
+        }
+    }
+
+    public void DhtGetPeers(ReadOnlySpan<byte> key)
+    {
+        fixed (byte* bytes = key)
+        {
+            NativeError error;
+            Check(NativeMethods.ws_dht_get_peers(_handle, bytes, &error), &error, "look up in the DHT");
+        }
+    }
+}

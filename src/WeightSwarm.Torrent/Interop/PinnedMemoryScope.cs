@@ -1,0 +1,22 @@
+using System.Buffers;
+
+namespace WeightSwarm.Torrent.Interop;
+
+/// <summary>Pins managed memory while native code reads it.</summary>
+internal sealed unsafe class PinnedMemoryScope : IDisposable
+{
+    private readonly List<MemoryHandle> _pins = [];
+
+    public NativeSpan Pin(ReadOnlyMemory<byte> memory)
+    {
+        var pin = memory.Pin();
+        _pins.Add(pin);
+        return new NativeSpan((byte*)pin.Pointer, memory.Length);
+    }
+
+    public void Dispose()
+    {
+        foreach (var pin in _pins)
+            pin.Dispose();
+    }
+}

@@ -1,0 +1,36 @@
+using System.Net;
+using WeightSwarm.Torrent.Engine;
+using WeightSwarm.Torrent.Interop;
+
+namespace WeightSwarm.Torrent;
+
+/// <summary>Fetches a magnet link's metadata from peers: the file list and the piece hashes.</summary>
+public static class MagnetMetadataFetcher
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Returns the .torrent, or null if no peer sent it in time. Writes nothing to disk.</summary>
+    /// <param name="options">The options for a session dedicated to this lookup.</param>
+    /// <param name="magnet">The link, with hashes and trackers. Any other sources that it names are also used.</param>
+    /// <param name="peers">Peers to ask in addition to those from trackers and the DHT.</param>
+    /// <param name="timeout">The maximum time to wait.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="TorrentEngineException">The text is not a magnet link.</exception>
+    public static async Task<byte[]?> FindAsync(
+        TorrentEngineOptions options, string magnet, IReadOnlyList<IPEndPoint> peers, TimeSpan timeout,
+        CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(peers);
+        using var session = NativeTorrentSession.Create(
+            LibtorrentSettingsBuilder.FromOptions(options), default, plainPeers: !options.UsesInternet);
+        var torrent = session.AddMagnet(tag: 1, magnet);
+        for (var left = timeout; left > TimeSpan.Zero; left -= _pollInterval)
+        {
+            foreach (var peer in peers) torrent.Connect(peer);
+            await Task.Delay(_pollInterval, cancellation).ConfigureAwait(false);
+            if (torrent.GetMetainfo() is { Length: > 0 } metainfo) return metainfo;
+        }
+        return null;
+    }
+}

@@ -1,0 +1,59 @@
+using Grpc.Core;
+
+namespace WeightSwarm.Cli.Connection;
+
+/// <summary>Converts RPC errors to CLI errors.</summary>
+internal static class DaemonErrorMapper
+{
+    /// <summary>
+    /// Converts an RPC error, taking the exit code and error code from its trailers if present, and otherwise from its
+    /// gRPC status.
+    /// </summary>
+    public static CliException From(RpcException error)
+    {
+        var (exitCode, code) = FromStatus(error.StatusCode);
+        if (GetTrailer(error, "weightswarm-exit") is { } number && TryParseExitCode(number, out var reported))
+            exitCode = reported;
+        return new CliException(exitCode, GetTrailer(error, "weightswarm-code") ?? code, GetMessage(error));
+    }
+
+    /// <summary>
+    /// Creates the error for a <paramref name="command"/> stream that ended normally without a result.
+    /// </summary>
+    public static CliException NoResult(string command) => new(ExitCode.Failure, "no-result",
+        $"the daemon finished '{command}' without a result; see its log for details");
+
+    private static string GetMessage(RpcException error) => error.Status switch
+    {
+        // The status was created on the client side, and its detail is not meant for users.
+        { DebugException: { } cause } => $"the connection to the daemon failed: {cause.GetBaseException().Message}",
+        { StatusCode: StatusCode.Unimplemented } =>
+            "the running daemon is too old for this command: restart it, for example with 'sudo systemctl restart " +
+            "weightswarm'",
+        { Detail: { Length: > 0 } detail } => detail,
+        _ => $"the daemon returned {error.StatusCode}",
+    };
+
+    private static string? GetTrailer(RpcException error, string key) => error.Trailers.GetValue(key);
+
+    private static bool TryParseExitCode(string number, out ExitCode exitCode)
+    {
+        exitCode = default;
+        if (!int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var value)) return false;
+        exitCode = (ExitCode)value;
+        // Ignore 0, and exit codes from a newer daemon that this version does not know.
+        return value != 0 && Enum.IsDefined(exitCode);
+    }
+
+    private static (ExitCode Exit, string Code) FromStatus(StatusCode status) => status switch
+    {
+        StatusCode.Unavailable => (ExitCode.DaemonUnreachable, "daemon-unreachable"),
+        StatusCode.InvalidArgument => (ExitCode.Usage, "invalid-argument"),
+        StatusCode.NotFound => (ExitCode.NotFound, "not-found"),
+        StatusCode.PermissionDenied or StatusCode.FailedPrecondition => (ExitCode.Refused, "refused"),
+        StatusCode.DataLoss => (ExitCode.VerificationFailed, "verification-failed"),
+        StatusCode.DeadlineExceeded => (ExitCode.Incomplete, "timed-out"),
+        StatusCode.Cancelled => (ExitCode.Interrupted, "interrupted"),
+        _ => (ExitCode.Failure, "failure"),
+    };
+}

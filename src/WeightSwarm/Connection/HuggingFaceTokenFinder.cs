@@ -1,0 +1,42 @@
+namespace WeightSwarm.Cli.Connection;
+
+/// <summary>Finds the user's Hugging Face token in the places that the official clients use.</summary>
+internal static class HuggingFaceTokenFinder
+{
+    private const int MaxFileBytes = 4096;
+
+    /// <summary>Returns the token, or an empty string if there is none.</summary>
+    /// <param name="environment">Reads an environment variable.</param>
+    /// <param name="isOtherHub">Whether another server was specified; the token file is not used for it.</param>
+    public static string Find(Func<string, string?> environment, bool isOtherHub)
+    {
+        if (environment("HF_HUB_DISABLE_IMPLICIT_TOKEN")?.ToUpperInvariant() is "1" or "ON" or "YES" or "TRUE")
+            return "";
+        foreach (var name in new[] { "HF_TOKEN", "HUGGING_FACE_HUB_TOKEN" })
+            if (environment(name)?.Trim() is { Length: > 0 } token)
+                return token;
+        return isOtherHub || GetTokenPath(environment) is not { } path ? "" : Read(path);
+    }
+
+    private static string? GetTokenPath(Func<string, string?> environment)
+    {
+        if (environment("HF_TOKEN_PATH") is { Length: > 0 } path) return path;
+        if (environment("HF_HOME") is { Length: > 0 } home) return Path.Combine(home, "token");
+        if (environment("XDG_CACHE_HOME") is { Length: > 0 } cache) return Path.Combine(cache, "huggingface", "token");
+        return environment("HOME") is { Length: > 0 } user
+            ? Path.Combine(user, ".cache", "huggingface", "token") : null;
+    }
+
+    private static string Read(string path)
+    {
+        try
+        {
+            return File.Exists(path) && new FileInfo(path).Length <= MaxFileBytes ? File.ReadAllText(path).Trim() : "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Most models need no token, and Hugging Face reports it if this one does.
+            return "";
+        }
+    }
+}

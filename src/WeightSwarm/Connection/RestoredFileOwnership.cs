@@ -1,0 +1,53 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Cli.Connection;
+
+/// <summary>
+/// Transfers ownership of restored files from the daemon's user to the user who ran sudo. Only root can do this.
+/// </summary>
+internal sealed class RestoredFileOwnership
+{
+    private readonly string _folder;
+    private readonly string[] _createdParents;
+
+    /// <summary>Records which parent folders do not exist before the restore.</summary>
+    /// <param name="folder">Absolute path of the target folder.</param>
+    public RestoredFileOwnership(string folder)
+    {
+        _folder = folder;
+        _createdParents = [.. GetSelfAndParents(folder).TakeWhile(path => !Directory.Exists(path))];
+    }
+
+    /// <summary>Returns the id of the user who ran sudo, or 0 (root).</summary>
+    /// <exception cref="CliException">SUDO_UID is not a number.</exception>
+    public static uint GetInvokingUser(Func<string, string?> environment)
+    {
+        if (environment("SUDO_UID") is not { Length: > 0 } text) return 0;
+        if (uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var user)) return user;
+        throw new CliException(ExitCode.Usage, "bad-environment", $"SUDO_UID is '{text}', which is not a user id");
+    }
+
+    /// <summary>
+    /// Changes the owner of the restored files and of the folders created for them. Skips anything that the daemon's
+    /// user does not own.
+    /// </summary>
+    /// <param name="files">Relative paths of the files that the restore created.</param>
+    /// <param name="daemon">The daemon's user id.</param>
+    /// <param name="caller">The new owner's user id.</param>
+    /// <exception cref="IOException">The owner could not be changed.</exception>
+    public void TransferOwnership(IReadOnlyList<string> files, uint daemon, uint caller)
+    {
+        var folders = files.SelectMany(GetParentFolders).Distinct();
+        foreach (var path in files.Concat(folders))
+            FileOwner.Change(Path.Combine(_folder, path), daemon, caller);
+        foreach (var path in _createdParents) FileOwner.Change(path, daemon, caller);
+    }
+
+    private static IEnumerable<string> GetSelfAndParents(string folder)
+    {
+        for (var at = folder; at is not null; at = Path.GetDirectoryName(at)) yield return at;
+    }
+
+    private static IEnumerable<string> GetParentFolders(string file) =>
+        GetSelfAndParents(file).Skip(1).TakeWhile(folder => folder.Length > 0);
+}

@@ -1,0 +1,86 @@
+using WeightSwarm.Node.Export.ToolCaches;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Exporting;
+
+/// <summary>Selects the files of a model to export for each target program.</summary>
+internal static class ExportFileSelector
+{
+    private const int MaxListed = 3;
+
+    // The name that llama.cpp's converter gives to a multimodal projector.
+    private const string Projector = "mmproj";
+
+    /// <summary>Selects the files to export to Ollama and maps them to paths in its model folder.</summary>
+    /// <exception cref="CliException">The GGUF file is ambiguous or not stored on this node.</exception>
+    public static ToolCacheLayout ForOllama(LocateReply model, string[] globs)
+    {
+        var files = SelectFiles(model, globs).Where(ToolCacheLayoutBuilder.IsGguf).ToList();
+        var projectors = files.Where(IsProjector).ToList();
+        var weights = files.Except(projectors).ToList();
+        if (weights.Count == 0)
+            throw new CliException(
+                ExitCode.Refused, "no-gguf",
+                $"{model.Model.Name} has no {(globs.Length > 0 ? "matching " : "")}GGUF file, and Ollama loads only " +
+                "GGUF; use --to hf-cache for programs that load other formats");
+        if (weights.Count > 1)
+            throw new CliException(
+                ExitCode.Usage, "several-files",
+                $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
+                    + ShellText.Quote(weights[0].Path))
+            { Details = [.. weights.Select(file => file.Path)] };
+        var projector = projectors.Count == 1 ? projectors[0] : null;
+        EnsureLocal(model, projector is null ? weights : [weights[0], projector]);
+        return ToolCacheLayoutBuilder.CreateForOllama(model, weights[0], projector);
+    }
+
+    /// <summary>
+    /// Selects the files to export to LM Studio and maps them to paths in its model folder. By default, selects only
+    /// the GGUF files if the model has any.
+    /// </summary>
+    /// <exception cref="CliException">A file is not stored on this node.</exception>
+    public static ToolCacheLayout ForLmStudio(LocateReply model, string[] globs)
+    {
+        var files = SelectFiles(model, globs);
+        if (globs.Length == 0 && files.Exists(ToolCacheLayoutBuilder.IsGguf))
+            files = files.FindAll(ToolCacheLayoutBuilder.IsGguf);
+        EnsureLocal(model, files);
+        return ToolCacheLayoutBuilder.CreateForLmStudio(model, files);
+    }
+
+    /// <summary>Selects the files to export to the Hugging Face cache and maps them to paths in it.</summary>
+    /// <exception cref="CliException">A file is not stored on this node.</exception>
+    public static ToolCacheLayout ForHubCache(LocateReply model, string[] globs)
+    {
+        var files = SelectFiles(model, globs);
+        EnsureLocal(model, files);
+        return ToolCacheLayoutBuilder.CreateForHubCache(model, files);
+    }
+
+    private static List<LocatedFileInfo> SelectFiles(LocateReply model, string[] globs)
+    {
+        var chosen = globs.Length == 0
+            ? [.. model.Files] : ToolCacheLayoutBuilder.FilterByGlobs(model.Files, globs).ToList();
+        if (chosen.Count > 0) return chosen;
+        throw new CliException(
+            ExitCode.NotFound, "no-such-file",
+            $"{model.Model.Name} has no file that matches {string.Join(" or ", globs.Select(glob => $"'{glob}'"))}; "
+                + $"'weightswarm show {ShellText.Quote(model.Model.Name)}' lists its files");
+    }
+
+    private static void EnsureLocal(LocateReply model, List<LocatedFileInfo> files)
+    {
+        var missing = files.Where(file => file.Bytes > 0 && file.Place.Length == 0).Select(file => file.Path).ToList();
+        if (missing.Count == 0) return;
+        var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
+        throw new CliException(
+            ExitCode.Incomplete, "not-here",
+            $"{missing.Count} of {files.Count} files are missing or incomplete on this node: " +
+            $"{string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
+            $"{ShellText.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete ones");
+    }
+
+    private static bool IsProjector(LocatedFileInfo file) =>
+        file.Path.Contains(Projector, StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,37 @@
+using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Exporting;
+
+/// <summary>Compares open files with the SHA-256 in the model's manifest.</summary>
+internal sealed class ExportFileVerifier(ProgressDisplay.ProgressCallback report, CancellationToken cancellation)
+{
+    /// <summary>Error code for a stored file whose hash does not match the manifest.</summary>
+    public const string Corrupt = "corrupt";
+
+    /// <summary>Returns whether an open file matches the model's file, optionally copying it while reading.</summary>
+    public bool Matches(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle? copy = null)
+    {
+        var phase = $"{(copy is null ? "verifying" : "copying")} {Path.GetFileName(file.Path)}";
+        void OnBlock(ReadOnlySpan<byte> block, long offset)
+        {
+            if (copy is not null) RandomAccess.Write(copy, block, offset);
+            report(phase, (ulong)(offset + block.Length), file.Bytes);
+        }
+        return FileHasher.Compute(source, (long)file.Bytes, OnBlock, cancellation).ToString() == file.Sha256;
+    }
+
+    /// <summary>
+    /// Throws if an open file's SHA-256 does not match the manifest. Used for files that the node stores.
+    /// </summary>
+    /// <exception cref="CliException">The hash does not match.</exception>
+    public void Verify(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle? copy = null)
+    {
+        if (!Matches(file, source, copy))
+            throw new CliException(
+                ExitCode.VerificationFailed, Corrupt,
+                $"'{file.Place}' is damaged and was not exported: its SHA-256 is not {file.Sha256}");
+    }
+}

@@ -1,0 +1,82 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints bandwidth limits for <c>limits</c> and <c>status</c>.</summary>
+internal static class BandwidthLimitsReport
+{
+    public static void Print(Session session, LimitsReply reply) => session.Print(
+        "limits", json => WriteFields(json, reply),
+        text => WriteText(text, reply, session.Terminal.Clock));
+
+    /// <summary>Writes the current limits (0 for unlimited), or nothing if the daemon did not report them.</summary>
+    public static void WriteInForce(Utf8JsonWriter json, string name, LimitsInForce? limits)
+    {
+        if (limits is null) return;
+        json.WriteStartObject(name);
+        json.WriteNumber("up_bytes_per_second", limits.Up);
+        json.WriteNumber("down_bytes_per_second", limits.Down);
+        json.WriteOptional("when", limits.When);
+        json.WriteTime("next_change", limits.NextChangeMs);
+        json.WriteString("time_zone", limits.TimeZone);
+        json.WriteEndObject();
+    }
+
+    /// <summary>Formats the current limits, such as "2 MB/s up, unlimited down", and when they change.</summary>
+    public static string Format(LimitsInForce limits, TimeProvider clock)
+    {
+        if (limits.Up == 0 && limits.Down == 0 && limits.NextChangeMs == 0) return "none";
+        var why = limits.When.Length == 0 ? "" : $" ({limits.When})";
+        var until = limits.NextChangeMs == 0 ? "" : $"; until {FriendlyTime.Format(limits.NextChangeMs, clock)}";
+        var rates = limits.Up == 0 && limits.Down == 0
+            ? "none" : $"{FormatRate(limits.Up)} up, {FormatRate(limits.Down)} down";
+        return rates + why + until;
+    }
+
+    private static void WriteFields(Utf8JsonWriter json, LimitsReply reply)
+    {
+        json.WriteObjects("rules", reply.Rules, (item, rule) =>
+        {
+            item.WriteStrings("when", rule.When);
+            WriteRate(item, "up_bytes_per_second", rule.HasUp, rule.Up);
+            WriteRate(item, "down_bytes_per_second", rule.HasDown, rule.Down);
+            item.WriteString("from", GetSource(rule));
+        });
+        WriteInForce(json, "in_force", reply.InForce ?? new LimitsInForce());
+    }
+
+    private static void WriteText(TextOutput text, LimitsReply reply, TimeProvider clock)
+    {
+        if (reply.Rules.Count > 0)
+        {
+            var table = new Table("WHEN", ">UP", ">DOWN", "?FROM");
+            foreach (var rule in reply.Rules)
+            {
+                table.Add(
+                    rule.When.Count == 0 ? "otherwise" : string.Join("; ", rule.When),
+                    rule.HasUp ? FormatRate(rule.Up) : "-", rule.HasDown
+                        ? FormatRate(rule.Down) : "-", GetSource(rule));
+            }
+            text.Table(table);
+            text.Line();
+        }
+        text.Line($"In force: {Format(reply.InForce ?? new LimitsInForce(), clock)}");
+        if (reply.Rules.Any(rule => rule.When.Count > 0))
+            text.Line($"Times are in this machine's time zone ({reply.InForce?.TimeZone}).");
+    }
+
+    /// <summary>
+    /// Returns whether a bandwidth rule comes from the "configuration" or a "command". <c>limits clear</c> removes only
+    /// the latter.
+    /// </summary>
+    private static string GetSource(LimitRuleInfo rule) => rule.IsConfigured ? "configuration" : "command";
+
+    private static string FormatRate(ulong rate) => rate == 0 ? "unlimited" : $"{ByteSize.FormatCompact(rate)}/s";
+
+    /// <summary>Writes a rule's rate: 0 for unlimited, or null if the rule leaves it to the next rule.</summary>
+    private static void WriteRate(Utf8JsonWriter json, string name, bool isSet, ulong rate)
+    {
+        if (isSet) json.WriteNumber(name, rate);
+        else json.WriteNull(name);
+    }
+}

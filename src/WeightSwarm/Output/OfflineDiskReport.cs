@@ -1,0 +1,106 @@
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>
+/// Prints the models found on donated disks that are read without a daemon, and their missing byte ranges.
+/// </summary>
+internal static class OfflineDiskReport
+{
+    public static void Print(
+        Session session, IReadOnlyList<DiskModelListing> models, bool verified, IEnumerable<string> warnings)
+    {
+        session.Print("ls-disks",
+            json =>
+            {
+                json.WriteBoolean("verified", verified);
+                json.WriteObjects("models", models, (item, model) => WriteJson(item, model, verified));
+                json.WriteStrings("warnings", warnings);
+            },
+            text => WriteText(text, models, verified, session.IsWide));
+        foreach (var model in models.Where(model => model.Problem.Length > 0))
+            session.PrintHint(
+                $"{model.Folders[0]}: {model.Problem}. Another disk with a part of this model can supply it");
+        if (!verified && models.Count > 0)
+            session.PrintHint("FOUND is estimated from allocated blocks; --verify reads and checks the data.");
+    }
+
+    /// <summary>Creates the error for an incomplete restore, with one line per missing range.</summary>
+    public static CliException ExplainMissing(
+        RestoreResult result, IReadOnlyList<MissingFileRange> missing, IEnumerable<string> warnings) => new(
+        ExitCode.Incomplete, "incomplete",
+        $"{result.Model.Name} is incomplete on these disks: " +
+        $"{ByteSize.FormatCompact((ulong)missing.Sum(r => r.Bytes))} in " +
+        $"{Plural.Format((ulong)missing.DistinctBy(r => r.Path).Count(), "file")} is missing or damaged. The rest is " +
+        $"kept in a hidden folder in {result.Folder}: run the command again with other disks to complete it, or " +
+        "choose complete files with --files")
+        { Details = [.. missing.Select(Describe), .. warnings] };
+
+    private static string Describe(MissingFileRange range) =>
+        $"{range.Path}: bytes {range.Offset}-{range.Offset + range.Bytes - 1} missing " +
+        (range.FirstSlice == range.LastSlice
+            ? $"(part {range.FirstSlice})" : $"(parts {range.FirstSlice}-{range.LastSlice})");
+
+    private static string GetState(DiskModelListing model, bool verified) => model.Missing switch
+    {
+        null => "no-metadata",
+        { Count: > 0 } => "partial",
+        _ => verified ? "complete" : "unchecked",
+    };
+
+    private static void WriteText(TextOutput text, IReadOnlyList<DiskModelListing> models, bool verified, bool isWide)
+    {
+        if (models.Count == 0)
+        {
+            text.Line("No models were found.");
+            return;
+        }
+        var table = new Table("NAME", "?REVISION", "?ID", "?>SIZE", ">FOUND", "STATE");
+        foreach (var model in models)
+            table.Add(
+                model.Entry?.Model ?? "-", DisplayText.Abbreviate(model.Entry?.Revision ?? "-"),
+                DisplayText.Abbreviate(model.Id),
+                FormatSize(model.Entry?.Bytes), FormatSize(model.PresentBytes), GetState(model, verified));
+        text.Table(table);
+        foreach (var model in isWide ? models : [])
+        {
+            text.Line();
+            text.Line($"{model.Entry?.Model ?? model.Id}:");
+            foreach (var line in model.Folders.Concat((model.Missing ?? []).Select(Describe)))
+                text.Unwrapped($"  {line}");
+        }
+    }
+
+    private static string FormatSize(long? bytes) => bytes is null ? "-" : ByteSize.FormatCompact((ulong)bytes);
+
+    private static void WriteJson(Utf8JsonWriter json, DiskModelListing model, bool verified)
+    {
+        json.WriteString("name", model.Entry?.Model);
+        json.WriteString("revision", model.Entry?.Revision);
+        json.WriteString("info_hash_v2", model.Id);
+        json.WriteOptional("licence", model.Entry?.Licence ?? "");
+        json.WriteOptional("source", model.Entry?.Source ?? "");
+        json.WriteOptional("origin", model.Entry?.Origin ?? "");
+        WriteSize(json, "bytes", model.Entry?.Bytes);
+        WriteSize(json, "bytes_found", model.PresentBytes);
+        json.WriteString("state", GetState(model, verified));
+        json.WriteOptional("problem", model.Problem);
+        json.WriteStrings("folders", model.Folders);
+        if (model.Missing is null) json.WriteNull("missing_ranges");
+        else json.WriteObjects("missing_ranges", model.Missing, WriteRange);
+    }
+
+    private static void WriteRange(Utf8JsonWriter json, MissingFileRange range)
+    {
+        json.WriteString("path", range.Path);
+        json.WriteNumber("offset", range.Offset);
+        json.WriteNumber("bytes", range.Bytes);
+    }
+
+    private static void WriteSize(Utf8JsonWriter json, string name, long? bytes)
+    {
+        if (bytes is null) json.WriteNull(name);
+        else json.WriteNumber(name, bytes.Value);
+    }
+}

@@ -1,0 +1,27 @@
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Text about the models on this node that the catalogue does not list.</summary>
+internal static class UncataloguedModelHints
+{
+    /// <summary>Returns a sentence about the given number of uncatalogued models.</summary>
+    public static string Summarise(uint count) =>
+        $"{Plural.Format(count, "model")} on this node {(count == 1 ? "is" : "are")} not in the catalogue, so no "
+        + "copies are tracked or repaired: `weightswarm ls`";
+
+    /// <summary>
+    /// Explains the state of each uncatalogued model in a list; writes nothing if all are catalogued.
+    /// </summary>
+    public static void WriteHint(TextOutput text, IReadOnlyCollection<ModelInfo> models)
+    {
+        var states = models.Select(UnlistedModelText.Explain).Where(state => state.Length > 0).Distinct().ToList();
+        if (states.Count == 0) return;
+        text.Line();
+        foreach (var state in states) text.Line(state);
+        text.Line("Yours may be the last copy of such a model.");
+        if (models.Any(model => model.State == "withdrawn"))
+            text.Line("To free the space of a withdrawn model: `weightswarm unshare MODEL --now`");
+    }
+}

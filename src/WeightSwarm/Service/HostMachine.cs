@@ -1,0 +1,69 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace WeightSwarm.Cli.Service;
+
+/// <summary>The exit code and output of an external program.</summary>
+/// <param name="Code">The exit code.</param>
+/// <param name="Output">Stdout followed by stderr, trimmed.</param>
+internal sealed record ExternalProgramResult(int Code, string Output);
+
+/// <summary>The machine that the service is installed on. Tests substitute their own.</summary>
+internal sealed record HostMachine
+{
+    /// <summary>Prefix for every absolute path that is read or written; empty on the real machine.</summary>
+    public required string Root { get; init; }
+
+    public required bool IsRoot { get; init; }
+
+    /// <summary>The folder that this program was built or installed into.</summary>
+    public required string ProgramFolder { get; init; }
+
+    /// <summary>The folder of the .NET installation in use; null for a self-contained build.</summary>
+    public required string? DotnetFolder { get; init; }
+
+    /// <summary>Runs a program with its arguments.</summary>
+    public required Func<string, IReadOnlyList<string>, CancellationToken, Task<ExternalProgramResult>> Run
+    { get; init; }
+
+    /// <summary>The machine that this process runs on.</summary>
+    public static HostMachine Current { get; } = new()
+    {
+        Root = "",
+        IsRoot = Environment.IsPrivilegedProcess,
+        ProgramFolder = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory),
+        DotnetFolder = FindDotnet(RuntimeEnvironment.GetRuntimeDirectory(), AppContext.BaseDirectory),
+        Run = RunProgramAsync,
+    };
+
+    /// <summary>
+    /// Prefixes an absolute path with the file system root that tests substitute; unchanged in production.
+    /// </summary>
+    public string ResolvePath(string path) => Root + path;
+
+    /// <summary>Whether systemd is the init system, using the same test as sd_booted(3).</summary>
+    public bool HasSystemd => Directory.Exists(ResolvePath("/run/systemd/system"));
+
+    /// <param name="runtime">The runtime folder, such as .../dotnet/shared/Microsoft.NETCore.App/10.0.0/</param>
+    /// <param name="program">The program's folder.</param>
+    /// <returns>See <see cref="DotnetFolder"/>.</returns>
+    internal static string? FindDotnet(string runtime, string program) =>
+        Path.TrimEndingDirectorySeparator(runtime) == Path.TrimEndingDirectorySeparator(program)
+            ? null
+            : Path.GetFullPath(Path.Combine(runtime, "..", "..", ".."));
+
+    private static async Task<ExternalProgramResult> RunProgramAsync(
+        string program, IReadOnlyList<string> arguments, CancellationToken cancellation)
+    {
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var process = Process.Start(start) ?? throw new IOException($"'{program}' did not start");
+        var output = process.StandardOutput.ReadToEndAsync(cancellation);
+        var error = process.StandardError.ReadToEndAsync(cancellation);
+        await process.WaitForExitAsync(cancellation);
+        return new ExternalProgramResult(process.ExitCode, (await output + await error).Trim());
+    }
+}

@@ -1,0 +1,40 @@
+namespace WeightSwarm.Cli.Service;
+
+/// <summary>Decides which absolute paths the system service may be given access to, without reading the disk.</summary>
+internal static class ServicePathRules
+{
+    // The unit makes these appear empty to the service.
+    private static readonly string[] _homes = ["/home", "/root", "/run/user"];
+
+    // System folders, including everything inside them.
+    private static readonly string[] _system =
+        ["/bin", "/boot", "/dev", "/etc", "/lib", "/lib32", "/lib64", "/proc", "/run", "/sbin", "/sys", "/usr"];
+
+    // System folders whose subfolders may hold user data.
+    private static readonly string[] _shared = ["/", "/run/media", "/var", "/var/lib", "/var/cache", "/var/log"];
+
+    private static readonly string[] _temporary = ["/tmp", "/var/tmp"];
+
+    /// <summary>
+    /// Whether a path is in a home folder, which systemd hides from the service unless access is granted.
+    /// </summary>
+    public static bool IsHome(string path) => _homes.Any(home => IsWithin(path, home));
+
+    /// <summary>Whether a path is the folder or is inside it.</summary>
+    public static bool IsWithin(string path, string folder) =>
+        path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
+
+    /// <summary>Returns why the service must not write to a path, with a remedy; null if it may.</summary>
+    public static string? GetWriteRejection(string path)
+    {
+        var isMedia = path.StartsWith("/run/media/", StringComparison.Ordinal);
+        if (_shared.Contains(path) || !isMedia && !IsHome(path) && _system.Any(folder => IsWithin(path, folder)))
+            return $"'{path}' is a system folder: specify one of your own, such as /mnt/disk2";
+        if (_temporary.Any(folder => IsWithin(path, folder)))
+            return $"'{path}' is temporary storage that the system cleans up: specify another folder, such as " +
+                "/mnt/disk2";
+        if (IsWithin(path, SystemdServiceUnit.StateFolder))
+            return $"'{path}' already belongs to the service: leave out --folder";
+        return null;
+    }
+}

@@ -1,0 +1,79 @@
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Cli.Service;
+
+/// <summary>Diagnoses an unreachable daemon and its systemd service from the CLI. Changes nothing.</summary>
+/// <param name="machine">The machine that the daemon should run on.</param>
+/// <param name="folder">The daemon's state folder.</param>
+/// <param name="cancellation">Cancels the external commands.</param>
+internal sealed class SystemdServiceCheck(HostMachine machine, string folder, CancellationToken cancellation)
+{
+    private readonly ServiceInstaller _installer = new(machine, _ => { }, cancellation);
+
+    /// <summary>Whether the daemon is the system service.</summary>
+    private bool IsService => folder == StateFolder.SystemPath && _installer.IsInstalled;
+
+    /// <summary>Warns if the service will not start at boot.</summary>
+    public async Task<IReadOnlyList<Diagnostic>> CheckEnabledAsync() =>
+        IsService && await _installer.QueryAsync("is-enabled") == "disabled"
+            ? [new Diagnostic(
+                DiagnosticKinds.NotEnabled, "", "The service does not start at boot",
+                "To enable it: `sudo systemctl enable weightswarm`")]
+            : [];
+
+    /// <summary>Determines why the daemon is unreachable.</summary>
+    /// <param name="error">The connection error.</param>
+    public async Task<Diagnostic> DiagnoseUnreachableAsync(CliException error)
+    {
+        if (error.Code == DaemonConnection.NotPermitted)
+            return new Diagnostic(
+                DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
+                folder == StateFolder.SystemPath
+                    ? $"Join its group and log in again: `sudo usermod -aG {ServiceInstaller.User} " +
+                        $"{Environment.UserName}`"
+                    : $"It belongs to another user: `sudo weightswarm --state {ShellText.Quote(folder)} doctor`");
+        if (IsService) return await DiagnoseServiceAsync();
+        var start = folder == StateFolder.SystemPath ? "sudo weightswarm service install"
+            : $"weightswarm --state {ShellText.Quote(folder)} daemon";
+        return new Diagnostic(
+            DiagnosticKinds.DaemonDown, folder, Directory.Exists(folder)
+                ? $"No daemon is running for {folder}, so nothing is being shared or monitored"
+                : $"There is no node on this machine: the state folder {folder} does not exist",
+            $"Start one with `{start}`");
+    }
+
+    /// <summary>Returns the state folder's problems, or null if this user cannot read it.</summary>
+    public IReadOnlyList<Diagnostic>? CheckStateFolder()
+    {
+        try
+        {
+            return Directory.Exists(folder) ? [.. StateFolderCheck.FindProblems(folder)] : [];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<Diagnostic> DiagnoseServiceAsync()
+    {
+        var state = await _installer.QueryAsync("is-active");
+        if (state is "active" or "activating")
+            return new Diagnostic(
+                DiagnosticKinds.DaemonUnresponsive, folder,
+                $"The service is {state} but is not responding on its socket",
+                "If this lasts more than a few minutes: `sudo systemctl restart weightswarm`");
+        var journal = machine.HasSystemd
+            ? await machine.Run(
+                "journalctl", ["-u", SystemdServiceUnit.Name, "-n", "1", "-o", "cat", "-q"], cancellation)
+            : new ExternalProgramResult(0, "");
+        return new Diagnostic(
+            DiagnosticKinds.DaemonDown, folder, state == "failed"
+                ? $"The service has failed{(journal.Output.Length > 0 ? $"; last log line: {journal.Output}" : "")}"
+                : "The service is stopped, so nothing is being shared or monitored",
+            "Start it with `sudo systemctl restart weightswarm`; see `journalctl -u weightswarm` for details");
+    }
+}

@@ -1,0 +1,68 @@
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+
+namespace WeightSwarm.Cli.Usage;
+
+/// <summary>The top-level help, which lists the commands grouped by task.</summary>
+/// <param name="terminal">The terminal to print to.</param>
+/// <param name="others">The default help action, used for subcommands.</param>
+internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) : SynchronousCommandLineAction
+{
+    private static readonly (string Heading, string[] Verbs)[] _groups =
+    [
+        ("Get started", ["network", "invite", "donate", "add"]),
+        ("Monitor the node",
+            ["open", "status", "doctor", "notify", "health", "ls", "show", "jobs", "peers", "donations"]),
+        ("Restore, use and verify models", ["restore", "env", "export", "find", "verify"]),
+        ("Control what this node shares",
+            ["adopt", "unshare", "limits", "pause", "resume", "decline", "declined", "accept", "drain"]),
+        ("Curate the catalogue", ["proposals", "withdraw"]),
+        ("Inspect copy placement", ["why", "plan", "labels"]),
+        ("Set up this machine", ["daemon", "service", "config", "completion", "manual", "version"]),
+    ];
+
+    /// <summary>Replaces the parser's default top-level help.</summary>
+    public static void Attach(RootCommand root, Terminal terminal)
+    {
+        var help = root.Options.OfType<HelpOption>().Single();
+        help.Action = new TopLevelHelpAction(terminal, (HelpAction)help.Action!);
+    }
+
+    /// <summary>Lets help be shown even if required arguments are missing.</summary>
+    public override bool ClearsParseErrors => true;
+
+    public override int Invoke(ParseResult parseResult)
+    {
+        if (parseResult.CommandResult.Command is not RootCommand root) return others.Invoke(parseResult);
+        Write(root, terminal);
+        return (int)ExitCode.Ok;
+    }
+
+    public static void Write(RootCommand root, Terminal terminal)
+    {
+        var text = terminal.CreateOutput(isWide: false);
+        text.Line(root.Description ?? "");
+        var others = root.Subcommands.Select(command => command.Name).Except(_groups.SelectMany(group => group.Verbs));
+        foreach (var (heading, names) in _groups.Append(("Other commands", [.. others])))
+        {
+            var known = root.Subcommands.Where(command => names.Contains(command.Name) && !command.Hidden).ToList();
+            if (known.Count == 0) continue;
+            text.Line();
+            text.Line($"{heading}:");
+            foreach (var command in known.OrderBy(command => Array.IndexOf(names, command.Name)))
+                text.Hanging(
+                    $"  {string.Join(", ", command.Aliases.Prepend(command.Name)),-13} ", GetShortDescription(command));
+        }
+        text.Line();
+        text.Line("Global options:");
+        foreach (var option in root.Options.Where(option => option.Recursive || option is VersionOption))
+            text.Hanging($"  {option.Name,-13} ", option.Description ?? "");
+        text.Line();
+        text.Line("Run 'weightswarm COMMAND --help' for help on a command, or 'man weightswarm' or 'weightswarm " +
+            "manual' for the manual.");
+        terminal.Out.Flush();
+    }
+
+    /// <summary>Returns the description up to the first semicolon; the command's own help shows the rest.</summary>
+    private static string GetShortDescription(Command command) => (command.Description ?? "").Split("; ")[0];
+}

@@ -1,0 +1,196 @@
+using System.Collections.Immutable;
+using System.Text;
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Tests.Core.Content.Formats;
+
+public class ModelInspectionResultTests
+{
+    [Fact]
+    public void ShardedModel_SumsItsShards()
+    {
+        var facts = ModelInspectionResult.FromFindings(
+        [
+            CreateConfigFinding("config.json", "LlamaForCausalLM"),
+            CreateTensorFinding("model-00001-of-00003.safetensors", 100),
+            CreateTensorFinding("model-00003-of-00003.safetensors", 50),
+        ]);
+        Assert.Equal((150, "LlamaForCausalLM", 2, 3),
+            (facts.Facts.Parameters, facts.Facts.Architecture, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
+        Assert.Equal(["model-00002-of-00003.safetensors"], facts.MissingShards.AsEnumerable());
+        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal([new TensorDtypeCount("BF16", 150, 300)], facts.Facts.Dtypes.AsEnumerable());
+    }
+
+    [Fact]
+    public void SameWeightsInSeveralFormats_AreCountedOnce()
+    {
+        Assert.Equal(100, CountParameters(
+            CreateTensorFinding("model.safetensors", 100), CreateTensorFinding("model.fp16.safetensors", 100),
+            CreateTensorFinding("original/consolidated.safetensors", 100), CreateTensorFinding("m-q4.gguf", 100)));
+        Assert.Equal(90, CountParameters(
+            CreateTensorFinding("consolidated.00.safetensors", 40),
+            CreateTensorFinding("consolidated.01.safetensors", 50)));
+        Assert.Equal(120, CountParameters(
+            CreateTensorFinding("unet/diffusion.safetensors", 70),
+            CreateTensorFinding("vae/diffusion.safetensors", 50)));
+        Assert.Equal(100, CountParameters(
+            CreateTensorFinding("Q4/m-00001-of-00002.gguf", 60), CreateTensorFinding("Q4/m-00002-of-00002.gguf", 40),
+            CreateTensorFinding("Q8/m.gguf", 99)));
+        Assert.Equal(100, CountParameters(
+            CreateTensorFinding("model.fp16.safetensors", 100), CreateTensorFinding("model.fp32.safetensors", 100)));
+        Assert.Equal(120, CountParameters(
+            new FileInspectionResult { Path = "model_index.json", Kind = ModelFileKind.Config },
+            CreateTensorFinding("all.safetensors", 120),
+            CreateTensorFinding("unet/diffusion.safetensors", 70),
+            CreateTensorFinding("vae/diffusion.safetensors", 50)));
+        Assert.Equal(7, CountParameters(CreateTensorFinding("original/consolidated.safetensors", 7)));
+    }
+
+    [Fact]
+    public void ShardIndex_GroupsShards_AndReportsMissingOnes()
+    {
+        var index = new FileInspectionResult
+        {
+            Path = "model.safetensors.index.json",
+            Kind = ModelFileKind.ShardIndex,
+            Shards = [new("a.safetensors", 1), new("b.safetensors", 2), new("gone.safetensors", 1)],
+        };
+        var facts = ModelInspectionResult.FromFindings(
+            [index, CreateTensorFinding("a.safetensors", 10), CreateTensorFinding("b.safetensors", 20)]);
+        Assert.Equal((30, 2, 3), (facts.Facts.Parameters, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
+        Assert.Equal(["gone.safetensors"], facts.MissingShards.AsEnumerable());
+        Assert.Equal(["'b.safetensors' has 1 tensor, but the index lists 2"], facts.Notes.AsEnumerable());
+    }
+
+    [Fact]
+    public void ShardIndex_OfOmittedFormat_ReportsNoMissingShards()
+    {
+        var index = new FileInspectionResult
+        {
+            Path = "pytorch_model.bin.index.json",
+            Kind = ModelFileKind.ShardIndex,
+            Shards = [new("pytorch_model-00001-of-00002.bin", 1), new("pytorch_model-00002-of-00002.bin", 1)],
+        };
+        Assert.Empty(
+            ModelInspectionResult.FromFindings([index, CreateTensorFinding("model.safetensors", 10)]).MissingShards);
+        Assert.Empty(
+            ModelInspectionResult.FromFindings([index, CreateTensorFinding("original/consolidated.safetensors", 10)])
+                .MissingShards);
+        Assert.Equal(2, ModelInspectionResult.FromFindings([index]).MissingShards.Length);
+        Assert.Equal(
+            2, ModelInspectionResult.FromFindings([index, CreateTensorFinding("training_args.bin", 0)])
+                .MissingShards.Length);
+        Assert.Equal(
+            2, ModelInspectionResult.FromFindings([index, CreateTensorFinding("vae/model.safetensors", 10)])
+                .MissingShards.Length);
+        Assert.Single(ModelInspectionResult.FromFindings(
+            [index, CreateTensorFinding("pytorch_model-00001-of-00002.bin", 0),
+                CreateTensorFinding("model.safetensors", 10)]).MissingShards);
+    }
+
+    [Fact]
+    public void RenamedGgufShards_AreCountedBySplitCount()
+    {
+        var (first, second) = (CreateTensorFinding("a.gguf", 5) with { Splits = 2 },
+            CreateTensorFinding("b.gguf", 5) with { Splits = 2 });
+        Assert.Equal(2, ModelInspectionResult.FromFindings([first]).Facts.ShardsExpected);
+        Assert.Equal(2, ModelInspectionResult.FromFindings([first, second]).Facts.ShardsExpected);
+        Assert.Equal(
+            4, ModelInspectionResult.FromFindings([first, second, second with { Path = "c.gguf" }])
+                .Facts.ShardsExpected);
+    }
+
+    [Fact]
+    public void RequiredFile_IsCheckedForPresenceAndLength()
+    {
+        var model = new FileInspectionResult { Path = "m.onnx", Kind = ModelFileKind.Onnx,
+            RequiredFiles = [new("m.onnx_data", 100)] };
+        var data = new FileInspectionResult
+        {
+            Path = "m.onnx_data",
+            Kind = ModelFileKind.Unknown,
+            Bytes = 100,
+            Hazards = [new(ModelSafetyLabels.Unknown, "m.onnx_data", "is of no form that is known here")],
+        };
+        Assert.Equal(["m.onnx_data"], ModelInspectionResult.FromFindings([model]).Facts.Missing.AsEnumerable());
+        Assert.Equal(
+            "m.onnx_data", Assert.Single(ModelInspectionResult.FromFindings([model, data with { Bytes = 99 }]).Errors)
+                .File);
+        var complete = ModelInspectionResult.FromFindings([model, data]);
+        Assert.Empty(complete.Errors);
+        Assert.Equal((2, 2), (complete.Facts.ShardsPresent, complete.Facts.ShardsExpected));
+        Assert.Equal([ModelSafetyLabels.SafeFormatsOnly], complete.Facts.Hazards.AsEnumerable());
+    }
+
+    [Fact]
+    public void TooManyDtypes_SumsRemainderAsOther()
+    {
+        var dtypes = Enumerable.Range(0, 20).Select(i => new TensorDtypeCount($"T{i:00}", 100 - i, 1))
+            .ToImmutableArray();
+        var facts = ModelInspectionResult.FromFindings(
+            [CreateTensorFinding("m.safetensors", 0) with { Tensors = new TensorTotals(20, dtypes) }]).Facts;
+        Assert.Equal(ModelWeightMetadata.MaxDtypes, facts.Dtypes.Length);
+        Assert.Equal((ModelWeightMetadata.OtherDtypes, 13), (facts.Dtypes[^1].Dtype, facts.Dtypes[^1].Bytes));
+        Assert.Equal(facts.Parameters, facts.Dtypes.Sum(d => d.Parameters));
+    }
+
+    [Fact]
+    public void HugeParameterCounts_AreCapped()
+    {
+        var dtypes = Enumerable.Range(0, 20)
+            .Select(i => new TensorDtypeCount($"T{i}", 1L << 60, 1L << 60)).ToImmutableArray();
+        var file = CreateTensorFinding("m.safetensors", 0) with { Tensors = new TensorTotals(1, dtypes) };
+        var facts = ModelInspectionResult.FromFindings([file, file with { Path = "b/m.safetensors" }]).Facts;
+        Assert.Equal(1L << 60, facts.Parameters);
+        Assert.All(facts.Dtypes, d => Assert.InRange(d.Parameters, 0, 1L << 60));
+    }
+
+    [Fact]
+    public void OnlyPickles_AreCountedAsShards()
+    {
+        var pickle = new FileInspectionResult
+        {
+            Path = "pytorch_model.bin",
+            Kind = ModelFileKind.Archive,
+            Hazards = [new(ModelSafetyLabels.ContainsPickle, "pytorch_model.bin", "is a pickle")],
+        };
+        var facts = ModelInspectionResult.FromFindings([pickle]).Facts;
+        Assert.Equal((1, 1, 0), (facts.ShardsPresent, facts.ShardsExpected, facts.Parameters));
+        Assert.Equal([ModelSafetyLabels.ContainsPickle], facts.Hazards.AsEnumerable());
+    }
+
+    [Fact]
+    public void Config_OfTransformersAndDiffusers_GivesArchitecture()
+    {
+        Assert.Equal("A", Parse("""{"x":{"architectures":["No"]},"architectures":["A","B"]}""").Architecture);
+        Assert.Equal("llama", Parse("""{"model_type":"llama","a":{"model_type":"inner"}}""").Architecture);
+        Assert.Equal("FluxPipeline", Parse("""{"_class_name":"FluxPipeline","vae":["diffusers","X"]}""").Architecture);
+        Assert.Equal("a??b", Parse("{\"model_type\":\"a\\u0007 b\"}").Architecture);
+        Assert.Equal(64, Parse("{\"model_type\":\"" + new string('x', 500) + "\"}").Architecture.Length);
+    }
+
+    [Fact]
+    public void Config_TopLevelAutoMap_IsDetected()
+    {
+        Assert.True(Parse("""{"auto_map":{"AutoModel":"modeling_x.XModel"}}""").HasAutoMap);
+        Assert.False(Parse("""{"auto_map":{},"other":{"AutoModel":"x"}}""").HasAutoMap);
+        Assert.False(Parse("""{"a":{"auto_map":{"AutoModel":"x"}}}""").HasAutoMap);
+    }
+
+    private static ModelConfigParser Parse(string text) =>
+        ParserFeeder.Run(new ModelConfigParser("c"), Encoding.UTF8.GetBytes(text), 5);
+
+    private static long CountParameters(params FileInspectionResult[] files) =>
+        ModelInspectionResult.FromFindings(files).Facts.Parameters;
+
+    private static FileInspectionResult CreateConfigFinding(string path, string architecture) =>
+        new() { Path = path, Kind = ModelFileKind.Config, Architecture = architecture };
+
+    private static FileInspectionResult CreateTensorFinding(string path, long parameters) => new()
+    {
+        Path = path,
+        Kind = ModelFileClassifier.Classify(path, []),
+        Tensors = new TensorTotals(1, [new TensorDtypeCount("BF16", parameters, 2 * parameters)]),
+    };
+}

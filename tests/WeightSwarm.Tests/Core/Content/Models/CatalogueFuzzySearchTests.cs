@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Tests.Core.Content.Models;
+
+/// <summary>Finding a model from only a name, a commit or a URL.</summary>
+public sealed class CatalogueFuzzySearchTests
+{
+    private const string Old = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
+    private const string New = "9921aa00f00dc0ffee00c0ffee00c0ffee00c0ff";
+
+    private static readonly Entry[] _entries =
+    [
+        NamedEntry.Create("meta-llama/Meta-Llama-3-8B-Instruct", Old, 1),
+        NamedEntry.Create("meta-llama/Meta-Llama-3-8B-Instruct", New, 2),
+        NamedEntry.Create("mirror/alpaca", "r1", 3) with { Source = "https://huggingface.co/tatsu/alpaca-7b" },
+        NamedEntry.Create("acme/merge", "r1", 4) with
+        {
+            Facts = new ModelWeightMetadata { Related = RelatedModels.Create([], ["gone/base"]) },
+        },
+    ];
+
+    [Theory]
+    [InlineData("meta-llama-3-8b-instruct", CatalogueMatchKind.Name, 1, 2)]
+    [InlineData("5fa94bd", CatalogueMatchKind.Revision, 1)]
+    [InlineData(Old, CatalogueMatchKind.Revision, 1)]
+    [InlineData("someone/else@9921aa00", CatalogueMatchKind.Revision, 2)]
+    [InlineData("meta-llama/Meta-Llama-3-8B-Instruct@v7", CatalogueMatchKind.OtherRevision, 1, 2)]
+    [InlineData("https://huggingface.co/tatsu/alpaca-7b/tree/main", CatalogueMatchKind.Source, 3)]
+    [InlineData("tatsu/alpaca-7b", CatalogueMatchKind.Source, 3)]
+    [InlineData("llama 3 8b", CatalogueMatchKind.Words, 1, 2)]
+    [InlineData("gone/base", CatalogueMatchKind.Relative, 4)]
+    [InlineData("magnet:?xt=urn:btih:0404040404040404040404040404040404040404", CatalogueMatchKind.Name, 4)]
+    [InlineData(
+        "magnet:?xt=urn:btmh:12200303030303030303030303030303030303030303030303030303030303030303",
+        CatalogueMatchKind.Name, 3)]
+    public void Find_ByNameCommitOrUrl_ReturnsMatchingEntries(string text, CatalogueMatchKind by, params int[] found)
+    {
+        var entries = CatalogueFuzzySearch.Find(text, _entries, out var reason);
+        Assert.Equal(found, entries.Select(entry => (int)entry.ModelId.ToArray()[0]));
+        Assert.Equal(by, reason);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("tatsu/alpaca")]
+    [InlineData("5fa94")]
+    [InlineData("llama-4")]
+    public void Find_NoMatch_ReturnsEmpty(string text) =>
+        Assert.Empty(CatalogueFuzzySearch.Find(text, _entries, out _));
+}

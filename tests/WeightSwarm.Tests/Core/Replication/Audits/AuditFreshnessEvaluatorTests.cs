@@ -1,0 +1,196 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Audits;
+using WeightSwarm.Simulation.World;
+using WeightSwarm.Tests.Core.Protocol.Records;
+using WeightSwarm.Tests.Core.Replication.Planning;
+using Record = WeightSwarm.Core.Protocol.Records.Record;
+
+namespace WeightSwarm.Tests.Core.Replication.Audits;
+
+public sealed class AuditFreshnessEvaluatorTests
+{
+    private const int Slices = 40;
+
+    private static readonly Timings _timings = Timings.Drill;
+    private static readonly Entry _model = SwarmFixture.Model(0, Slices);
+
+    private readonly AuditTracker _tracker = new();
+
+    private static CopyKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
+
+    private static int[] All => [.. Enumerable.Range(0, Slices)];
+
+    private void RecordOutcome(CopyKey copy, ChallengeOutcome outcome, long agoMs = 0) =>
+        _tracker.RecordOutcome(
+            copy, outcome, 1, new AuditOutcomeContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
+
+    private void Pass(CopyKey copy, long agoMs) => RecordOutcome(copy, ChallengeOutcome.Proven, agoMs);
+
+    private Record CreateReport(long agoMs = 0) => RecordEnvelopeCodec.Write(
+        new SimKey(7, 9), TestRecords.Network, RecordKind.AuditReport, [],
+        AuditReportCodec.Write(_tracker.Copies, SwarmFixture.Now.UnixMs - agoMs, _timings), 1,
+        SwarmFixture.Now.UnixMs - agoMs, 20_000);
+
+    /// <summary>Node 1's view of twelve nodes. Nodes 1 and 2 hold every slice.</summary>
+    private static SwarmView TwelveNodeView() =>
+        new SwarmFixture().WithCopies(3).Nodes(1, 12).With(_model).Holds(1, All).Holds(2, All).SeenBy(1);
+
+    /// <summary>Returns the auditors assigned to a copy in the epochs that a fresh pass can come from.</summary>
+    private static ImmutableArray<NodeId> GetRecentAuditors(SwarmView view, CopyKey copy)
+    {
+        var schedule = new AuditSchedule(view, SwarmFixture.Now);
+        var epoch = AuditSchedule.GetEpoch(copy, SwarmFixture.Now.UnixMs, _timings);
+        return [.. Enumerable.Range(0, 3).SelectMany(b => schedule.GetAuditors(copy, epoch - b)).Distinct()];
+    }
+
+    /// <summary>Returns the evidence for a copy, and asserts that only Own and Audited count as verified.</summary>
+    private ReplicaEvidence GetEvidence(SwarmView view, CopyKey copy) =>
+        GetEvidence(new AuditFreshnessEvaluator(view, _tracker, _ => null, SwarmFixture.Now), copy);
+
+    private static ReplicaEvidence GetEvidence(AuditFreshnessEvaluator freshness, CopyKey copy)
+    {
+        var evidence = freshness.GetEvidence(copy);
+        Assert.Equal(evidence is ReplicaEvidence.Own or ReplicaEvidence.Audited, freshness.IsVerified(copy));
+        return evidence;
+    }
+
+    [Fact]
+    public void Evidence_FromReports_CountsOnlyAssignedAuditors()
+    {
+        var (view, copy) = (TwelveNodeView(), Copy(2, 0));
+        Pass(copy, 0);
+        var report = CreateReport();
+        var drawn = GetRecentAuditors(view, copy);
+        Assert.InRange(drawn.Length, 3, 9);
+        foreach (var node in view.Nodes.Keys)
+        {
+            var fresh = new AuditFreshnessEvaluator(
+                view, new AuditTracker(), id => id == node ? report : null, SwarmFixture.Now);
+            Assert.Equal(
+                drawn.Contains(node) ? ReplicaEvidence.Audited : ReplicaEvidence.None, fresh.GetEvidence(copy));
+            Assert.Equal(drawn.Contains(node), fresh.IsVerified(copy));
+        }
+    }
+
+    [Fact]
+    public void Evidence_FromOldReport_IsStale()
+    {
+        var (view, copy) = (TwelveNodeView(), Copy(2, 0));
+        Pass(copy, 2 * _timings.AuditMs);
+        var report = CreateReport(agoMs: 2 * _timings.AuditMs);
+        var freshness = new AuditFreshnessEvaluator(view, new AuditTracker(), _ => report, SwarmFixture.Now);
+        Assert.Equal(ReplicaEvidence.Stale, GetEvidence(freshness, copy));
+        Assert.Equal(ReplicaEvidence.None, GetEvidence(freshness, Copy(2, 1)));
+    }
+
+    [Fact]
+    public void Evidence_FromOwnAudits_LastsTwoPeriods()
+    {
+        var view = TwelveNodeView();
+        Pass(Copy(2, 0), 2 * _timings.AuditMs - 1);
+        Pass(Copy(2, 1), 2 * _timings.AuditMs);
+        Assert.Equal(ReplicaEvidence.Audited, GetEvidence(view, Copy(2, 0)));
+        Assert.Equal(ReplicaEvidence.Stale, GetEvidence(view, Copy(2, 1)));
+        Assert.Equal(ReplicaEvidence.None, GetEvidence(view, Copy(2, 2)));
+    }
+
+    [Fact]
+    public void Evidence_AfterClockSetBack_IsStale()
+    {
+        Pass(Copy(2, 0), -_timings.ClockSkewMs);
+        Pass(Copy(2, 1), -_timings.ClockSkewMs - 1);
+        Assert.Equal(ReplicaEvidence.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+        Assert.Equal(ReplicaEvidence.Stale, GetEvidence(TwelveNodeView(), Copy(2, 1)));
+    }
+
+    [Theory]
+    [InlineData(ChallengeOutcome.Offline)]
+    [InlineData(ChallengeOutcome.Unknown)]
+    [InlineData(ChallengeOutcome.NotHeld)]
+    public void Evidence_AfterInconclusiveAudit_IsUnchanged(ChallengeOutcome outcome)
+    {
+        Pass(Copy(2, 0), 100);
+        RecordOutcome(Copy(2, 0), outcome);
+        RecordOutcome(Copy(2, 1), outcome);
+        Assert.Equal(ReplicaEvidence.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+        Assert.Equal(ReplicaEvidence.None, GetEvidence(TwelveNodeView(), Copy(2, 1)));
+    }
+
+    [Fact]
+    public void Evidence_AfterFailedAudit_StaysFailedUntilEnoughLeavesPass()
+    {
+        Pass(Copy(2, 0), 100);
+        RecordOutcome(Copy(2, 0), ChallengeOutcome.Failed);
+        Assert.Equal(ReplicaEvidence.Failed, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+        for (var leaf = 0; leaf < AuditTracker.ClearingLeaves; leaf++)
+        {
+            Assert.Equal(ReplicaEvidence.Failed, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+            Pass(Copy(2, 0), 0);
+        }
+        Assert.Equal(ReplicaEvidence.Audited, GetEvidence(TwelveNodeView(), Copy(2, 0)));
+    }
+
+    /// <summary>A lone node has verified its own copies by reading them.</summary>
+    [Fact]
+    public void Evidence_ForOwnCopies_IsOwnUnlessTheVolumeIsAway()
+    {
+        var alone = new SwarmFixture().WithCopies(1).Nodes(1, 1).With(_model).Holds(1, All).SeenBy(1);
+        Assert.Equal(ReplicaEvidence.Own, GetEvidence(alone, Copy(1, 7)));
+        Assert.Equal(1, CountVerified(alone));
+        var away = new SwarmFixture().WithCopies(1).Nodes(1, 1).With(_model).HoldsAway(1, 1_000, All).SeenBy(1);
+        Assert.Equal(ReplicaEvidence.Away, GetEvidence(away, Copy(1, 7)));
+        Assert.Equal(0, CountVerified(away));
+    }
+
+    /// <summary>
+    /// The holder's subnet peer cannot audit it. A node in another domain can audit for its own view, even on
+    /// probation.
+    /// </summary>
+    [Fact]
+    public void Evidence_WithoutEligibleAuditor_IsNoAuditor()
+    {
+        var swarm = new SwarmFixture().WithCopies(2, FailureDomainRule.Subnet).Node(1, subnet: "198.51.100.0/24")
+            .With(_model);
+        swarm.Node(2, subnet: "198.51.100.0/24").Holds(1, All).Holds(2, All).OnProbation(3, subnet: "203.0.113.0/24");
+        Assert.Equal(ReplicaEvidence.NoAuditor, GetEvidence(swarm.SeenBy(1), Copy(2, 0)));
+        Assert.Equal(ReplicaEvidence.None, GetEvidence(swarm.SeenBy(3), Copy(2, 0)));
+    }
+
+    [Fact]
+    public void CountMinVerified_UsesTheWorstSlice()
+    {
+        var view = TwelveNodeView();
+        for (var slice = 0; slice < Slices; slice++) Pass(Copy(2, slice), 0);
+        Assert.Equal(2, CountVerified(view));
+        // A failed audit excludes the other node's copy of that slice, regardless of any passes.
+        Assert.Equal(1, CountVerified(view with { FailedAudits = view.FailedAudits.Add(Copy(2, 5), 1) }));
+        _tracker.Forget(Copy(2, 39));
+        Assert.Equal(1, CountVerified(view));
+        Pass(Copy(2, 39), 2 * _timings.AuditMs);
+        Assert.Equal(1, CountVerified(view));
+    }
+
+    /// <summary>Two copies at one site can be lost together, so only one counts as verified.</summary>
+    [Fact]
+    public void CountMinVerified_CopiesInOneFailureDomain_CountOnce()
+    {
+        var view = new SwarmFixture().WithCopies(3, FailureDomainRule.Subnet).With(_model)
+            .Nodes(1, 1).Node(2, site: "attic").Node(3, site: "attic").Holds(2, All).Holds(3, All).SeenBy(1);
+        for (var slice = 0; slice < Slices; slice++)
+        {
+            Pass(Copy(2, slice), 0);
+            Pass(Copy(3, slice), 0);
+        }
+        Assert.Equal(1, CountVerified(view));
+    }
+
+    private int CountVerified(SwarmView view) =>
+        new AuditFreshnessEvaluator(view, _tracker, _ => null, SwarmFixture.Now)
+            .CountMinVerified(view.Models)[_model.ModelId];
+}

@@ -1,0 +1,62 @@
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Node.Storage.Scrub;
+
+namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
+
+public sealed class DiagnosticCollectorTests
+{
+    private readonly JumpingTime _time = new(1_800_000_000_000);
+    private readonly FakeSource _source = new();
+    private readonly DiagnosticCollector _list;
+
+    public DiagnosticCollectorTests() => _list = new DiagnosticCollector([_source], new Clock(_time));
+
+    [Fact]
+    public async Task Check_KeepsStartTime_UntilResolved()
+    {
+        var startedMs = _time.UnixMs;
+        _source.Current = [CreateDiagnostic("/a")];
+        Assert.Equal(startedMs, Assert.Single(await CheckAsync()).SinceMs);
+        _time.Advance(3_600_000);
+        _source.Current = [CreateDiagnostic("/a") with { Text = "In other words" }, CreateDiagnostic("/b")];
+        var later = _time.UnixMs;
+        Assert.Equal([("/a", startedMs), ("/b", later)], (await CheckAsync()).Select(t => (t.About, t.SinceMs)));
+
+        _source.Current = [];
+        Assert.Empty(await CheckAsync());
+        _source.Current = [CreateDiagnostic("/a")];
+        Assert.Equal(later, Assert.Single(await CheckAsync()).SinceMs);
+    }
+
+    [Fact]
+    public async Task Check_SortsBySeverity_AndRemovesDuplicates()
+    {
+        _source.Current =
+        [
+            new Diagnostic(DiagnosticKinds.Draining, "", "Note", ""), CreateDiagnostic("/a"), CreateDiagnostic("/a"),
+            new Diagnostic(DiagnosticKinds.KeyShared, "", "Danger", ""),
+        ];
+        Assert.Equal(["Danger", "Away", "Note"], (await CheckAsync()).Select(t => t.Text));
+    }
+
+    [Fact]
+    public void Command_IsFirstCommandInRemedy()
+    {
+        Assert.Equal("sudo dmesg", CreateDiagnostic("/a").Command);
+        Assert.Equal("", (CreateDiagnostic("/a") with { Remedy = "Wait" }).Command);
+    }
+
+    private static Diagnostic CreateDiagnostic(string folder) =>
+        new(DiagnosticKinds.DonationUnavailable, folder, "Away", "Look at `sudo dmesg`, and at `df`");
+
+    private Task<IReadOnlyList<Diagnostic>> CheckAsync() => _list.CheckAsync(CancellationToken.None);
+
+    private sealed class FakeSource : IDiagnosticSource
+    {
+        public Diagnostic[] Current { get; set; } = [];
+
+        public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+            Task.FromResult<IEnumerable<Diagnostic>>(Current);
+    }
+}

@@ -1,0 +1,156 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
+
+/// <summary>Simulates a receiver in virtual time: checks once a minute and records its notifications.</summary>
+public sealed class NotificationSchedulerTests
+{
+    private const long Minute = 60_000, Hour = 60 * Minute;
+
+    private readonly NotificationTimings _times = NotificationTimings.FromTimings(Timings.Real);
+    private AlertTracker _tracker = new();
+    private NotificationHistory _history = NotificationHistory.Empty;
+    private long _nowMs = 1_800_000_000_000;
+    private long _monotonicMs = 86_400_000;
+    private bool _isReachable = true;
+
+    [Fact]
+    public void Diagnostic_NotifiesOnceWhenRaised_AndOnceWhenResolved()
+    {
+        var away = Unavailable("/a");
+        Assert.Equal(["+donation-away"], Run(24 * Hour, _ => [away]));
+        Assert.Equal(["-donation-away"], Run(24 * Hour, _ => []));
+        Assert.Equal(["+donation-away"], Run(24 * Hour, _ => [away]));
+    }
+
+    [Fact]
+    public void TransientDiagnostic_DoesNotNotify() =>
+        Assert.Empty(Run(Hour, minute => minute < 3 ? [Unavailable("/a")] : []));
+
+    [Fact]
+    public void SimultaneousDiagnostics_ProduceOneMessage()
+    {
+        var storm = Enumerable.Range(0, 50).Select(disk => Unavailable($"/{disk}")).ToArray();
+        Assert.Equal([string.Concat(Enumerable.Repeat("+donation-away", 50))], Run(Hour, _ => storm));
+    }
+
+    [Fact]
+    public void ContinuousNewDiagnostics_NotifyWithBackoff()
+    {
+        // Another disk fails every minute for eight hours.
+        var messages = Run(
+            8 * Hour, minute => [.. Enumerable.Range(0, (int)minute).Select(disk => Unavailable($"/{disk}"))]);
+        Assert.InRange(messages.Count, 4, 7);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(7)]
+    [InlineData(40)]
+    [InlineData(100)]
+    public void FlappingDiagnostic_NotifiesAFewTimesADay(int minutes)
+    {
+        var messages = Run(24 * Hour, minute => minute / minutes % 2 == 0 ? [Unavailable("/a")] : []);
+        Assert.InRange(messages.Count, 1, 6);
+        Assert.StartsWith("+", messages[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Restart_RepeatsNothing()
+    {
+        Assert.Single(Run(Hour, _ => [Unavailable("/a")]));
+        _tracker = new AlertTracker();
+        // A daemon that has just started misses some problems in its first checks.
+        Assert.Empty(Run(Hour, minute => minute < 5 ? [] : [Unavailable("/a")]));
+    }
+
+    [Fact]
+    public void UndeliveredAlert_IsRetried_UnlessResolved()
+    {
+        _isReachable = false;
+        Run(Hour, _ => [Unavailable("/a"), Unavailable("/b")]);
+        Run(Hour, _ => [Unavailable("/b")]);
+        _isReachable = true;
+        Assert.Equal(["+donation-away"], Run(Hour, _ => [Unavailable("/b")]));
+    }
+
+    [Fact]
+    public void AdditionalModelAtRisk_NotifiesAgain()
+    {
+        Run(Hour, _ => [AtRisk("org/a")]);
+        var message = Assert.Single(Run(Hour, _ => [AtRisk("org/a", "org/b")]));
+        Assert.Equal("+model-at-risk", message);
+        Assert.Equal(
+            "org/b", _history.Diagnostics.Single(diagnostic => diagnostic.NotifiedMs == _history.SentMs).About);
+    }
+
+    [Fact]
+    public void OnlyDanger_IsRepeatedWeekly() => Assert.Equal(
+        ["+model-at-risk+donation-away", "+model-at-risk", "+model-at-risk"],
+        Run(15 * 24 * Hour, _ => [AtRisk("org/a"), Unavailable("/a")]));
+
+    [Fact]
+    public void Notes_NeverNotify() => Assert.Empty(Run(
+        24 * Hour, _ => [new Diagnostic(DiagnosticKinds.PortsClosed, "", "Closed", "Open them")]));
+
+    [Fact]
+    public void Danger_ReportedWithTheClockAhead_IsStillRepeatedWeekly()
+    {
+        Run(Hour, _ => [AtRisk("org/a")]);
+        _nowMs -= 300 * 24 * Hour;
+        Assert.Equal(2, Run(8 * 24 * Hour, _ => [AtRisk("org/a")]).Count);
+    }
+
+    [Fact]
+    public void Retry_AfterTheClockIsSetBack_IsNotPostponed()
+    {
+        var (deliveries, receiver) =
+            (new NotificationFailureTracker(),
+                new NotificationRecipient("https://example.org/hook", IsHeartbeat: false));
+        deliveries.RecordFailure(receiver, "timeout", _times, _nowMs);
+        Assert.True(deliveries.IsBackingOff(receiver.Address, _times, _nowMs));
+        Assert.False(deliveries.IsBackingOff(receiver.Address, _times, _nowMs - 300 * 24 * Hour));
+    }
+
+    [Fact]
+    public void ClockSetBack_DoesNotSuppressNotifications()
+    {
+        Run(Hour, _ => [Unavailable("/a")]);
+        _nowMs -= 300 * 24 * Hour;
+        Assert.Single(Run(Hour, _ => [Unavailable("/a"), Unavailable("/b")]));
+    }
+
+    /// <summary>Checks once a minute and returns the messages, with + for raised and - for resolved problems.</summary>
+    private List<string> Run(long ms, Func<long, Diagnostic[]> present)
+    {
+        var messages = new List<string>();
+        for (var minute = 0L; minute * Minute < ms; minute++)
+        {
+            _nowMs += Minute;
+            _monotonicMs += Minute;
+            var alerts = Alert.FromDiagnostics(present(minute));
+            _tracker.Record(alerts, _monotonicMs, _times.GapMs);
+            if (NotificationScheduler.GetDueChanges(
+                _history, alerts, _tracker, _times, _monotonicMs, _nowMs) is not { } changes
+                || !_isReachable)
+                continue;
+            _history = NotificationScheduler.RecordDelivery(_history, changes, _times, _nowMs);
+            messages.Add(string.Concat(
+                changes.Raised.Select(m => $"+{m.Diagnostic.Kind.Name}")
+                    .Concat(changes.Resolved.Select(t => $"-{t.Name}"))));
+        }
+        return messages;
+    }
+
+    private static Diagnostic Unavailable(string path) =>
+        new(DiagnosticKinds.DonationUnavailable, path, $"The donation {path} is away", "Mount it: `sudo mount -a`");
+
+    private static Diagnostic AtRisk(params string[] models) =>
+        new(DiagnosticKinds.ModelAtRisk, "", $"{models.Length} at risk", "See `weightswarm why MODEL`")
+        {
+            Items = models,
+        };
+}

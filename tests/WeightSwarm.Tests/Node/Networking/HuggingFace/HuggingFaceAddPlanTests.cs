@@ -1,0 +1,52 @@
+using System.Collections.Immutable;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Tests.Node.Networking.HuggingFace;
+
+/// <summary>Tests which files of a commit are fetched, and the revision they get.</summary>
+public class HuggingFaceAddPlanTests
+{
+    private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
+
+    [Fact]
+    public void Commit_IsFilteredLikeAFolder()
+    {
+        var plan = CreatePlan([]);
+        Assert.Equal(Commit, plan.Revision);
+        Assert.Equal([".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf"], GetPaths(plan));
+        Assert.Contains(plan.Notes, note => note.Contains(".env", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void SameFileSelection_HasSameRevision()
+    {
+        var one = CreatePlan(["*Q4*"]);
+        Assert.Equal(["a/m-Q4.gguf"], GetPaths(one));
+        Assert.StartsWith(Commit + "+", one.Revision, StringComparison.Ordinal);
+        Assert.Equal(one.Revision, CreatePlan(["a/*Q4.gguf"]).Revision);
+        Assert.NotEqual(one.Revision, CreatePlan(["*Q8*"]).Revision);
+        Assert.Equal(Commit, CreatePlan(["**"]).Revision);
+    }
+
+    [Fact]
+    public void PatternWithoutMatch_IsRejected() =>
+        Assert.Equal("no-such-file", Assert.Throws<ControlException>(() => CreatePlan(["*Q4*", "*Q5*"])).Code);
+
+    [Fact]
+    public void NamesDifferingOnlyInCase_AreRejected() => Assert.Equal(
+        "unsuitable", Assert.Throws<ControlException>(() => CreatePlan([], "a/M-q4.gguf")).Code);
+
+    private static IEnumerable<string> GetPaths(HuggingFaceAddPlan plan) => plan.Model.Files.Select(file => file.Path);
+
+    private static HuggingFaceAddPlan CreatePlan(string[] files, params string[] more)
+    {
+        string[] paths = [".env", ".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf", .. more];
+        ImmutableArray<HuggingFaceFile> all = [.. paths.Select(path => new HuggingFaceFile(path, 10, "", ""))];
+        return HuggingFaceAddPlan.Create(
+            new HuggingFaceAddRequest("org/m", "", "", "", files, "", 0, false, ""),
+            new HuggingFaceModelReference(Hub.Public, "org/m", ""),
+            new HuggingFaceModel("org/m", Commit, ["mit"], "", false, all));
+    }
+}

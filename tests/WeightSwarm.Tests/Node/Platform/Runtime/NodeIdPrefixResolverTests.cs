@@ -1,0 +1,56 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Tests.Node.Platform.Runtime;
+
+public sealed class NodeIdPrefixResolverTests
+{
+    // The first two share 16 characters.
+    private static readonly NodeId _one = CreateNodeId(1, 2), _similar = CreateNodeId(1, 3),
+        _other = CreateNodeId(200, 200);
+
+    [Fact]
+    public void Find_UniquePrefix_ReturnsNode()
+    {
+        var id = _other.ToString();
+        foreach (var text in new[] { id, id[..8], id[..8].ToUpperInvariant(), $" {id[..12]}… " })
+            Assert.Equal(_other, Find(text));
+        Assert.Equal(_one, Find(_one.ToString()));
+    }
+
+    [Fact]
+    public void Find_AmbiguousPrefix_ListsDistinguishableCandidates()
+    {
+        var error = Assert.Throws<ControlException>(() => Find(_one.ToString()[..10]));
+        Assert.Equal((ControlExit.Usage, "ambiguous"), (error.Exit, error.Code));
+        var candidates = error.Message.Split(" ambiguous and matches ")[1].Split(';')[0].Split(", ");
+        Assert.Equal(new[] { _one, _similar }.Order(), candidates.Select(Find).Order());
+    }
+
+    [Theory]
+    [InlineData(0, 4, "")]
+    [InlineData(0, 10, "x")]
+    public void Find_NearMatch_SuggestsNode(int start, int length, string added)
+    {
+        var error = Assert.Throws<ControlException>(() => Find(_other.ToString()[start..length] + added));
+        Assert.Equal((ControlExit.NotFound, "no-such-node"), (error.Exit, error.Code));
+        Assert.Contains($"did you mean {_other.ShortId}? `weightswarm peers`", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("zzzzzzzzzz")]
+    public void Find_NoMatch_SuggestsListCommand(string text)
+    {
+        var error = Assert.Throws<ControlException>(() => Find(text));
+        Assert.Equal("no-such-node", error.Code);
+        Assert.Contains("; `weightswarm peers` lists them", error.Message, StringComparison.Ordinal);
+    }
+
+    private static NodeId Find(string text) =>
+        NodeIdPrefixResolver.Find(text, [_one, _similar, _other], "node", "peers");
+
+    private static NodeId CreateNodeId(byte first, byte last) =>
+        new(new Hash256([.. Enumerable.Repeat(first, 10), .. Enumerable.Repeat(last, 22)]));
+}

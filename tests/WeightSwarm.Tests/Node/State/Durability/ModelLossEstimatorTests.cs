@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Durability;
+using WeightSwarm.Tests.Core.Replication.Planning;
+
+namespace WeightSwarm.Tests.Node.State.Durability;
+
+public sealed class ModelLossEstimatorTests
+{
+    private const double Lifetime = 180;
+
+    private static double ComputeLoss(SwarmFixture swarm)
+    {
+        var view = swarm.WithCopies(3, timings: Timings.Real).SeenBy(1);
+        return new ModelLossEstimator(view, SwarmFixture.Now, Lifetime).Compute(view.Models[0]);
+    }
+
+    private static double ComputeChainLoss(int copies, bool repaired) => new BirthDeathChain(
+        Lifetime, repaired ? k => ReplicaRepairTimes.GetMeanDays(3, k) : ReplicaRepairTimes.Never, Math.Max(3, copies))
+        .ComputeLossWithin(copies, 365);
+
+    private static SwarmFixture CreateSwarm(int copies, int slices, int others)
+    {
+        var swarm = new SwarmFixture().With(SwarmFixture.Model(0, slices)).Nodes(1, copies + others);
+        for (var node = 1; node <= copies; node++) swarm.Holds(node, [.. Enumerable.Range(0, slices)]);
+        return swarm;
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void OneGroup_MatchesChain(int copies) =>
+        Assert.Equal(ComputeChainLoss(copies, repaired: true), ComputeLoss(CreateSwarm(copies, 1, 1)), 1e-12);
+
+    /// <summary>Slices stored together are lost together: eight slices form one group, and sixteen form two.</summary>
+    [Fact]
+    public void SeveralGroups_GiveProbabilityOfLosingAny()
+    {
+        Assert.Equal(ComputeChainLoss(1, true), ComputeLoss(CreateSwarm(1, 8, 1)), 1e-12);
+        Assert.Equal(1 - Math.Pow(1 - ComputeChainLoss(1, true), 2), ComputeLoss(CreateSwarm(1, 16, 1)), 1e-12);
+        Assert.Equal(1 - Math.Pow(1 - ComputeChainLoss(1, true), 3), ComputeLoss(CreateSwarm(1, 17, 1)), 1e-12);
+    }
+
+    [Fact]
+    public void Group_UsesItsLeastReplicatedSlice() =>
+        Assert.Equal(ComputeChainLoss(1, true), ComputeLoss(CreateSwarm(1, 4, 2).Holds(2, 0, 1, 3)), 1e-12);
+
+    [Fact]
+    public void ModelWithoutEligibleNode_AssumesNoRepair()
+    {
+        Assert.Equal(ComputeChainLoss(3, repaired: false), ComputeLoss(CreateSwarm(3, 1, 0)), 1e-12);
+        var declined = CreateSwarm(3, 1, 1).Declining(4, new ModelDeclineRule { Licence = "MIT" });
+        Assert.Equal(ComputeChainLoss(3, repaired: false), ComputeLoss(declined), 1e-12);
+    }
+
+    [Fact]
+    public void LostModel_HasProbabilityOne() => Assert.Equal(1, ComputeLoss(CreateSwarm(0, 9, 2)));
+}

@@ -1,0 +1,65 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Core.Replication.Planning;
+
+namespace WeightSwarm.Tests.Node.State.Store;
+
+public sealed class AuditResultStoreTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    private static CopyKey CreateCopyKey(int slice) => new(SwarmFixture.Id(3), SwarmFixture.Model(0, 1).ModelId, slice);
+
+    public void Dispose() => _folder.Dispose();
+
+    private NodeStore Open() => StoreFiles.Open(_folder);
+
+    [Fact]
+    public void Save_AllFields_SurviveReopen()
+    {
+        var audits = new ReplicaAuditHistory
+        {
+            PassedMs = 1,
+            FailedMs = 2,
+            Fault = "leaf 3 is another",
+            DeniedMs = 4,
+            DeniedStartMs = 5,
+            RestartMs = 6,
+            LeavesSince = 7,
+            Passes = 8,
+            Fails = 9,
+            Unknown = 10,
+            Offline = 11,
+        };
+        using (var store = Open())
+            store.Audits.Save(
+            [
+                new CoreOutput.SaveAudits(CreateCopyKey(1), ReplicaAuditHistory.None),
+                new CoreOutput.SaveAudits(CreateCopyKey(0), audits),
+                new CoreOutput.SaveAudits(CreateCopyKey(2), audits),
+            ]);
+        using (var store = Open()) store.Audits.Save([new CoreOutput.SaveAudits(CreateCopyKey(2), null)]);
+        using (var store = Open())
+            Assert.Equal(
+                [KeyValuePair.Create(CreateCopyKey(0), audits),
+                    KeyValuePair.Create(CreateCopyKey(1), ReplicaAuditHistory.None)],
+                store.Audits.Load());
+    }
+
+    [Fact]
+    public void SaveEvidence_OverLimit_KeepsNewest_AndOnePerCopy()
+    {
+        using var store = Open();
+        for (var i = 0; i < AuditResultStore.MaxEvidence + 10; i++)
+            store.Audits.SaveEvidence(new FailedAuditEvidence(CreateCopyKey(i), i, "other bytes", [1, (byte)i], [2]));
+        store.Audits.SaveEvidence(new FailedAuditEvidence(CreateCopyKey(30), 1_000, "again", [1], [9]));
+        var kept = StoreFiles.RunSql(
+            StoreFiles.GetDatabasePath(_folder),
+            "SELECT slice || ' ' || fault || ' ' || hex(answer) FROM audit_evidence ORDER BY at_ms DESC");
+        Assert.Equal(AuditResultStore.MaxEvidence, kept.Count);
+        Assert.Equal("30 again 09", kept[0]);
+        Assert.Single(kept, row => row.StartsWith("30 ", StringComparison.Ordinal));
+        Assert.DoesNotContain(kept, row => row.StartsWith("9 ", StringComparison.Ordinal));
+    }
+}

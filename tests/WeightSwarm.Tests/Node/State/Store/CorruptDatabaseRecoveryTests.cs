@@ -1,0 +1,315 @@
+using System.Net;
+using System.Text;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.State.Store;
+
+/// <summary>A node starts despite a damaged database, and loses as little as possible.</summary>
+public sealed class CorruptDatabaseRecoveryTests : IDisposable
+{
+    private const long Now = 1_800_000_000_000;
+    private const int Page = 4096;
+
+    private static readonly NetworkId _network = new(Hash256.Compute("network"u8));
+    private static readonly LocalModelKey _donated = new(Hash256.Compute("donated"u8), "/disk/models/donated");
+    private static readonly LocalModelKey _inPlace = new(Hash256.Compute("in place"u8), "/home/me/model");
+
+    private static readonly Donation _donation =
+        new(Guid.Parse("11111111-2222-3333-4444-555555555555"), "/disk", 5_000, 100, Now, Returning: false);
+
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    private string DatabasePath => StoreFiles.GetDatabasePath(_folder);
+
+    /// <summary>The last 2 to 32 pages truncated or zeroed, plus lengths that are not page-aligned.</summary>
+    public static TheoryData<bool, int> DamageCases()
+    {
+        var damages = new TheoryData<bool, int>();
+        foreach (var isTruncated in new[] { true, false })
+        {
+            foreach (var pages in Enumerable.Range(1, 16)) damages.Add(isTruncated, pages * 2 * Page);
+            foreach (var bytes in new[] { 1, 512, 5_000, 70_001, int.MaxValue }) damages.Add(isTruncated, bytes);
+        }
+        return damages;
+    }
+
+    [Theory]
+    [MemberData(nameof(DamageCases))]
+    public void Open_TailLost_RestoresBackup(bool isTruncated, int bytes)
+    {
+        var last = Fill(withBackup: true);
+        DamageTail(isTruncated, bytes);
+        var damaged = File.ReadAllBytes(DatabasePath);
+
+        using var store = StoreFiles.Open(_folder);
+
+        if (store.Rescue is not { } rescue)
+        {
+            Assert.True(bytes < Page, $"losing the last {bytes} bytes should have triggered a rescue");
+            return;
+        }
+        Assert.NotNull(rescue.CopyMs);
+        Assert.Equal(damaged, File.ReadAllBytes(rescue.Aside));
+        AssertOwnerStateKept(store);
+        Assert.Equal(500, store.Records.Count());
+        Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
+    }
+
+    [Theory]
+    [MemberData(nameof(DamageCases))]
+    public void Open_TailLostWithoutBackup_SalvagesReadableData(bool isTruncated, int bytes)
+    {
+        var last = Fill(withBackup: false);
+        DamageTail(isTruncated, bytes);
+
+        using var store = StoreFiles.Open(_folder);
+
+        Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
+        // Unless the entire file is lost, the small tables at its start are still readable.
+        if (bytes != int.MaxValue) AssertOwnerStateKept(store);
+        if (store.Rescue is null) return;
+        Assert.True(store.WasRebuilt);
+        Assert.Empty(store.Models.List());
+    }
+
+    /// <summary>In a small file, the schema table itself is near the end.</summary>
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(true, 10)]
+    [InlineData(false, 10)]
+    [InlineData(false, 25)]
+    public void Open_TailOfSmallFileLostWithoutBackup_SalvagesNetworkAndDonations(bool isTruncated, int pages)
+    {
+        var last = Fill(withBackup: false, records: 3);
+        DamageTail(isTruncated, pages * Page);
+        using var store = StoreFiles.Open(_folder);
+        Assert.NotNull(store.Rescue);
+        Assert.Equal(_network, store.Membership.Get()?.Network);
+        Assert.Equal(_donation, Assert.Single(store.Donations.List()));
+        Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Open_RandomCorruption_Succeeds(bool withBackup)
+    {
+        const ulong seed = 20_261_220;
+        var random = new SplitMix64(seed);
+        var last = Fill(withBackup);
+        var intact = File.ReadAllBytes(DatabasePath);
+        for (var round = 0; round < 40; round++)
+        {
+            using var folder = CopyStateFolder();
+            var bytes = (byte[])intact.Clone();
+            var at = (int)(random.Next() % (ulong)bytes.Length);
+            var length = Math.Min(bytes.Length - at, 1 + (int)(random.Next() % (3 * Page)));
+            for (var n = at; n < at + length; n++) bytes[n] = (byte)random.Next();
+            File.WriteAllBytes(StoreFiles.GetDatabasePath(folder), bytes);
+
+            using var store = StoreFiles.Open(folder);
+            var context = $"seed {seed}, round {round}: {length} bytes at {at}";
+            Assert.True(store.Sequence.Next(0) > last, context);
+            if (withBackup && store.Rescue is not null) AssertOwnerStateKept(store);
+            Assert.True(store.Records.LoadAll().Count <= 500, context);
+            _ = (store.Membership.Get(), store.Donations.List(), store.Models.List(), store.Peers.Load(10));
+        }
+    }
+
+    [Fact]
+    public void Open_FromBackup_RequiresReverification()
+    {
+        Fill(withBackup: true);
+        DamageTail(isTruncated: true, 10 * Page);
+        using var store = StoreFiles.Open(_folder);
+        Assert.True(store.Models.Find(_inPlace)!.Verified.IsEmpty);
+        Assert.Equal([0, 1], store.Scrubs.ListSuspect(_inPlace));
+        // The folder's generation is higher, which marks the store as stale and forces a full re-verification.
+        Assert.Equal(0, store.Donations.GetGeneration(_donation.Id));
+    }
+
+    [Fact]
+    public void Open_DatabaseMissing_RestoresBackup()
+    {
+        Fill(withBackup: true);
+        File.Delete(DatabasePath);
+        using var store = StoreFiles.Open(_folder);
+        AssertOwnerStateKept(store);
+    }
+
+    [Fact]
+    public void Open_BackupAlsoDamaged_SalvagesReadableData()
+    {
+        Fill(withBackup: true);
+        DamageTail(isTruncated: true, 10 * Page);
+        File.WriteAllText(DatabasePath + ".copy", "no database either");
+        using var store = StoreFiles.Open(_folder);
+        Assert.Null(store.Rescue!.CopyMs);
+        AssertOwnerStateKept(store);
+    }
+
+    [Fact]
+    public void Open_EmptyDatabaseWithWal_PreservesWal()
+    {
+        using var store = StoreFiles.Open(_folder);
+        store.Records.Upsert(CreateRecords(10));
+        using var crashed = StoreFiles.SnapshotAsCrashed(_folder);
+        File.WriteAllBytes(StoreFiles.GetDatabasePath(crashed), []);
+        var log = File.ReadAllBytes(StoreFiles.GetDatabasePath(crashed) + "-wal");
+
+        using var after = StoreFiles.Open(crashed);
+
+        Assert.Equal(log, File.ReadAllBytes(after.Rescue!.Aside + "-wal"));
+    }
+
+    [Fact]
+    public void Open_RescueFails_ReportsFileAndRemedy()
+    {
+        Fill(withBackup: true);
+        DamageTail(isTruncated: true, 10 * Page);
+        // Put a non-empty folder at the backup's path, so that a file cannot replace it.
+        File.Delete(DatabasePath + ".copy");
+        Directory.CreateDirectory(DatabasePath + ".copy/in-the-way");
+        var before = StoreFiles.ComputeFingerprint(_folder);
+
+        var error = Assert.Throws<DatabaseCorruptException>(() => StoreFiles.Open(_folder));
+
+        Assert.Equal(DatabasePath, error.DatabasePath);
+        Assert.Contains(DatabasePath, error.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot be set aside", error.Message, StringComparison.Ordinal);
+        Assert.Contains("start the daemon again", error.Message, StringComparison.Ordinal);
+        Assert.Equal(before, StoreFiles.ComputeFingerprint(_folder));
+    }
+
+    [Fact]
+    public void Open_RepeatedDamage_KeepsThreeFiles_UntilRescueIsCleared()
+    {
+        Fill(withBackup: false);
+        for (var time = 1; time <= 5; time++)
+        {
+            DamageTail(isTruncated: true, 2 * Page);
+            using var store = StoreFiles.Open(_folder);
+            Assert.EndsWith($".damaged-{time}", store.Rescue!.Aside, StringComparison.Ordinal);
+            AssertOwnerStateKept(store);
+        }
+        Assert.Equal(3, ListDamagedFiles().Count(path => char.IsDigit(path[^1])));
+        using (var store = StoreFiles.Open(_folder))
+        {
+            store.ClearRescue();
+            Assert.Null(store.Rescue);
+        }
+        Assert.Empty(ListDamagedFiles());
+        using var later = StoreFiles.Open(_folder);
+        Assert.Null(later.Rescue);
+    }
+
+    [Fact]
+    public async Task SaveBackup_DuringWrites_ContainsEarlierWrites()
+    {
+        using var store = StoreFiles.Open(_folder);
+        store.Records.Upsert(CreateRecords(3_000));
+        using var stop = new CancellationTokenSource();
+        var writer = Task.Run(() =>
+        {
+            while (!stop.IsCancellationRequested) store.Sequence.JumpAbove(store.Sequence.Next(Now) + 2_000);
+        });
+        for (var n = 0; n < 5; n++) store.SaveBackup(CancellationToken.None);
+        await stop.CancelAsync();
+        await writer;
+        Assert.Equal(["ok", "3000"], StoreFiles.RunSql(
+            DatabasePath + ".copy", "PRAGMA integrity_check", "SELECT count(*) FROM record"));
+    }
+
+    [Fact]
+    public void SaveBackup_DamagedDatabase_FailsAndKeepsOldBackup()
+    {
+        Fill(withBackup: true);
+        var copy = File.ReadAllBytes(DatabasePath + ".copy");
+        using (var store = StoreFiles.Open(_folder))
+        {
+            DamageTail(isTruncated: false, 20 * Page);
+            Assert.Throws<DatabaseCorruptException>(() => store.SaveBackup(CancellationToken.None));
+        }
+        Assert.Equal(copy, File.ReadAllBytes(DatabasePath + ".copy"));
+        using var reopened = StoreFiles.Open(_folder);
+        AssertOwnerStateKept(reopened);
+    }
+
+    [Fact]
+    public async Task IrreplaceableChange_IsSignalledOnlyForLocalState()
+    {
+        using var store = StoreFiles.Open(_folder);
+        Assert.True(await HasChangedAsync(store), "startup must trigger a backup");
+        store.Records.Upsert(CreateRecords(10));
+        Assert.False(await HasChangedAsync(store));
+        store.Limits.Save([new RateLimitRule([], 5, 5)]);
+        Assert.True(await HasChangedAsync(store));
+        store.Limits.Save([]);
+        Assert.True(await HasChangedAsync(store));
+        store.Donations.Save(_donation);
+        store.Drain.Save(new NodeDrainRequest(Now, null));
+        Assert.True(await HasChangedAsync(store));
+        store.Drain.Save(null);
+        Assert.True(await HasChangedAsync(store));
+        Assert.False(await HasChangedAsync(store));
+    }
+
+    private static Task<bool> HasChangedAsync(NodeStore store) =>
+        store.WaitForIrreplaceableChangeAsync(TimeSpan.Zero, CancellationToken.None);
+
+    private ulong Fill(bool withBackup, int records = 500)
+    {
+        using var store = StoreFiles.Open(_folder);
+        store.Membership.Join(
+            _network, new byte[] { 1, 2, 3 }, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:7"), null)]);
+        store.Donations.Save(_donation);
+        store.Labels.Save(new FailureDomainLabels("me", "home", 0, ""));
+        store.Records.Upsert(CreateRecords(records));
+        store.Models.Add(_donated, _donation.Id, []);
+        store.Models.Add(_inPlace, donation: null, []);
+        foreach (var key in new[] { _donated, _inPlace })
+        {
+            store.Models.MarkSliceVerified(key, 0);
+            store.Models.MarkSliceVerified(key, 1);
+        }
+        store.Donations.SaveGeneration(_donation.Id, 4);
+        if (withBackup) store.SaveBackup(CancellationToken.None);
+        // Advance the sequence past the backup, with the clock frozen.
+        for (var n = 0; n < 5_000; n++) store.Sequence.Next(Now);
+        return store.Sequence.Next(Now);
+    }
+
+    private void DamageTail(bool isTruncated, int bytes)
+    {
+        using var file = File.OpenWrite(DatabasePath);
+        var left = Math.Max(0, file.Length - bytes);
+        var length = file.Length;
+        file.SetLength(left);
+        if (!isTruncated) file.SetLength(length);
+    }
+
+    private static void AssertOwnerStateKept(NodeStore store)
+    {
+        Assert.Equal(_network, store.Membership.Get()?.Network);
+        Assert.Equal(_donation, Assert.Single(store.Donations.List()));
+        Assert.Equal("home", store.Labels.Get().Site);
+    }
+
+    private IEnumerable<string> ListDamagedFiles() => Directory.EnumerateFiles(_folder.Root, "*.damaged-*");
+
+    private TempFolder CopyStateFolder()
+    {
+        var copy = new TempFolder();
+        foreach (var path in Directory.EnumerateFiles(_folder.Root)) File.Copy(path, copy.At(Path.GetFileName(path)));
+        return copy;
+    }
+
+    private static IEnumerable<StoredRecord> CreateRecords(int count) => Enumerable.Range(0, count).Select(
+        n => new StoredRecord(
+            new StoredRecordKey(NodeId.FromPublicKey(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
+            Seq: 1, ExpiresMs: 1, new byte[] { 1, 2, 3 }.Concat(new byte[700]).ToArray()));
+}

@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Tests.Node.Storage.Donations;
+
+public sealed class SpaceToFreeCalculatorTests
+{
+    private static readonly Donation _donation =
+        new(Guid.NewGuid(), "/donation", QuotaBytes: 1000, ReserveBytes: 50, CreatedMs: 1, Returning: false);
+
+    private static readonly ImmutableSortedDictionary<Hash256, SliceSet> _held =
+        ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Hash256.Compute("model"u8), SliceSet.All(3));
+
+    private static DonationStatus CreateStatus(
+        long used = 900, long free = 500, Donation? donation = null, DonationState state = DonationState.Present) =>
+        new(donation ?? _donation, state, null, used, 0, 10_000, free, 0);
+
+    private static SpaceReleaseRequest? ComputeDemand(
+        DonationStatus status, long trash = 0, NodeDrainRequest? drain = null) =>
+        SpaceToFreeCalculator.Compute(status, trash, drain, _ => _held);
+
+    [Fact]
+    public void EnoughSpace_DemandsNothing_WithoutQueryingSlices() => Assert.Null(SpaceToFreeCalculator.Compute(
+        CreateStatus(), 0, null, _ => throw new InvalidOperationException("the held slices must not be queried")));
+
+    [Fact]
+    public void OverQuota_DemandsExcessMinusTrash()
+    {
+        var donation = _donation with { DeadlineMs = 77 };
+        var demand = ComputeDemand(CreateStatus(used: 1300, donation: donation), trash: 100);
+        Assert.Equal((SliceReleaseReason.Shrink, 200L, 77L), (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs));
+        Assert.Same(_held, demand.From);
+        Assert.Null(ComputeDemand(CreateStatus(used: 1300), trash: 300));
+    }
+
+    [Fact]
+    public void VolumeBelowReserve_DemandsShortfallMinusTrash()
+    {
+        var demand = ComputeDemand(CreateStatus(free: 20), trash: 10);
+        Assert.Equal((SliceReleaseReason.LowSpace, 20L, null), (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs));
+        Assert.Null(ComputeDemand(CreateStatus(free: 20), trash: 30));
+        Assert.Null(ComputeDemand(CreateStatus(free: 50)));
+    }
+
+    [Fact]
+    public void ReturningDonation_DemandsEverythingByEarlierDeadline()
+    {
+        var returning = CreateStatus(
+            donation: _donation with { Returning = true, DeadlineMs = 50 }, state: DonationState.Returning);
+        Assert.Equal((SliceReleaseReason.Drain, long.MaxValue, 50L), ToTuple(ComputeDemand(returning)));
+        Assert.Equal(40, ComputeDemand(returning, drain: new NodeDrainRequest(1, 40))!.DeadlineUnixMs);
+        Assert.Equal(50, ComputeDemand(returning, drain: new NodeDrainRequest(1, null))!.DeadlineUnixMs);
+    }
+
+    [Fact]
+    public void DrainingNode_DemandsEverything() => Assert.Equal(
+        (SliceReleaseReason.Drain, long.MaxValue, null),
+        ToTuple(ComputeDemand(CreateStatus(), drain: new NodeDrainRequest(1, null))));
+
+    [Fact]
+    public void FailedDisk_DemandsEverythingWithoutDeadline()
+    {
+        var failed = _donation with { Drain = new Drain(1, "it cannot be read"), DeadlineMs = 9 };
+        Assert.Equal((SliceReleaseReason.DiskFault, long.MaxValue, null),
+            ToTuple(ComputeDemand(CreateStatus(donation: failed, state: DonationState.Draining))));
+    }
+
+    [Fact]
+    public void UnavailableOrEmptyDonation_DemandsNothing()
+    {
+        var drain = new NodeDrainRequest(1, null);
+        Assert.Null(ComputeDemand(CreateStatus(state: DonationState.Away), drain: drain));
+        Assert.Null(
+            SpaceToFreeCalculator.Compute(
+                CreateStatus(), 0, drain, _ => ImmutableSortedDictionary<Hash256, SliceSet>.Empty));
+    }
+
+    [Fact]
+    public void GetExcessBytes_IncludesTrash_AndSkipsReturningOrUnavailableDonations()
+    {
+        Assert.Equal(300, SpaceToFreeCalculator.GetExcessBytes(CreateStatus(used: 1300)));
+        Assert.Equal(30, SpaceToFreeCalculator.GetExcessBytes(CreateStatus(used: 900, free: 20)));
+        Assert.True(SpaceToFreeCalculator.GetExcessBytes(CreateStatus()) <= 0);
+        Assert.Equal(
+            0, SpaceToFreeCalculator.GetExcessBytes(
+                CreateStatus(used: 9999, donation: _donation with { Returning = true })));
+        Assert.Equal(0, SpaceToFreeCalculator.GetExcessBytes(CreateStatus(used: 9999, state: DonationState.Away)));
+    }
+
+    private static (SliceReleaseReason, long, long?) ToTuple(SpaceReleaseRequest? demand) =>
+        (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs);
+}
