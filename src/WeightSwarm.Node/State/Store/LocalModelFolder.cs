@@ -3,9 +3,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>
-/// Identifies a model's files on this machine. A model can be in several folders, each with its own slices.
-/// </summary>
+/// <summary>Identifies a model in one folder. A model can be in several, each with its own slices.</summary>
 /// <param name="Model">Model id.</param>
 /// <param name="Folder">The torrent's save folder, as an absolute path.</param>
 internal sealed record LocalModelKey(Hash256 Model, string Folder);
@@ -24,12 +22,10 @@ internal sealed record InPlaceFileStamp(string Path, long Bytes, long ModifiedNs
         new(path, stamp.Bytes, stamp.ModifiedNs, stamp.Inode);
 }
 
-/// <summary>A model's files in one folder of this machine. Immutable.</summary>
-/// <param name="Key">The model and its folder.</param>
-/// <param name="Donation">The donation that contains the folder; null for the owner's own files, which are seeded in
-/// place.</param>
-/// <param name="Verified">Slices whose pieces are all verified and synced to disk.</param>
-/// <param name="Files">Stamps of the in-place files; empty for a donation.</param>
+/// <summary>
+/// A model's files in one local folder. Immutable. Verified slices are complete and synced to disk. For the owner's own
+/// files, seeded in place, the donation is null; only they have file stamps.
+/// </summary>
 internal sealed record LocalModelFolder(
     LocalModelKey Key, Guid? Donation, SliceSet Verified, ImmutableArray<InPlaceFileStamp> Files)
 {

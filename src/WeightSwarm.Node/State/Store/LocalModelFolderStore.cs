@@ -29,7 +29,6 @@ internal sealed class LocalModelFolderStore
     internal IReadOnlySet<Hash256> ListIds() => _database.Read(session =>
         _ids ??= [.. session.Query("SELECT model FROM local_model", row => row.ReadHash(0))]);
 
-    /// <summary>Lists the folders of one model.</summary>
     internal IReadOnlyList<LocalModelFolder> ListFolders(Hash256 model) => _database.Read(session => session
         .Query($"SELECT {ModelColumns} FROM local_model WHERE model = $model ORDER BY folder", ReadModelRow,
             ("$model", model.ToArray()))
@@ -58,10 +57,10 @@ internal sealed class LocalModelFolderStore
         return rows is [var row] ? ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id)) : null;
     });
 
-    /// <summary>Adds a model with no verified slices. An existing one keeps its slices and its donation.</summary>
-    /// <param name="key">The model and its folder.</param>
-    /// <param name="donation">The donation that contains the folder; null for in-place files.</param>
-    /// <param name="files">Stamps of the in-place files, which replace any existing ones.</param>
+    /// <summary>
+    /// Adds a model with no verified slices; the donation is null for in-place files. An existing model keeps its
+    /// slices and donation, but its file stamps are replaced.
+    /// </summary>
     public void Add(LocalModelKey key, Guid? donation, IEnumerable<InPlaceFileStamp> files) =>
         _database.Write(session =>
     {
@@ -84,9 +83,7 @@ internal sealed class LocalModelFolderStore
             "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
     });
 
-    /// <summary>
-    /// Atomically forgets the slices in a model's donation folders and marks those folders for deletion.
-    /// </summary>
+    /// <summary>Atomically marks a model's donation folders for deletion and forgets their slices.</summary>
     internal void MarkForDeletion(Hash256 model) => _database.Write(session =>
     {
         foreach (var row in session.Query(
@@ -106,9 +103,7 @@ internal sealed class LocalModelFolderStore
             session.Execute($"DELETE FROM {table} WHERE local_model = $id", ("$id", id));
     }
 
-    /// <summary>
-    /// Records a slice as verified. The caller must already have synced its files and folder to disk.
-    /// </summary>
+    /// <summary>Records a slice as verified. Its files and folder must already be synced to disk.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void MarkSliceVerified(LocalModelKey key, int slice)
     {

@@ -14,9 +14,7 @@ internal static class MetaTableExtensions
     public static byte[]? GetMetaBytes(this SqlSession session, string key) =>
         session.QueryOne(Select, row => row.ReadBytes(0), ("$key", key));
 
-    /// <summary>
-    /// Stores an integer, string or blob, or deletes the key for null. Returns the number of rows changed.
-    /// </summary>
+    /// <summary>Stores an integer, string or blob; null deletes the key. Returns the changed row count.</summary>
     public static int SetMeta(this SqlSession session, string key, object? value) => session.Execute(
         value is null ? "DELETE FROM meta WHERE key = $key"
             : "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)",

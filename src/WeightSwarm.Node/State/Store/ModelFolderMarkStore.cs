@@ -39,7 +39,6 @@ internal sealed class ModelFolderMarkStore(Database database)
     public void SetPartial(LocalModelKey key, SliceSet slices) => database.Write(session => slices.IsEmpty
         ? Clear(session, key, ModelFolderMark.Partial) : Set(session, key, ModelFolderMark.Partial, slices.ToBitmap()));
 
-    /// <summary>Lists the local model folders that have the given mark.</summary>
     public IReadOnlyList<LocalModelKey> List(ModelFolderMark mark) => database.Read(session => session.Query(
         $"SELECT key FROM meta WHERE key GLOB 'folder:{mark}:*'", row => row.GetString(0).Split(':', 4)))
         .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));

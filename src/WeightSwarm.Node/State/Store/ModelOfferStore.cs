@@ -18,9 +18,7 @@ internal enum ModelOfferRestriction
     Withdrawn = 2,
 }
 
-/// <summary>
-/// Stores the queue of local models offered for the current network's catalogue. Durable and thread-safe.
-/// </summary>
+/// <summary>Durable, thread-safe queue of local models offered for the current network's catalogue.</summary>
 internal sealed class ModelOfferStore
 {
     private readonly Database _database;
@@ -30,7 +28,7 @@ internal sealed class ModelOfferStore
     /// <summary>Whether the queue contains no model offers, either pending or rejected.</summary>
     public bool IsEmpty => _database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
 
-    /// <summary>Lists the queued offers of local models to the network's catalogue, oldest first.</summary>
+    /// <summary>Lists the queued offers, oldest first.</summary>
     public IReadOnlyList<PendingCatalogueOffer> List() =>
     [
         .. _database.Read(session => session.Query(
@@ -45,30 +43,25 @@ internal sealed class ModelOfferStore
     public IReadOnlyList<Hash256> ListHeld() => _database.Read(session => session.Query(
         "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.ReadHash(0)));
 
-    /// <summary>
-    /// Appends offers. An offer for a model that is already queued replaces the old one and keeps its position.
-    /// </summary>
+    /// <summary>Appends offers. An offer for an already queued model replaces the old one in place.</summary>
     public void Save(IEnumerable<PendingCatalogueOffer> offers) => _database.Write(session =>
     {
         Save(session, offers);
         return true;
     });
 
-    /// <summary>Removes these models from the queue of models offered to the network.</summary>
     public void Remove(IEnumerable<Hash256> models) => _database.Write(session =>
     {
         session.ExecuteEach("DELETE FROM offer WHERE model = $model", models, model => [("$model", model.ToArray())]);
         return true;
     });
 
-    /// <summary>Returns, by model, the reasons not to offer local models to a network automatically.</summary>
     public IReadOnlyDictionary<Hash256, ModelOfferRestriction> GetRestrictions() =>
         _database.Read(session => session.Query(
         "SELECT model, restriction FROM offer_restriction",
         row => (row.ReadHash(0), (ModelOfferRestriction)row.GetInt32(1))))
         .ToDictionary();
 
-    /// <summary>Records why a model must not be offered to a network automatically.</summary>
     public void Restrict(Hash256 model, ModelOfferRestriction restriction) => _database.Write(session =>
     {
         Restrict(session, [new(model, restriction)]);

@@ -3,15 +3,15 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The data stored in one transaction when a node creates, joins or leaves a network.</summary>
-/// <param name="Network">The next network; null for none.</param>
+/// <summary>
+/// The data stored in one transaction when a node creates, joins or leaves a network. A null network means none.
+/// </summary>
 internal sealed record NetworkMembershipChange(NetworkId? Network)
 {
     /// <summary>The first peers to dial.</summary>
     public IReadOnlyList<InvitePeer> Peers { get; init; } = [];
     /// <summary>The charter (network rules) and catalogue entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];
-    /// <summary>The local models that the owner offers to the network being joined or created.</summary>
     public IReadOnlyList<PendingCatalogueOffer> Offers { get; init; } = [];
     /// <summary>The restrictions on offering each local model to a network; they replace the stored ones.</summary>
     public IReadOnlyDictionary<Hash256, ModelOfferRestriction> Restrictions { get; init; } =

@@ -2,16 +2,13 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A peer address from an invitation to join a network.</summary>
-/// <param name="EndPoint">The address to dial.</param>
-/// <param name="Node">The expected node id; null if the invite did not include one.</param>
+/// <summary>A peer to dial from a network invite. The node id is null if the invite has none.</summary>
 internal sealed record InvitePeer(IPEndPoint EndPoint, NodeId? Node);
 
-/// <summary>The network that this node belongs to. Immutable.</summary>
-/// <param name="Network">The network's id.</param>
-/// <param name="Charter">The charter's envelope as received; empty until a joining node receives it.</param>
-/// <param name="InvitePeers">First peers to dial.</param>
-/// <param name="JoinedMs">The time the node joined or created the network, Unix milliseconds.</param>
+/// <summary>
+/// The network that this node belongs to. Immutable. The charter (network rules) is the envelope as received, empty
+/// until it arrives. The join or creation time is in Unix milliseconds.
+/// </summary>
 internal sealed record NetworkMembership(
     NetworkId Network, ReadOnlyMemory<byte> Charter, ImmutableArray<InvitePeer> InvitePeers, long JoinedMs);
 

@@ -91,7 +91,6 @@ internal sealed class NodeKey : ISigner, IDisposable
         lock (_lock) return work(_key);
     }
 
-    /// <summary>Releases the in-memory key.</summary>
     public void Dispose() => _key.Dispose();
 
     private static void EnsureOwnerOnly(string path)

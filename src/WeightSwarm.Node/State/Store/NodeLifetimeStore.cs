@@ -49,9 +49,7 @@ internal sealed class NodeLifetimeStore
         });
     }
 
-    /// <summary>
-    /// Deletes the rows of nodes not heard from for 30 days, after adding them to the lifetime totals.
-    /// </summary>
+    /// <summary>Deletes nodes not heard from for 30 days, after adding them to the lifetime totals.</summary>
     internal static void Prune(Database database, long nowMs) => database.Write(session =>
     {
         var beforeMs = nowMs - Timings.Real.LostMs;

@@ -6,7 +6,6 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal sealed class NodeStore : IDisposable
 {
-    /// <summary>Name of the database file in the state folder.</summary>
     public const string DatabaseName = "weightswarm.db";
 
     /// <summary>The key in the <c>meta</c> table that records whether the last run shut down cleanly.</summary>
@@ -94,45 +93,30 @@ internal sealed class NodeStore : IDisposable
     /// </summary>
     public int SuspectSliceCount { get; }
 
-    /// <summary>
-    /// Whether this start rebuilt the database without a backup, so that the disks must be rescanned.
-    /// </summary>
+    /// <summary>Whether this start rebuilt the database without a backup, requiring a rescan of the disks.</summary>
     public bool WasRebuilt { get; }
 
     /// <summary>Details of the last recovery from corruption; null if there was none or it has been cleared.</summary>
     public DatabaseRecoveryInfo? Rescue { get; private set; }
 
-    /// <summary>The node's network membership.</summary>
     public NetworkMembershipStore Membership { get; }
-    /// <summary>Sequence numbers for the signed records that this node publishes.</summary>
     public RecordSequenceStore Sequence { get; }
-    /// <summary>The signed gossip records that this node has accepted.</summary>
     public GossipRecordStore Records { get; }
-    /// <summary>The folders whose disk space is donated to the network.</summary>
     public DonationStore Donations { get; }
-    /// <summary>Local model folders and their verified slices.</summary>
     public LocalModelFolderStore Models { get; }
-    /// <summary>The catalogue entries of the models on this node.</summary>
     public LocalCatalogueEntryStore Entries { get; }
-    /// <summary>The models that this node offers to its network.</summary>
     public ModelOfferStore Offers { get; }
-    /// <summary>Cached file hashes from an unfinished <c>add</c> command.</summary>
     public ImportHashCache Ingest { get; }
     /// <summary>The peers to dial at startup.</summary>
     public KnownPeerStore Peers { get; }
     /// <summary>This node's first-hand reputation data on other nodes.</summary>
     public PeerReputationStore Reputation { get; }
-    /// <summary>The disk space donations created from the configuration file.</summary>
     public ConfiguredDonationStore ConfiguredDonations { get; }
-    /// <summary>The recipients of problem notifications.</summary>
     public NotificationStore Notices { get; }
-    /// <summary>The owner's bandwidth limits.</summary>
     public RateLimitRuleStore Limits { get; }
-    /// <summary>The node's failure domain labels.</summary>
     public FailureDomainLabelStore Labels { get; }
     /// <summary>Test restore results.</summary>
     public TestRestoreStore Drills { get; }
-    /// <summary>The replica count history of each model.</summary>
     public ReplicaCountHistoryStore CopyHistory { get; }
     /// <summary>The times and results of scrubs (periodic re-verification of local data).</summary>
     public ScrubStateStore Scrubs { get; }
@@ -141,22 +125,17 @@ internal sealed class NodeStore : IDisposable
     /// <summary>The clock for deletion deadlines and the trash retention period.</summary>
     internal DeletionDeadlineClock Deadlines { get; }
 
-    /// <summary>The owner's request to move all replicas off this node.</summary>
     public NodeDrainRequestStore Drain { get; }
-    /// <summary>The owner's pause request.</summary>
     public NodePauseRequestStore Pause { get; }
 
-    /// <summary>The node's upload total.</summary>
     public UploadTotalStore UploadTotal { get; }
     /// <summary>How long each of the owner's volumes has been short of free space.</summary>
     public FreeSpaceShortageStore Shortages { get; }
     /// <summary>The owner's rules for which models not to host.</summary>
     public DeclineRuleStore Declines { get; }
-    /// <summary>Node lifetime statistics.</summary>
     public NodeLifetimeStore Lifetimes { get; }
     /// <summary>The results of this node's audits of others.</summary>
     public AuditResultStore Audits { get; }
-    /// <summary>The models that this node has stopped sharing.</summary>
     public UnsharedModelStore Unshared { get; }
     /// <summary>Manifests and .torrent files by hash.</summary>
     public ContentAddressedStore Content { get; }
@@ -168,9 +147,7 @@ internal sealed class NodeStore : IDisposable
     public Task<bool> WaitForIrreplaceableChangeAsync(TimeSpan timeout, CancellationToken cancellation) =>
         _irreplaceableChanged.WaitAsync(timeout, cancellation);
 
-    /// <summary>
-    /// Replaces the database backup with a new one, if that is intact. Reads and writes continue meanwhile.
-    /// </summary>
+    /// <summary>Replaces the backup with a new one, if that is intact. Does not block reads or writes.</summary>
     /// <exception cref="DatabaseCorruptException">The database is corrupt.</exception>
     /// <exception cref="NodeStoreException">There is not enough free space, or the write failed.</exception>
     public void SaveBackup(CancellationToken cancellation) => DatabaseBackup.Save(_database, cancellation);

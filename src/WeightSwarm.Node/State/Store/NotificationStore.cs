@@ -16,7 +16,6 @@ internal sealed record NotifiedProblem(
 /// <param name="Diagnostics">The reported problems that are open or were resolved in the last few days.</param>
 internal sealed record NotificationHistory(long SentMs, long GapMs, ImmutableArray<NotifiedProblem> Diagnostics)
 {
-    /// <summary>An empty history.</summary>
     public static NotificationHistory Empty { get; } = new(0, 0, []);
 }
 
@@ -49,7 +48,6 @@ internal sealed class NotificationStore
         return true;
     });
 
-    /// <summary>Returns a recipient's notification history.</summary>
     public NotificationHistory GetHistory(string address) => _database.Read(session =>
     {
         var diagnostics = session.Query(

@@ -18,9 +18,9 @@ internal sealed class PeerReputationStore
 
     internal PeerReputationStore(Database database) => _database = database;
 
-    /// <summary>Records that gossip records authored by these nodes have been received.</summary>
-    /// <param name="nodes">The records' authors.</param>
-    /// <param name="unixMs">The arrival time, which is also the first contact time of a new node.</param>
+    /// <summary>
+    /// Records the arrival of gossip records by these authors. For a new node, this is the first contact time.
+    /// </summary>
     public void RecordContact(IEnumerable<NodeId> nodes, long unixMs) => WriteEach(
         "INSERT INTO acquaintance (node, first_ms, last_ms) VALUES ($node, $ms, $ms) " +
         "ON CONFLICT DO UPDATE SET first_ms = min(first_ms, $ms), last_ms = $ms",
@@ -32,7 +32,6 @@ internal sealed class PeerReputationStore
         peers, peer => [
             ("$node", peer.Node.Hash.ToArray()), ("$endpoint", peer.EndPoint.ToString()), ("$ms", unixMs)]);
 
-    /// <summary>Saves a ban on a peer.</summary>
     public void SaveBan(PeerBan ban, Instant now) => WriteEach(
         "INSERT OR REPLACE INTO ban (node, address, until_ms, times, reason) " +
         "VALUES ($node, $address, $until, $times, $reason)",
@@ -57,10 +56,8 @@ internal sealed class PeerReputationStore
     }
 
     /// <summary>
-    /// Deletes expired rows and loads the peer reputation state that the swarm core needs at startup.
+    /// Deletes expired rows and loads the reputation state at startup, with the previous run's anchor peers.
     /// </summary>
-    /// <param name="anchors">The previous run's anchors.</param>
-    /// <param name="now">The start of the run.</param>
     public SavedPeerState Load(IEnumerable<RememberedPeer> anchors, Instant now)
     {
         NodeLifetimeStore.Prune(_database, now.UnixMs);

@@ -34,14 +34,9 @@ internal static class PowerCutRecovery
     internal static string ReadBootId() => File.Exists(BootFile) ? File.ReadAllText(BootFile).Trim() : "";
 
     /// <summary>
-    /// Marks slices suspect after a possible power cut, in one transaction. Call once per run, before the store is
-    /// used.
+    /// Marks slices suspect after a possible power cut, in one transaction, and returns their number. Call once per
+    /// run, before the store is used, with the current boot id and Unix time.
     /// </summary>
-    /// <param name="database">The store.</param>
-    /// <param name="closedCleanly">Whether the last run shut down cleanly.</param>
-    /// <param name="bootId">The current boot id.</param>
-    /// <param name="nowMs">Unix milliseconds.</param>
-    /// <returns>The number of slices marked suspect.</returns>
     internal static int Run(Database database, bool closedCleanly, string bootId, long nowMs) =>
         database.Write(session =>
         {

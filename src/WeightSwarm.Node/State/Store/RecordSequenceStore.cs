@@ -32,9 +32,7 @@ internal sealed class RecordSequenceStore : ISequenceNumberSource
 
     public ulong Last => (ulong)Volatile.Read(ref _last);
 
-    /// <summary>
-    /// Returns the next sequence number, max(last + 1, <paramref name="unixMs"/>), after reserving it on disk.
-    /// </summary>
+    /// <summary>Reserves on disk and returns the next number: max(last + 1, <paramref name="unixMs"/>).</summary>
     /// <exception cref="NodeStoreException">The reservation could not be written; no number was issued.</exception>
     public ulong Next(long unixMs)
     {

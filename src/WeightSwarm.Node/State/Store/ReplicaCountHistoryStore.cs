@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A model's replica count from a point in time onwards.</summary>
-/// <param name="Model">Model id.</param>
-/// <param name="SinceMs">Unix milliseconds.</param>
-/// <param name="Copies">The number of replicas that count, for the least replicated slice.</param>
+/// <summary>
+/// A model's replica count from a time (Unix milliseconds) onwards: the number of replicas that count, for its least
+/// replicated slice.
+/// </summary>
 internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int Copies);
 
 /// <summary>
@@ -16,9 +16,7 @@ internal sealed class ReplicaCountHistoryStore
     /// <summary>One hour in milliseconds. Replica count changes within this time are merged into one row.</summary>
     public const long HourMs = 3_600_000;
 
-    /// <summary>
-    /// One month in milliseconds. After this time a new row is written even if the count is unchanged.
-    /// </summary>
+    /// <summary>One month in milliseconds, after which even an unchanged count gets a new row.</summary>
     public const long MonthMs = 30 * 24 * HourMs;
 
     private const long RetentionMs = 13 * MonthMs;
@@ -29,9 +27,10 @@ internal sealed class ReplicaCountHistoryStore
 
     internal ReplicaCountHistoryStore(Database database) => _database = database;
 
-    /// <summary>Records the current replica counts and deletes rows more than a year old.</summary>
-    /// <param name="counts">At most one count per model. Other models are unaffected.</param>
-    /// <param name="nowMs">Unix milliseconds.</param>
+    /// <summary>
+    /// Records the counts (at most one per model) at a Unix time and deletes rows more than a year old. Other models
+    /// are unaffected.
+    /// </summary>
     public void Record(IEnumerable<(Hash256 Model, int Copies)> counts, long nowMs)
     {
         lock (_lock)

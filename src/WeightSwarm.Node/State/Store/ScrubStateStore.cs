@@ -1,25 +1,21 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The time a local slice was last read in full from disk and found intact.</summary>
-/// <param name="Key">The model and its folder.</param>
-/// <param name="Slice">The slice index.</param>
-/// <param name="VerifiedMs">The time it was verified on being fetched or added, Unix milliseconds.</param>
-/// <param name="ReadMs">The time of the last scrub, Unix milliseconds; 0 to scrub it first; null if never
-/// scrubbed.</param>
+/// <summary>
+/// The times (Unix milliseconds) at which a local slice was verified on arrival and last scrubbed, that is, read in
+/// full and found intact. A read time of null means never, and 0 means scrub it first.
+/// </summary>
 internal sealed record SliceScrubTime(LocalModelKey Key, int Slice, long VerifiedMs, long? ReadMs);
 
-/// <summary>The progress of an unfinished scrub of a slice.</summary>
-/// <param name="Key">The model and its folder.</param>
-/// <param name="Slice">The slice index.</param>
-/// <param name="Piece">The next piece to read.</param>
-/// <param name="StartedMs">The time the first piece was read, Unix milliseconds.</param>
+/// <summary>
+/// The progress of an unfinished slice scrub: the next piece to read, and the time (Unix milliseconds) at which the
+/// first piece was read.
+/// </summary>
 internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long StartedMs);
 
-/// <summary>A recorded disk fault.</summary>
-/// <param name="Folder">The donation folder, or a folder of the owner's own files.</param>
-/// <param name="AtMs">Unix milliseconds.</param>
-/// <param name="BadPieces">The number of bad pieces it counts as.</param>
-/// <param name="Description">A description of the fault.</param>
+/// <summary>
+/// A disk fault in a donation folder or a folder of the owner's own files, with its time (Unix milliseconds) and the
+/// number of bad pieces it counts as.
+/// </summary>
 internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string Description);
 
 /// <summary>Stores scrub times and progress, suspect slices and disk faults. Thread-safe.</summary>
@@ -43,16 +39,16 @@ internal sealed class ScrubStateStore
             new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
             row.IsDBNull(4) ? null : row.GetInt64(4))));
 
-    /// <summary>Lists the saved positions of all unfinished slice scrubs.</summary>
     public IReadOnlyList<ScrubCursor> ListCursors() => _database.Read(session => session.Query(
         "SELECT m.model, m.folder, c.slice, c.piece, c.started_ms FROM scrub_cursor c " +
         "JOIN local_model m ON m.id = c.local_model ORDER BY m.model, m.folder",
         row => new ScrubCursor(
             new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt32(3), row.GetInt64(4))));
 
-    /// <summary>Records finished scrubs and the progress of unfinished ones. Removed models are skipped.</summary>
-    /// <param name="reads">Model, slice and Unix milliseconds.</param>
-    /// <param name="cursors">The complete set of cursors; all others are deleted.</param>
+    /// <summary>
+    /// Records finished scrubs (times in Unix milliseconds) and replaces all cursors of unfinished ones. Removed models
+    /// are skipped.
+    /// </summary>
     public void Save(
         IReadOnlyCollection<(LocalModelKey Key, int Slice, long ReadMs)> reads,
         IReadOnlyCollection<ScrubCursor> cursors) => _database.Write(session =>
@@ -92,7 +88,6 @@ internal sealed class ScrubStateStore
         "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)",
         [.. ToKeyParameters(key), ("$slice", slice)]);
 
-    /// <summary>Lists a model's suspect slices.</summary>
     public IReadOnlyList<int> ListSuspect(LocalModelKey key) => _database.Read(session => session.Query(
         "SELECT d.slice FROM doubted_slice d JOIN local_model m ON m.id = d.local_model " +
         "WHERE m.model = $model AND m.folder = $folder ORDER BY d.slice", row => row.GetInt32(0),
@@ -102,7 +97,6 @@ internal sealed class ScrubStateStore
     public long CountSuspect() =>
         _database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
 
-    /// <summary>Records a disk fault.</summary>
     public void AddFault(DiskFault fault) => _database.Write(
         "INSERT INTO disk_fault (folder, at_ms, bad_pieces, what) VALUES ($folder, $at, $pieces, $what)",
         ("$folder", fault.Folder), ("$at", fault.AtMs), ("$pieces", fault.BadPieces), ("$what", fault.Description));

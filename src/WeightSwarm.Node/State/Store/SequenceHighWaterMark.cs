@@ -10,10 +10,7 @@ internal sealed class SequenceHighWaterMark(string path)
 {
     private const int Digits = 19; // of the largest 64-bit integer
 
-    /// <summary>
-    /// Returns the sequence number high-water mark, or 0 if there is no valid file. Any lower number may have been
-    /// issued.
-    /// </summary>
+    /// <summary>Returns the mark, or 0 if there is no valid file. Any lower number may have been issued.</summary>
     internal long Read()
     {
         try
@@ -28,10 +25,7 @@ internal sealed class SequenceHighWaterMark(string path)
         }
     }
 
-    /// <summary>
-    /// Durably writes the sequence number high-water mark. Overwriting in place is safe because such a small write is
-    /// atomic on disk.
-    /// </summary>
+    /// <summary>Durably overwrites the mark in place, which is safe as so small a write is atomic on disk.</summary>
     /// <exception cref="NodeStoreException">The file cannot be written.</exception>
     internal void Write(long reserved)
     {

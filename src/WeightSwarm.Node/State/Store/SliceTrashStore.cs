@@ -45,9 +45,7 @@ internal sealed class SliceTrashStore
         $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery} AND emptying = 0 ORDER BY slice",
         row => row.GetInt32(0), ToKeyParameters(key))));
 
-    /// <summary>
-    /// Moves a verified slice to the trash. Returns false and changes nothing if it was not verified.
-    /// </summary>
+    /// <summary>Moves a verified slice to the trash. Returns false, changing nothing, if it is unverified.</summary>
     public bool Put(LocalModelKey key, int slice, SliceReleaseReason reason, int copiesLeft, bool unproven)
     {
         var trashedMs = _deadlines.StartTimer();

@@ -43,7 +43,6 @@ internal sealed class SqlSession(SqliteConnection connection)
         }
     }
 
-    /// <summary>Runs a query and maps every row.</summary>
     internal List<T> Query<T>(
         string sql, Func<SqliteDataReader, T> map, params (string Name, object? Value)[] values)
     {

@@ -12,9 +12,7 @@ public sealed class StateFolder : IDisposable
     /// <summary>The user and group that own the system service's state.</summary>
     public const string SystemUser = "weightswarm";
 
-    /// <summary>
-    /// Maximum length of a Unix socket path in bytes (sockaddr_un holds 108, including the terminator).
-    /// </summary>
+    /// <summary>Maximum bytes in a Unix socket path (sockaddr_un holds 108, including the terminator).</summary>
     public const int MaxSocketPathBytes = 107;
 
     private const UnixFileMode Mode0750 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute |
@@ -85,9 +83,7 @@ public sealed class StateFolder : IDisposable
         return new StateFolder(full, AcquireLock(full));
     }
 
-    /// <summary>
-    /// Removes a control socket left by an earlier daemon. The lock guarantees that nothing is listening on it.
-    /// </summary>
+    /// <summary>Removes an earlier daemon's control socket. The lock guarantees that nothing listens on it.</summary>
     /// <exception cref="DaemonSetupException">The path exists and is not a socket.</exception>
     public void RemoveStaleControlSocket()
     {
@@ -98,9 +94,7 @@ public sealed class StateFolder : IDisposable
         File.Delete(ControlSocketPath);
     }
 
-    /// <summary>
-    /// Releases the lock. The lock file is kept, because removing it would let two daemons lock different files.
-    /// </summary>
+    /// <summary>Releases the lock but keeps its file, or two daemons could lock different files.</summary>
     public void Dispose() => _lock.Dispose();
 
     private static FileStream AcquireLock(string folder)

@@ -1,18 +1,14 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The result of one test restore of a model.</summary>
-/// <param name="Model">Model id.</param>
-/// <param name="AtMs">Start time, Unix milliseconds.</param>
-/// <param name="TookMs">Duration in milliseconds.</param>
-/// <param name="Bytes">Bytes restored and verified; 0 unless the restore succeeded.</param>
-/// <param name="Ok">Whether every file was fetched and verified.</param>
-/// <param name="Outcome">"ok", or the error code.</param>
+/// <summary>
+/// The result of one test restore. Times are in milliseconds, from the Unix epoch for the start. If every file was
+/// fetched and verified, the outcome is "ok"; otherwise it is the error code and the byte count is 0.
+/// </summary>
 internal sealed record TestRestoreRecord(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome);
 
 /// <summary>Stores the most recent test restores of each model. Thread-safe.</summary>
 internal sealed class TestRestoreStore
 {
-    /// <summary>Maximum number of results stored per model.</summary>
     public const int MaxPerModel = 20;
 
     private readonly Database _database;
@@ -33,7 +29,6 @@ internal sealed class TestRestoreStore
             ("$model", drill.Model.ToArray()), ("$kept", MaxPerModel));
     });
 
-    /// <summary>Returns the latest test restore of each model.</summary>
     public IReadOnlyList<TestRestoreRecord> GetLatest() => _database.Read(session => session.Query(
         "SELECT model, at_ms, took_ms, bytes, ok, outcome FROM restore_drill " +
         "WHERE id IN (SELECT max(id) FROM restore_drill GROUP BY model) ORDER BY model",

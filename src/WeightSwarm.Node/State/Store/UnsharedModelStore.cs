@@ -22,7 +22,6 @@ internal sealed class UnsharedModelStore
 
     internal UnsharedModelStore(Database database) => _database = database;
 
-    /// <summary>Lists the models that the owner has stopped sharing.</summary>
     public IReadOnlySet<Hash256> List() => _database.Read(session => session.Query(
         $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
         .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();

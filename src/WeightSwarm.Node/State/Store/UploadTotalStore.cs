@@ -1,8 +1,6 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The total number of bytes that the node has uploaded to peers, and when counting started.</summary>
-/// <param name="Bytes">Bytes of model data sent over BitTorrent.</param>
-/// <param name="SinceMs">The time at which counting started, Unix milliseconds.</param>
+/// <summary>The bytes of model data uploaded over BitTorrent since a time in Unix milliseconds.</summary>
 internal sealed record UploadTotal(long Bytes, long SinceMs);
 
 /// <summary>Stores the node's upload total. Thread-safe.</summary>

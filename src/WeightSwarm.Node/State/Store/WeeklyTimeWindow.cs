@@ -27,7 +27,6 @@ internal sealed record WeeklyTimeWindow(int Days, int From, int To)
         return days == 0 || from == to ? null : new WeeklyTimeWindow(days, from, to);
     }
 
-    /// <summary>Whether a local time is within the window.</summary>
     public bool Contains(DayOfWeek day, TimeSpan timeOfDay)
     {
         var minute = (int)timeOfDay.TotalMinutes;
@@ -36,9 +35,7 @@ internal sealed record WeeklyTimeWindow(int Days, int From, int To)
         return (HasDay(today) && minute >= From) || (HasDay((today + 6) % 7) && minute < To);
     }
 
-    /// <summary>
-    /// Formats the window in the canonical form that <see cref="Parse"/> accepts: "mon-fri 08:00-18:00".
-    /// </summary>
+    /// <summary>Formats the window in canonical, parseable form, such as "mon-fri 08:00-18:00".</summary>
     public override string ToString()
     {
         var hours = (From, To) == (0, MinutesPerDay) ? "" : $"{FormatTime(From)}-{FormatTime(To)}";

@@ -6,9 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Swarm;
 
-/// <summary>
-/// The ordered queue of inputs and queries for the swarm core, the node's single-threaded state machine.
-/// </summary>
+/// <summary>Ordered queue of inputs and queries for the swarm core, a single-threaded state machine.</summary>
 internal sealed class SwarmInbox
 {
     private readonly Channel<Work> _work =
@@ -35,20 +33,18 @@ internal sealed class SwarmInbox
 
     internal ChannelReader<Work> Reader => _work.Reader;
 
-    /// <summary>Creates the error for a command that requires a network.</summary>
     public static ControlException NoNetwork() => new(
         ControlExit.Refused, "no-network",
         "this node belongs to no network yet: create one with `weightswarm network create NAME`, or join one with " +
         "`weightswarm network join INVITE`");
 
-    /// <summary>Queues an input for the swarm core. Inputs are dropped while the node belongs to no network.</summary>
-    /// <param name="input">The event to process.</param>
-    /// <param name="handled">Called on the core's thread once the input has been handled.</param>
+    /// <summary>
+    /// Queues an input for the swarm core, or drops it while the node has no network. The callback runs on the core's
+    /// thread once the input has been handled.
+    /// </summary>
     public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new Input(input, handled));
 
-    /// <summary>
-    /// Queues a callback that runs on the core's thread after all earlier items, without affecting the core.
-    /// </summary>
+    /// <summary>Runs a callback on the core's thread after all earlier items, without affecting the core.</summary>
     public void PostMarker(Action reached) => _work.Writer.TryWrite(new Marker(reached));
 
     /// <summary>
@@ -62,14 +58,12 @@ internal sealed class SwarmInbox
         return result.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Runs a read-only query on the swarm core; fails if the node belongs to no network.</summary>
+    /// <summary>Runs a read-only query on the swarm core.</summary>
     /// <exception cref="ControlException">The node has no network.</exception>
     public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
         QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
 
-    /// <summary>
-    /// Whether the network's torrents are private. Assumed true until the network's rules have arrived.
-    /// </summary>
+    /// <summary>Whether the network's torrents are private; true until the network rules have arrived.</summary>
     public Task<bool> IsPrivateAsync(CancellationToken cancellation) =>
         QueryAsync(core => core?.Charter?.Policy.IsPrivate ?? true, cancellation);
 
@@ -89,9 +83,9 @@ internal sealed class SwarmInbox
     }
 
     /// <summary>
-    /// Publishes the swarm core's final records and then discards the core, with no other input in between.
+    /// Publishes the swarm core's final records and then discards the core, with no other input in between. The
+    /// callback runs on the core's thread.
     /// </summary>
-    /// <param name="lastRecords">Called on the core's thread.</param>
     internal Task StopCoreAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

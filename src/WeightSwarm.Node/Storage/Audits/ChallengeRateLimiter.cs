@@ -6,7 +6,6 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// </summary>
 internal sealed class ChallengeRateLimiter(TimeProvider time)
 {
-    /// <summary>Maximum number of challenges in a burst.</summary>
     public const int Burst = 64;
 
     private const int MaxPeers = 4096;
@@ -15,9 +14,7 @@ internal sealed class ChallengeRateLimiter(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
 
-    /// <summary>
-    /// Counts one challenge against a peer's rate limit. Returns false if the limit has been reached.
-    /// </summary>
+    /// <summary>Counts one challenge against a peer's limit. Returns false if the limit has been reached.</summary>
     public bool TryTake(NodeId peer)
     {
         lock (_lock)

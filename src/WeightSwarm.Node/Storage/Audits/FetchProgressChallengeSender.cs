@@ -5,9 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>
-/// Challenges nodes that claim to be fetching a slice to prove the download progress that they report.
-/// </summary>
+/// <summary>Challenges nodes that claim to be fetching a slice to prove their reported download progress.</summary>
 internal sealed partial class FetchProgressChallengeSender(
     ProofChallengeExchange exchange, AuditLeafMapCache layouts, SwarmInbox inbox, BackgroundFailureHandler failure,
     ILogger<FetchProgressChallengeSender> log) : ProofChallengeSender<CoreOutput.RequestProgressProof>(inbox, failure)

@@ -65,9 +65,7 @@ internal sealed partial class FetchProgressProofServer(
         }
     }
 
-    /// <summary>
-    /// Builds a Merkle proof of download progress, or returns null if the piece is not yet correct on disk.
-    /// </summary>
+    /// <summary>Builds a Merkle proof, or returns null if the piece is not yet correct on disk.</summary>
     private MerkleLeafProof? TryBuildProof(
         FetchProgressChallenge challenge, ModelContent content, SliceMerkleLeafMap layout, MerkleLeafPosition place)
     {

@@ -9,9 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>
-/// Answers proof-of-possession challenges: reads the requested Merkle leaves from disk and signs the response.
-/// </summary>
+/// <summary>Answers proof-of-possession challenges with a signed response of Merkle leaves read from disk.</summary>
 internal sealed partial class PossessionProofServer(
     ReplicaTable replica, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
     BackgroundFailureHandler failure,

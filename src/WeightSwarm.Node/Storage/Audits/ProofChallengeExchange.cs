@@ -7,18 +7,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>
-/// Sends proof challenges to other nodes and matches their responses to the waiting callers. Thread-safe.
-/// </summary>
+/// <summary>Sends proof challenges to peers and matches responses to the waiting callers. Thread-safe.</summary>
 internal sealed class ProofChallengeExchange(SwarmInbox inbox, GossipStreamTable sessions, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
 
-    /// <summary>
-    /// Delivers a challenge response to its waiting caller. Returns false and drops it if there is none.
-    /// </summary>
+    /// <summary>Delivers a response to its waiting caller. Returns false and drops it if there is none.</summary>
     public bool TryDeliver(Answer answer) =>
         Nonce.TryRead(answer.Nonce.Span, out var nonce) && _waiting.TryRemove(nonce, out var waiter) &&
         waiter.TrySetResult(answer);
@@ -42,9 +38,7 @@ internal sealed class ProofChallengeExchange(SwarmInbox inbox, GossipStreamTable
         return (await waiting, clock.Time.GetElapsedTime(sent));
     }
 
-    /// <summary>
-    /// Dials the peer if necessary, and returns whether a gossip connection has completed its handshake.
-    /// </summary>
+    /// <summary>Dials the peer if necessary, and returns whether the gossip handshake has completed.</summary>
     internal async Task<bool> EnsureConnectedAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
     {
         if (await IsConnectedAsync(peer, cancellation)) return true;

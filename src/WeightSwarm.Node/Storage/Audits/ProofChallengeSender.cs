@@ -16,15 +16,11 @@ internal abstract class ProofChallengeSender<TRequest>(SwarmInbox inbox, Backgro
     private readonly Channel<TRequest> _queue =
         Channel.CreateUnbounded<TRequest>(new UnboundedChannelOptions { SingleReader = true });
 
-    /// <summary>Maximum number of concurrent challenges.</summary>
     protected virtual int MaxConcurrent => 16;
 
-    /// <summary>Queues a challenge.</summary>
     public void Enqueue(TRequest request) => _queue.Writer.TryWrite(request);
 
-    /// <summary>
-    /// Sends a challenge, evaluates the response or its absence, and returns the result for the swarm core.
-    /// </summary>
+    /// <summary>Sends a challenge and returns the verdict on its response, or lack of one, for the core.</summary>
     protected abstract Task<CoreInput> RunChallengeAsync(TRequest request, CancellationToken cancellation);
 
     protected sealed override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(

@@ -16,7 +16,6 @@ internal sealed partial class ReplicaReleaseProofRequester(
     ILogger<ReplicaReleaseProofRequester> log)
     : ProofChallengeSender<CoreOutput.RequestProof>(inbox, failure)
 {
-    /// <summary>Number of Merkle leaves requested in each proof of possession.</summary>
     public const int LeavesPerProof = 3;
 
     protected override async Task<CoreInput> RunChallengeAsync(

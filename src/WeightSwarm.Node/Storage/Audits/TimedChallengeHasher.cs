@@ -6,9 +6,7 @@ using PieceLength = WeightSwarm.Core.Content.Torrents.PieceLength;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>
-/// Reads and hashes the byte ranges requested by a timed challenge (an audit with a response deadline).
-/// </summary>
+/// <summary>Reads and hashes the byte ranges of a timed challenge (an audit with a response deadline).</summary>
 internal static class TimedChallengeHasher
 {
     private const int BufferBytes = 1 << 20;

@@ -6,10 +6,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// </summary>
 internal sealed class TimedChallengeRateLimiter(TimeProvider time)
 {
-    /// <summary>Maximum number of timed challenges accepted in a burst from one peer.</summary>
     public const int Burst = 8;
 
-    /// <summary>Maximum number of timed challenges accepted in a burst from all peers together.</summary>
     public const int TotalBurst = 32;
 
     private const int MaxPeers = 4096;
@@ -19,9 +17,7 @@ internal sealed class TimedChallengeRateLimiter(TimeProvider time)
     private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
     private (long SinceStamp, int Spent) _total;
 
-    /// <summary>
-    /// Counts one timed challenge against the per-peer and total limits. Returns false if either is reached.
-    /// </summary>
+    /// <summary>Counts one challenge against the per-peer and total limits; false if either is reached.</summary>
     public bool TryTake(NodeId peer)
     {
         lock (_lock)

@@ -20,9 +20,7 @@ internal sealed partial class TimedChallengeSender(
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmInbox _inbox = inbox;
 
-    /// <summary>
-    /// Limits timed challenges to one at a time, because each reads as much data locally as on the peer.
-    /// </summary>
+    /// <summary>Only one at a time, because each challenge reads as much data locally as on the peer.</summary>
     protected override int MaxConcurrent => 1;
 
     protected override async Task<CoreInput> RunChallengeAsync(

@@ -2,17 +2,14 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Outcome of the donate command.</summary>
 internal enum DonateOutcome
 {
-    /// <summary>A new donation was created.</summary>
     Created,
     /// <summary>
     /// The donation already existed and now has the new quota. If it was being given back to its owner, that is
     /// cancelled.
     /// </summary>
     QuotaChanged,
-    /// <summary>The donated space is being given back to its owner.</summary>
     ReturnStarted,
     /// <summary>There is no donation to return at that path.</summary>
     NotFound,
@@ -26,7 +23,6 @@ internal enum DonateOutcome
     NotOurs,
     /// <summary>The folder is inside a donation, contains one, or overlaps the state folder's own files.</summary>
     Overlaps,
-    /// <summary>The folder cannot be created or written.</summary>
     NotWritable,
     /// <summary>The donation at that path is unavailable.</summary>
     Away,

@@ -14,9 +14,7 @@ internal sealed class DonationAccount(Guid donation)
 
     internal Guid Donation { get; } = donation;
 
-    /// <summary>
-    /// Whether disk usage has been measured since startup, or since the donation became available again.
-    /// </summary>
+    /// <summary>Whether disk usage has been measured since startup or since the donation was unavailable.</summary>
     internal bool Counted { get; private set; }
 
     /// <summary>The device that the donation was last seen on in this run; null if it has not been seen.</summary>
@@ -84,9 +82,7 @@ internal sealed class DonationAccount(Guid donation)
         }
     }
 
-    /// <summary>
-    /// Marks the disk usage as stale, so that it is measured again. Called when the donation is unavailable.
-    /// </summary>
+    /// <summary>Forces the disk usage to be measured again. Called when the donation is unavailable.</summary>
     internal void Invalidate()
     {
         lock (_lock) (Counted, Form) = (false, null);

@@ -5,16 +5,16 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <summary>The layout of a donation folder. Nothing else in the folder belongs to the daemon.</summary>
 public static class DonationFolder
 {
-    /// <summary>The name of the .torrent in a metadata folder.</summary>
     internal const string TorrentFile = "model.torrent";
 
     /// <summary>Returns the folder in which a model is stored (its save folder): DONATION/models/MODEL-ID.</summary>
     public static string GetModelFolder(string donation, Hash256 model) =>
         Path.Combine(GetModelsFolder(donation), model.ToString());
 
-    /// <summary>The folder of a model's recovery metadata, next to the folder of its files.</summary>
-    /// <param name="saveFolder">See <see cref="GetModelFolder"/>.</param>
-    /// <param name="torrentName">The name of the model's data folder, which the result never collides with.</param>
+    /// <summary>
+    /// Returns the folder for a model's recovery metadata. It is next to the data folder (named after the torrent) in
+    /// <see cref="GetModelFolder"/>, and never has the same name.
+    /// </summary>
     public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
         saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
 
@@ -40,7 +40,6 @@ public static class DonationFolder
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
-    /// <summary>Lists the model folders that exist in a donation.</summary>
     internal static IEnumerable<(Hash256 Model, string Folder)> ListModels(string donation)
     {
         if (!Directory.Exists(GetModelsFolder(donation))) yield break;

@@ -1,6 +1,5 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>The on-disk layout of model files in a donation.</summary>
 internal enum DonationLayout
 {
     /// <summary>Full-length sparse files, with holes for absent slices.</summary>

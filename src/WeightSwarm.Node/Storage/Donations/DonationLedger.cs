@@ -61,7 +61,6 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>The folder that is donated when no path is given.</summary>
     internal string DefaultPath => _rules.DefaultPath;
 
     /// <summary>Returns the error that <see cref="TakeOver"/> would fail with, or null if it would succeed.</summary>
@@ -97,8 +96,9 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>Returns the donation that <see cref="Donate"/> would change; null if it would create one.</summary>
-    /// <param name="path">Absolute; null or empty for the default.</param>
+    /// <summary>
+    /// Returns the donation that <see cref="Donate"/> would change for the same path; null if it would create one.
+    /// </summary>
     public Donation? Find(string? path)
     {
         var wanted = string.IsNullOrEmpty(path) ? _rules.DefaultPath : path;
@@ -112,11 +112,10 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Returns the largest quota, in bytes, that a donation at the path could use now: its current usage plus the
-    /// volume's free space, minus the reserve and the unused quotas of other donations. Returns 0 if there is no such
-    /// folder.
+    /// Returns the largest quota, in bytes, that a donation at the path (as for <see cref="Donate"/>) could use now:
+    /// its current usage plus the volume's free space, minus the reserve and the unused quotas of other donations.
+    /// Returns 0 if there is no such folder.
     /// </summary>
-    /// <param name="path">As for <see cref="Donate"/>.</param>
     public long GetMaxQuota(string? path)
     {
         lock (_lock)
@@ -179,7 +178,6 @@ internal sealed class DonationLedger
         .ThenBy(s => s.Donation.Path, StringComparer.Ordinal)
         .FirstOrDefault()?.Donation;
 
-    /// <summary>Whether a donation stores one file per slice: <see cref="DonationLayout.SliceFiles"/>.</summary>
     public bool UsesSliceFiles(Guid donation)
     {
         lock (_lock) return _accounts.GetValueOrDefault(donation)?.Form == DonationLayout.SliceFiles;
@@ -195,9 +193,7 @@ internal sealed class DonationLedger
                 : null;
     }
 
-    /// <summary>
-    /// Reserves space for recovery metadata; null if the donation is unavailable or has too little space.
-    /// </summary>
+    /// <summary>Reserves space for recovery metadata; null if the donation is unavailable or too full.</summary>
     internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
     {
         lock (_lock)
@@ -207,7 +203,6 @@ internal sealed class DonationLedger
                 : null;
     }
 
-    /// <summary>Records how many bytes of recovery metadata still have to be written to a donation.</summary>
     internal void SetMetadataBacklog(Guid donation, long bytes)
     {
         lock (_lock) _accounts.GetValueOrDefault(donation)?.MetadataBacklogBytes = bytes;

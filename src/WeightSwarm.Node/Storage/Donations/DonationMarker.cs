@@ -67,9 +67,7 @@ internal sealed record DonationMarker(
         Mode0640, replace: true);
 }
 
-/// <summary>
-/// JSON serialiser context for donation marker files. Output is indented because owners may open the file.
-/// </summary>
+/// <summary>JSON serialiser context for marker files, which are indented because owners may open them.</summary>
 [JsonSourceGenerationOptions(WriteIndented = true)]
 [JsonSerializable(typeof(DonationMarker))]
 internal sealed partial class DonationMarkerJsonContext : JsonSerializerContext;

@@ -14,7 +14,6 @@ internal static class DonationPaths
         return rest == "." ? Posix.RealPath(existing) : Path.Combine(Posix.RealPath(existing), rest);
     }
 
-    /// <summary>Returns the path if it exists, otherwise its nearest existing ancestor.</summary>
     internal static string FindNearestExisting(string path)
     {
         var current = path;
@@ -22,7 +21,6 @@ internal static class DonationPaths
         return current;
     }
 
-    /// <summary>Whether a path is the given folder or is inside it.</summary>
     internal static bool IsWithin(string path, string folder) =>
         path == folder || folder == "/" || path.StartsWith(folder + "/", StringComparison.Ordinal);
 }
