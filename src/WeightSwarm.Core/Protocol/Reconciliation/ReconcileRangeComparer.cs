@@ -2,9 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>
-/// Processes one reconciliation message: compares the peer's ranges with the local record index and builds the reply.
-/// </summary>
+/// <summary>Compares the ranges in a peer's message with the local record index and builds the reply.</summary>
 /// <remarks>
 /// A range that differs is expanded: listed if it has few local items, otherwise split. When the reply is nearly full,
 /// each remaining range is echoed with the local fingerprint, so that the peer expands it. If even those do not fit,
@@ -83,9 +81,7 @@ internal sealed class ReconcileRangeComparer(RecordIndex index, RangeFingerprint
         ? _writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)
         : _writer.HasSpace(1 + ReconcileLimits.SplitInto + echoes + 2);
 
-    /// <summary>
-    /// Replies with the local fingerprint of a range, extended over all remaining ranges if the reply is full.
-    /// </summary>
+    /// <summary>Replies with a range's local fingerprint, covering all remaining ranges if the reply is full.</summary>
     private void Echo(ReconcileRangeBound lower, List<ReceivedReconcileRange> ranges, int i, long from, long to)
     {
         ReconcileRangeBound upper = ranges[i].Upper;

@@ -8,9 +8,7 @@ internal struct RecordIdListComparison(Hash256[] theirs, List<Hash256> toPush) :
     private readonly bool[] _found = new bool[theirs.Length];
     private long _seen;
 
-    /// <summary>
-    /// Offset of the first local item that did not fit in the list of records to send; -1 if all fit.
-    /// </summary>
+    /// <summary>Offset of the first local item that did not fit in the list of records to send, or -1.</summary>
     public long FirstOverflow { get; private set; } = -1;
 
     public void Visit(ReadOnlySpan<RecordIndexItem> run)
@@ -42,7 +40,6 @@ internal struct RecordIdListComparison(Hash256[] theirs, List<Hash256> toPush) :
     }
 }
 
-/// <summary>Collects the record ids in a short range of the index.</summary>
 internal readonly struct RecordIdCollector(List<Hash256> ids) : IIndexRangeVisitor
 {
     public void Visit(ReadOnlySpan<RecordIndexItem> run)

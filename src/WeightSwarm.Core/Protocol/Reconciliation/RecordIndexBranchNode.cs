@@ -5,9 +5,7 @@ internal sealed class RecordIndexBranchNode : RecordIndexNode
     private const int Capacity = 32;
     private readonly RecordIndexNode[] _children = new RecordIndexNode[Capacity];
 
-    /// <summary>
-    /// For i >= 1, separator i is greater than all items in child i - 1 and at most any item in child i.
-    /// </summary>
+    /// <summary>For i >= 1, separator i is above every item in child i - 1 and at most any item in child i.</summary>
     private readonly RecordIndexItem[] _separators = new RecordIndexItem[Capacity];
     private int _width;
     private long _count;

@@ -6,9 +6,7 @@ internal interface IIndexRangeVisitor
     void Visit(ReadOnlySpan<RecordIndexItem> run);
 }
 
-/// <summary>
-/// A node of the B+ tree behind <see cref="RecordIndex"/>. Each node counts the items in its subtree.
-/// </summary>
+/// <summary>A node of the B+ tree behind <see cref="RecordIndex"/>.</summary>
 internal abstract class RecordIndexNode
 {
     /// <summary>Number of items in this subtree.</summary>
@@ -40,7 +38,6 @@ internal abstract class RecordIndexNode
     /// <summary>Sums the ids with ranks in [from, to), modulo 2^128.</summary>
     public abstract UInt128 SumRange(long from, long to);
 
-    /// <summary>Returns the 128-bit value that an item's id contributes to a subtree's sum.</summary>
     protected static UInt128 GetTerm(in RecordIndexItem item) => item.Id.High;
 
     /// <summary>Absorbs the right sibling's contents; returns false if they do not fit.</summary>

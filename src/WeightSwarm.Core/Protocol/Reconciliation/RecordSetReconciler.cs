@@ -5,15 +5,14 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
 /// Range-based set reconciliation with one peer (Meyer, 2023), modelled on negentropy. Stateless as a responder; keeps
-/// one open session as an initiator. Each link has its own instance over a shared index.
+/// one open session as an initiator. Each link has its own instance over a shared index. Set <paramref name="trusts"/>
+/// only if both sides run in this process and trust each other.
 /// </summary>
 /// <remarks>
 /// Both roles process ranges in the same way. Equal fingerprints settle a range. Different ones are answered with a
 /// list of ids or 16 subranges. The receiver of a list pushes the records that the sender lacks and requests those that
 /// it lacks itself, with no further reply.
 /// </remarks>
-/// <param name="index">The local records.</param>
-/// <param name="trusts">Whether both sides run in this process and trust each other.</param>
 internal sealed class RecordSetReconciler(RecordIndex index, bool trusts = false)
 {
     private ulong _session;
@@ -28,11 +27,11 @@ internal sealed class RecordSetReconciler(RecordIndex index, bool trusts = false
     /// <summary>Whether an answer from the peer is pending.</summary>
     public bool IsOpen => _key is not null;
 
-    /// <summary>Opens a session, replacing any previous one, and returns its first message.</summary>
-    /// <param name="session">The session number. Answers with any other number are stale.</param>
-    /// <param name="salt">16 unpredictable bytes, unique to this session; see
-    /// <see cref="RangeFingerprintKey.DeriveSalt"/>.</param>
-    /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
+    /// <summary>
+    /// Opens a session, replacing any previous one, and returns its first message. Answers with any other session
+    /// number are stale. The salt must be 16 unpredictable bytes, unique to this session; see
+    /// <see cref="RangeFingerprintKey.DeriveSalt"/>.
+    /// </summary>
     public Reconcile Start(ulong session, ReadOnlySpan<byte> salt)
     {
         _key = CreateKey(salt);

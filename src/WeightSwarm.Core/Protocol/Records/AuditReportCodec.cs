@@ -25,9 +25,7 @@ public static class AuditReportCodec
     /// <summary>Returns how long a passed audit is included in reports, in milliseconds.</summary>
     public static long GetWindowMs(Timings timings) => timings.AuditMs * 3 / 2;
 
-    /// <summary>
-    /// Returns how long a replica counts as recently audited after it passes an audit, in milliseconds.
-    /// </summary>
+    /// <summary>Returns how long a replica counts as recently audited after passing, in milliseconds.</summary>
     public static long GetFreshMs(Timings timings) => 2 * timings.AuditMs;
 
     /// <summary>Returns the time to live of an audit report, in milliseconds.</summary>

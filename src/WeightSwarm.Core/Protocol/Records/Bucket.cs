@@ -20,9 +20,7 @@ internal static class Bucket
 
     private const ulong AssignmentSeed = 0x6475_7479_2D2D_7631;
 
-    /// <summary>
-    /// Returns a model's bucket: the top <paramref name="bits"/> (1 to 10) bits of the hash of its id.
-    /// </summary>
+    /// <summary>Returns a model's bucket: the top <paramref name="bits"/> (1 to 10) bits of its id's hash.</summary>
     public static int Compute(Hash256 model, int bits = MaxBits)
     {
         Span<byte> id = stackalloc byte[Hash256.Size];
@@ -30,10 +28,7 @@ internal static class Bucket
         return Compute(id, bits);
     }
 
-    /// <summary>
-    /// Returns the catalogue shard (bucket) of a record's model, or <see cref="None"/> for a record that every node
-    /// stores.
-    /// </summary>
+    /// <summary>Returns the bucket of a record's model, or <see cref="None"/> if every node stores it.</summary>
     public static int Compute(Record record, int bits)
     {
         ArgumentNullException.ThrowIfNull(record);
@@ -55,9 +50,7 @@ internal static class Bucket
         return assigned;
     }
 
-    /// <summary>
-    /// Returns the hash score that ranks a node for a catalogue shard (bucket); lower scores are preferred.
-    /// </summary>
+    /// <summary>Returns the hash score that ranks a node for a bucket; lower scores are preferred.</summary>
     public static ulong Score(NodeId node, int bucket) => Score(SplitMix64.Absorb(AssignmentSeed, node.Hash), bucket);
 
     private static ulong Score(ulong digest, int bucket) =>

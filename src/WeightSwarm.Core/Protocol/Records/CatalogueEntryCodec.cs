@@ -5,9 +5,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>
-/// Converts between catalogue entries and their protobuf record bodies. Model proposals contain the same body.
-/// </summary>
+/// <summary>Converts catalogue entries to and from protobuf record bodies, which model proposals also use.</summary>
 internal static class CatalogueEntryCodec
 {
     /// <summary>

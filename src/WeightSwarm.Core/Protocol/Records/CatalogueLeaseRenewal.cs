@@ -5,18 +5,14 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 public static class CatalogueLeaseRenewal
 {
-    /// <summary>
-    /// Number of records renewed per round, so that a large catalogue stays within the peers' rate limits.
-    /// </summary>
+    /// <summary>Records renewed per round, so that a large catalogue stays within the peers' rate limits.</summary>
     public const int BatchSize = 128;
 
     /// <summary>
-    /// Returns the records to renew now, in signing order: those past half their lease, since version 0.1 daemons drop
-    /// them on expiry, and those signed while the clock was ahead, which every peer rejects.
+    /// Returns those of one author's records to renew now, in signing order: those past half their lease, since version
+    /// 0.1 daemons drop them on expiry, and those signed while the clock was ahead, which every peer rejects.
+    /// <paramref name="unixMs"/> is the time as confirmed by peers.
     /// </summary>
-    /// <param name="records">The records of one author.</param>
-    /// <param name="unixMs">The time, confirmed by peers.</param>
-    /// <param name="clockSkewMs">The allowed clock skew.</param>
     public static IReadOnlyList<Record> SelectDue(IReadOnlyList<Record> records, long unixMs, long clockSkewMs)
     {
         bool IsDue(Record record) => record.IsPermanent &&

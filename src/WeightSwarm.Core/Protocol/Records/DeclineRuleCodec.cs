@@ -2,9 +2,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>
-/// Converts and validates the rules in a node record that say which models the node declines to store.
-/// </summary>
+/// <summary>Converts and validates a node record's rules on which models the node declines to store.</summary>
 public static class DeclineRuleCodec
 {
     /// <summary>Decodes the rules of a well-formed node record.</summary>

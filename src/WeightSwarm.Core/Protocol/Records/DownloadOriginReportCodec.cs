@@ -17,7 +17,6 @@ internal static class DownloadOriginReportCodec
         LookedMs = (ulong)finding.CheckedMs,
     };
 
-    /// <summary>Whether the record's subject is a model id.</summary>
     public static bool IsAboutModel(Record record) => record.Subject.Length == Hash256.Size;
 
     /// <summary>

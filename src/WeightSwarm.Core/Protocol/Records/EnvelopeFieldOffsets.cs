@@ -10,7 +10,6 @@ internal readonly record struct EnvelopeFieldOffsets(
     EnvelopeFieldOffsets.FieldPosition Author, EnvelopeFieldOffsets.FieldPosition Subject,
     EnvelopeFieldOffsets.FieldPosition Body, EnvelopeFieldOffsets.FieldPosition Signature)
 {
-    /// <summary>An offset and length within the envelope.</summary>
     internal readonly record struct FieldPosition(ushort Offset, ushort Length)
     {
         public ReadOnlySpan<byte> Slice(byte[] bytes) => bytes.AsSpan(Offset, Length);

@@ -19,10 +19,7 @@ internal static class LeaseRenewalCodec
     private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(CreateSubject)];
     private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Compute(s))];
 
-    /// <summary>
-    /// Returns the record subject for one page of an author's lease renewals: empty for page 0, otherwise the page
-    /// number.
-    /// </summary>
+    /// <summary>Returns the subject of a page of lease renewals: empty for page 0, else the page number.</summary>
     public static ReadOnlySpan<byte> GetSubject(int page) => _subjects[page];
 
     public static RecordKey GetKey(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
@@ -33,9 +30,7 @@ internal static class LeaseRenewalCodec
     /// <summary>Whether records of a kind can be renewed. Listing any other kind has no effect.</summary>
     public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
 
-    /// <summary>
-    /// Whether a record's own lease has ended, so that nodes accept it only with a lease renewal that lists it.
-    /// </summary>
+    /// <summary>Whether a record's own lease has ended, so that it is accepted only if a renewal lists it.</summary>
     public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 
@@ -46,12 +41,9 @@ internal static class LeaseRenewalCodec
         return body;
     }
 
-    /// <summary>
-    /// Returns the short ids of the records that a well-formed lease renewal covers, in ascending order.
-    /// </summary>
+    /// <summary>Returns the short record ids that a well-formed lease renewal lists, in ascending order.</summary>
     public static ReadOnlySpan<ulong> GetListedIds(Record renewal) => renewal.GetDerived(Read);
 
-    /// <summary>Whether a well-formed lease renewal covers a record.</summary>
     public static bool Lists(Record renewal, Record record) =>
         renewal.Author == record.Author && MayRenew(record.Kind) && Lists(renewal, record.Id.Prefix);
 

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 public static class NodeRecordAddresses
 {
     /// <summary>
-    /// Returns the gossip addresses that any node can dial; none if the node is dialable only over IPv6, or not at all.
+    /// Returns the gossip addresses that any node can dial; none for an IPv6-only or undialable node.
     /// </summary>
     public static IEnumerable<IPEndPoint> GetGossip(V1.Node node) =>
         node.Endpoints.Where(e => e.GossipPort > 0).Select(e => ToEndPoint(e, e.GossipPort));

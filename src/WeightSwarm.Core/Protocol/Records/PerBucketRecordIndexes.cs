@@ -2,9 +2,7 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>
-/// One reconciliation index for each catalogue shard (bucket), and one for the records that belong to none.
-/// </summary>
+/// <summary>A reconciliation index for each catalogue shard (bucket), and one for records in no shard.</summary>
 internal sealed class PerBucketRecordIndexes(int bits)
 {
     private readonly SortedDictionary<int, RecordIndex> _buckets = [];
@@ -21,9 +19,7 @@ internal sealed class PerBucketRecordIndexes(int bits)
         return index;
     }
 
-    /// <summary>
-    /// Drops the indexes of catalogue shards (buckets) that are empty and that this node does not subscribe to.
-    /// </summary>
+    /// <summary>Drops the indexes of empty catalogue shards that this node does not subscribe to.</summary>
     public void Trim(ShardedRecordFilter filter)
     {
         foreach (var bucket in _buckets.Where(b => b.Value.Count == 0 && !filter.Has(b.Key)).Select(b => b.Key)

@@ -12,32 +12,23 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     private PerBucketRecordIndexes? _scopes;
     private bool _isSharded;
 
-    /// <summary>
-    /// The index reconciled with every peer: all records or, in sharded mode, those that belong to no catalogue shard.
-    /// </summary>
+    /// <summary>The index reconciled with every peer: all records or, when sharded, those in no shard.</summary>
     public RecordIndex Main { get; private set; } = new();
 
-    /// <summary>
-    /// The index of all records, without the expired charters and catalogue entries that version 0.1 daemons drop.
-    /// </summary>
+    /// <summary>All records except the expired charters and catalogue entries that version 0.1 daemons drop.</summary>
     public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
 
-    /// <summary>
-    /// The index of records that belong to no catalogue shard, without the expired ones that version 0.1 daemons drop.
-    /// </summary>
+    /// <summary>The records in no catalogue shard, except the expired ones that version 0.1 daemons drop.</summary>
     public UnexpiredRecordIndex LeasedGlobal { get; } =
         new(table, static r => Bucket.Compute(r, Bucket.MaxBits) == Bucket.None);
 
-    /// <summary>
-    /// Enters sharded mode, in which the catalogue is split into 2^<paramref name="bits"/> shards (buckets).
-    /// </summary>
+    /// <summary>Enters sharded mode, splitting the catalogue into 2^<paramref name="bits"/> shards.</summary>
     public void Shard(int bits)
     {
         BuildScopes(bits);
         (_isSharded, Main) = (true, _scopes!.Global);
     }
 
-    /// <summary>Leaves sharded mode.</summary>
     public void Unshard()
     {
         (_isSharded, _scopes, Main) = (false, null, new RecordIndex());
@@ -51,9 +42,7 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     /// <summary>Drops the indexes of catalogue shards (buckets) that this node no longer subscribes to.</summary>
     public void Trim(ShardedRecordFilter kept) => _scopes?.Trim(kept);
 
-    /// <summary>
-    /// Drops the partial indexes that an unsharded node built for sharded peers, once no peer uses them.
-    /// </summary>
+    /// <summary>Drops the partial indexes that an unsharded node built for sharded peers, once unused.</summary>
     public void ForgetScopes()
     {
         if (!_isSharded) _scopes = null;

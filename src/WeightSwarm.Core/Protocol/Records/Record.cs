@@ -4,9 +4,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>
-/// An immutable signed record. <see cref="Bytes"/> are stored and forwarded as received, never re-encoded.
-/// </summary>
+/// <summary>An immutable signed record. Its bytes are stored and forwarded as received, never re-encoded.</summary>
 public sealed class Record
 {
     private readonly byte[] _bytes;
@@ -37,9 +35,7 @@ public sealed class Record
     public long TtlMs => TtlS * 1000L;
     /// <summary><see cref="IssuedMs"/> in days since 1970-01-01; the first part of the reconciliation key.</summary>
     public uint IssuedDay => (uint)(IssuedMs / 86_400_000);
-    /// <summary>
-    /// Identifies what the record is about, such as a model id. Its format depends on the record's kind.
-    /// </summary>
+    /// <summary>What the record is about, such as a model id. The format depends on the record's kind.</summary>
     public ReadOnlySpan<byte> Subject => _parts.Subject.Slice(_bytes);
     /// <summary>The serialised message for the record's kind.</summary>
     public ReadOnlySpan<byte> Body => _parts.Body.Slice(_bytes);
@@ -75,9 +71,7 @@ public sealed class Record
         _parsed as T ?? (T)(_parsed = parser.ParseFrom(Body));
 }
 
-/// <summary>
-/// The key under which a newer record replaces an older one: author, kind and the SHA-256 of the subject.
-/// </summary>
+/// <summary>The key under which a newer record replaces an older one: author, kind and the subject's SHA-256.</summary>
 public readonly record struct RecordKey(NodeId Author, RecordKind Kind, Hash256 Subject) : IComparable<RecordKey>
 {
     /// <summary>Creates a key, hashing the subject.</summary>

@@ -19,9 +19,7 @@ public enum RecordAcceptance
     Equivocation,
     /// <summary>The envelope is invalid, or the subject or body is invalid for its kind.</summary>
     Malformed,
-    /// <summary>
-    /// The issue time or the time-based sequence number is further in the future than the allowed clock skew.
-    /// </summary>
+    /// <summary>The issue time or time-based sequence number is ahead by more than the allowed clock skew.</summary>
     Future,
     /// <summary>The lease has ended.</summary>
     Expired,
@@ -35,8 +33,7 @@ public enum RecordAcceptance
     /// <summary>The signature is invalid.</summary>
     BadSignature,
     /// <summary>
-    /// The record belongs to a catalogue shard (bucket) that this node does not subscribe to, and was not checked
-    /// further.
+    /// The record is in a catalogue shard this node does not subscribe to; it is not checked further.
     /// </summary>
     NotSubscribed,
 }

@@ -145,9 +145,7 @@ public static class RecordBodies
         }
     }
 
-    /// <summary>
-    /// Decodes a well-formed record that proposes a model for the catalogue. Any curator's rejection is not included.
-    /// </summary>
+    /// <summary>Decodes a well-formed catalogue proposal record. Any curator's rejection is not included.</summary>
     public static CatalogueProposal MapProposal(Record record)
     {
         var body = V1.Proposal.Parser.ParseFrom(record.Body);
@@ -190,9 +188,7 @@ public static class RecordBodies
     public static int GetSlice(Record record) =>
         (int)(BinaryPrimitives.ReadUInt32BigEndian(record.Subject[32..]) & int.MaxValue);
 
-    /// <summary>
-    /// Builds the subject of a fetch claim or release intent record from the model id and slice number.
-    /// </summary>
+    /// <summary>Builds the subject of a fetch claim or release intent from the model id and slice number.</summary>
     public static byte[] CreateSliceSubject(Hash256 model, int slice)
     {
         var subject = new byte[36];

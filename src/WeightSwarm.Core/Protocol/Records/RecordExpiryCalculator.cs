@@ -13,7 +13,6 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
     // One more than the highest renewal page seen so far; almost always at most 1.
     private int _pages;
 
-    /// <summary>Returns the lease renewal records that cover a record.</summary>
     public IEnumerable<Record> FindRenewals(Record record)
     {
         for (var page = 0; page < _pages; page++)
@@ -27,7 +26,6 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
         record.IsPermanent
             ? long.MaxValue : Math.Max(ComputeOwnExpiryMs(record, clockSkewMs, now), GetRenewedUntilMs(record));
 
-    /// <summary>Whether a lease renewal currently keeps a record from expiring.</summary>
     public bool IsRenewed(Record record, Instant now) => GetRenewedUntilMs(record) > now.MonotonicMs;
 
     /// <summary>
@@ -51,9 +49,7 @@ internal sealed class RecordExpiryCalculator(RecordTable table)
         (record, endsMs) =>
             Math.Max(Math.Min(endsMs, ComputeOwnExpiryMs(record, clockSkewMs, now)), GetRenewedUntilMs(record)));
 
-    /// <summary>
-    /// Returns the latest expiry of the renewals that list a record; <see cref="long.MinValue"/> for none.
-    /// </summary>
+    /// <summary>Returns the latest expiry among a record's renewals; <see cref="long.MinValue"/> for none.</summary>
     private long GetRenewedUntilMs(Record record)
     {
         var untilMs = long.MinValue;

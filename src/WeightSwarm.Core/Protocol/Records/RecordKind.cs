@@ -1,8 +1,6 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>
-/// The kind of a record, with its wire value. Records of unknown kinds are still stored and forwarded.
-/// </summary>
+/// <summary>The kind of a record, with its wire value. Unknown kinds are still stored and forwarded.</summary>
 public enum RecordKind
 {
     /// <summary>No kind; never accepted.</summary>
@@ -29,8 +27,6 @@ public enum RecordKind
     Refusal = 10,
     /// <summary>Extends the leases of its author's node record and holdings without republishing them.</summary>
     Renewal = 11,
-    /// <summary>
-    /// The state of a model's download origin (source URL), as checked by a node that holds the model.
-    /// </summary>
+    /// <summary>The state of a model's source URL, as checked by a node that holds the model.</summary>
     OriginReport = 12,
 }

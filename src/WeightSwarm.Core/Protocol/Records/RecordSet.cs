@@ -14,16 +14,12 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 public sealed class RecordSet
 {
-    /// <summary>
-    /// Maximum lease of a charter or catalogue entry. Daemons of version 0.1 drop the record when it ends.
-    /// </summary>
+    /// <summary>Maximum lease of a charter or catalogue entry. Version 0.1 daemons drop the record after it.</summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
     /// <summary>Maximum lease of a record that proposes a model or rejects a proposal, in milliseconds.</summary>
     public const long ProposalTtlMs = 90L * 86_400_000;
-    /// <summary>
-    /// Lease in milliseconds of a node record or proposal that is published only to retract the previous one.
-    /// </summary>
+    /// <summary>Lease of a node record or proposal that is published only to retract the previous one.</summary>
     public const long RetractionTtlMs = 1_000;
 
     private readonly ISignatureVerifier _verifier;
@@ -35,11 +31,10 @@ public sealed class RecordSet
     private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
     private ShardedRecordFilter? _filter;
 
-    /// <summary>Creates an empty set.</summary>
-    /// <param name="network">The network whose records these are.</param>
-    /// <param name="verifier">Checks signatures.</param>
-    /// <param name="known">Verified records shared with other sets in this process, if any.</param>
-    /// <param name="salt">Salt for the hash tables. Must be unknown to record authors.</param>
+    /// <summary>
+    /// Creates an empty set. <paramref name="known"/> shares verified records with other sets in this process.
+    /// <paramref name="salt"/> salts the hash tables and must be unknown to record authors.
+    /// </summary>
     public RecordSet(NetworkId network, ISignatureVerifier verifier, IVerifiedRecordCache? known = null, ulong salt = 0)
     {
         (Network, _verifier, _known) = (network, verifier, known);
@@ -50,13 +45,9 @@ public sealed class RecordSet
 
     /// <summary>The network whose records these are.</summary>
     public NetworkId Network { get; }
-    /// <summary>
-    /// The newest charter (network rules) signed by the network's founder, or null if none has arrived.
-    /// </summary>
+    /// <summary>The newest charter (network rules) signed by the founder, or null if none has arrived.</summary>
     public Charter? Charter { get; private set; }
-    /// <summary>
-    /// The timing profile set by the network's charter, or the production profile until a charter has arrived.
-    /// </summary>
+    /// <summary>The charter's timing profile, or the production profile until a charter has arrived.</summary>
     public Timings Timings { get; private set; } = Timings.Real;
     /// <summary>The allowed clock skew between nodes, in milliseconds.</summary>
     public long ClockSkewMs => Timings.ClockSkewMs;
@@ -70,17 +61,11 @@ public sealed class RecordSet
     /// future must have been signed under a wrong clock, and any valid record may replace it.
     /// </summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>
-    /// The index reconciled with every peer: all records or, in sharded mode, those that belong to no catalogue shard.
-    /// </summary>
+    /// <summary>The index reconciled with every peer: all records or, when sharded, those in no shard.</summary>
     public RecordIndex Index => _indexes.Main;
-    /// <summary>
-    /// The reconciliation indexes: for all records, and for each subset that is reconciled separately.
-    /// </summary>
+    /// <summary>The reconciliation indexes: one for all records, and one per separately reconciled subset.</summary>
     internal ReconciliationIndexes Indexes => _indexes;
-    /// <summary>
-    /// Whether the node is in sharded mode, in which it keeps the records of only some catalogue shards.
-    /// </summary>
+    /// <summary>Whether the node keeps the records of only some catalogue shards.</summary>
     internal bool IsSharded => _filter is not null;
     /// <summary>Authors that signed two different records with the same sequence number.</summary>
     public IReadOnlyCollection<NodeId> Equivocators => _equivocators;
@@ -204,8 +189,7 @@ public sealed class RecordSet
         return removed;
     }
 
-    /// <summary>Keeps only the records that the catalogue shard filter selects, and returns those removed.</summary>
-    /// <returns>The removed records, ordered by register.</returns>
+    /// <summary>Keeps only the records that the filter selects, and returns the others, ordered by key.</summary>
     internal IReadOnlyList<Record> Restrict(ShardedRecordFilter filter)
     {
         List<Record> removed = [];
@@ -227,9 +211,7 @@ public sealed class RecordSet
         _indexes.Unshard();
     }
 
-    /// <summary>
-    /// Returns the expiry cutoff in Unix milliseconds: a lease that ends at or before it counts as expired.
-    /// </summary>
+    /// <summary>Returns the Unix time in milliseconds at or before which a lease's end counts as expired.</summary>
     internal long GetLeaseCutoffMs(Instant now) => AdjustToPeers(now).UnixMs - ClockSkewMs;
 
     private bool ExceedsProposalLimit(Record record) =>

@@ -16,9 +16,7 @@ public interface ISequenceNumberSource
     /// <summary>Ensures that the next number is larger than <paramref name="seq"/>.</summary>
     void JumpAbove(ulong seq);
 
-    /// <summary>
-    /// Durably lowers <see cref="Last"/> after a wrong clock pushed the sequence number beyond what peers accept.
-    /// </summary>
+    /// <summary>Durably lowers <see cref="Last"/> after a wrong clock pushed it beyond what peers accept.</summary>
     void RewindTo(ulong seq);
 }
 
@@ -63,10 +61,10 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
             signer, network, kind, subject, body, Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
             Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), RecordSet.CatalogueTtlMs);
 
-    /// <summary>Re-signs a charter or catalogue entry with a new lease, keeping its dates and unknown fields.</summary>
-    /// <param name="record">A record of this key.</param>
-    /// <param name="unixMs">The start of the lease, from a clock that peers confirm.</param>
-    /// <param name="clockSkewMs">The allowed clock skew.</param>
+    /// <summary>
+    /// Re-signs a charter or catalogue entry of this key, keeping its dates and unknown fields. The new lease starts at
+    /// <paramref name="unixMs"/>, which must come from a clock that peers confirm.
+    /// </summary>
     public Record Renew(Record record, long unixMs, long clockSkewMs)
     {
         // The number grows by one a day, while a real change takes the clock in milliseconds. A key holder restored

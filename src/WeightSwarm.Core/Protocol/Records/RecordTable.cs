@@ -25,7 +25,6 @@ internal sealed class RecordTable(ulong salt)
 
     public Record? Find(in RecordKey key) => FindSlot(key) is >= 0 and var slot ? _records[slot] : null;
 
-    /// <summary>Finds the record with a key, and its expiry time; null if there is none.</summary>
     public Record? Find(in RecordKey key, out long endsMs)
     {
         var slot = FindSlot(key);
@@ -52,9 +51,7 @@ internal sealed class RecordTable(ulong salt)
         return null;
     }
 
-    /// <summary>
-    /// Recomputes the expiry of an author's renewable records whose ids start with these eight bytes.
-    /// </summary>
+    /// <summary>Recomputes the expiry of an author's renewable records whose ids have this eight-byte prefix.</summary>
     public void UpdateExpiries(ulong prefix, NodeId author, Func<Record, long, long> computeExpiry)
     {
         HashSlotIndex.Cursor place = default;
@@ -81,7 +78,6 @@ internal sealed class RecordTable(ulong salt)
         return old;
     }
 
-    /// <summary>Removes and returns the record with a key, if any.</summary>
     public Record? Remove(in RecordKey key)
     {
         var slot = FindSlot(key);

@@ -3,11 +3,10 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// A reconciliation index that omits charters and catalogue entries whose lease has ended. Daemons of version 0.1
-/// reject those, so reconciling the full index with them would never converge.
+/// A reconciliation index of the records that <paramref name="includes"/> selects, without charters and catalogue
+/// entries whose lease has ended. Version 0.1 daemons reject those, so reconciling the full index with them would never
+/// converge.
 /// </summary>
-/// <param name="table">The records.</param>
-/// <param name="includes">Selects the records of the reconciliation scope.</param>
 internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool> includes)
 {
     // Built on first use: a node that meets no old daemon does not pay for it.
@@ -16,9 +15,7 @@ internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool>
     // The index is correct for cutoffs in [_cutoffMs, _nextLapseMs).
     private long _cutoffMs, _nextLapseMs;
 
-    /// <summary>
-    /// Whether the lease of a charter or catalogue entry ended at or before the given Unix time in milliseconds.
-    /// </summary>
+    /// <summary>Whether a charter's or catalogue entry's lease ended by the cutoff, in Unix milliseconds.</summary>
     public static bool HasLapsed(Record record, long cutoffMs) =>
         record.IsPermanent && record.IssuedMs + record.TtlMs <= cutoffMs;
 

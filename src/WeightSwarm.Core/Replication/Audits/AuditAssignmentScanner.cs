@@ -13,14 +13,10 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// </summary>
 internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, AuditQueue queue)
 {
-    /// <summary>
-    /// Number of Merkle leaves challenged after a holder restarts, instead of the usual one for that audit period.
-    /// </summary>
+    /// <summary>Merkle leaves challenged after a holder restarts, instead of the audit period's usual one.</summary>
     private const int RestartLeaves = 4;
 
-    /// <summary>
-    /// Minimum number of audit periods between two audits of a replica that are triggered by its holder restarting.
-    /// </summary>
+    /// <summary>Minimum number of audit periods between two audits of a replica triggered by holder restarts.</summary>
     private const int RestartPeriods = 30;
 
     private const int MaxDoublings = 5;
@@ -49,9 +45,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
         return Schedule.GetAuditors(copy, epoch);
     }
 
-    /// <summary>
-    /// The audit schedule for the last scanned network view. Created lazily, because most scans find nothing new.
-    /// </summary>
+    /// <summary>The schedule for the last scanned view. Created lazily, because most scans find nothing new.</summary>
     private AuditSchedule Schedule => _schedule ??= new AuditSchedule(_scanned!.Value.View, _scanned.Value.Now);
 
     public void Run(SwarmView view, Instant now)

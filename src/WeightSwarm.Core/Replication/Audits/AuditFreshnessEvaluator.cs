@@ -13,9 +13,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// </summary>
 public enum ReplicaEvidence
 {
-    /// <summary>
-    /// The replica is this node's own, so the node has hashed every piece and scrubs them periodically.
-    /// </summary>
+    /// <summary>The replica is this node's own: it has hashed every piece and scrubs them periodically.</summary>
     Own,
     /// <summary>The replica passed an audit within the last two audit periods.</summary>
     Audited,
@@ -24,26 +22,21 @@ public enum ReplicaEvidence
     /// <summary>No audit is known.</summary>
     None,
     /// <summary>
-    /// No audit is known, and no auditor is eligible: all nodes in other failure domains are on probation.
+    /// No audit is known and no auditor is eligible: nodes in other failure domains are on probation.
     /// </summary>
     NoAuditor,
     /// <summary>The replica is on a local volume that is unavailable.</summary>
     Away,
-    /// <summary>
-    /// The replica failed this node's audit: its holder returned wrong data or confirmed that it lacks the slice.
-    /// </summary>
+    /// <summary>The holder failed this node's audit: it returned wrong data or admitted it lacks the slice.</summary>
     Failed,
 }
 
 /// <summary>
 /// Determines which replicas were audited recently, either by this node or by a selected auditor that reported it.
 /// Reports from nodes that were not selected are ignored. A replica is verified while its audits are fresh and
-/// unaudited otherwise. The planner's counts do not depend on this.
+/// unaudited otherwise. The planner's counts do not depend on this. <paramref name="findReport"/> returns another
+/// node's audit report, or null.
 /// </summary>
-/// <param name="view">The node's view.</param>
-/// <param name="tracker">The node's own verdicts.</param>
-/// <param name="findReport">Returns another node's audit report, or null.</param>
-/// <param name="now">The time of the evaluation.</param>
 public sealed class AuditFreshnessEvaluator(
     SwarmView view, AuditTracker tracker, Func<NodeId, Record?> findReport, Instant now)
 {
@@ -67,9 +60,7 @@ public sealed class AuditFreshnessEvaluator(
     /// <summary>Whether a replica counts as verified: it is this node's own or recently passed an audit.</summary>
     public bool IsVerified(CopyKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
 
-    /// <summary>
-    /// Returns, for each model id, the number of counted and verified replicas of the slice that has the fewest.
-    /// </summary>
+    /// <summary>Returns each model's lowest number of counted and verified replicas of any slice.</summary>
     public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelView> models)
     {
         var nodes = new PlannerNodeTable(view, now);

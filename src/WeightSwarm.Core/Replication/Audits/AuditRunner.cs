@@ -28,7 +28,6 @@ internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory
     private long _reportedMs = long.MinValue;
     private bool _republish;
 
-    /// <summary>The results of this node's audits, per replica.</summary>
     public AuditTracker Tracker { get; } = new();
 
     /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
@@ -38,7 +37,6 @@ internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory
     public long NextDueMs => Math.Min(
         _scanner?.NextMs ?? long.MaxValue, _open.Count < MaxConcurrent ? _queue.NextDueMs : long.MaxValue);
 
-    /// <summary>Restores the verdicts saved by an earlier run.</summary>
     public void Restore(IEnumerable<KeyValuePair<CopyKey, ReplicaAuditHistory>> saved)
     {
         foreach (var (copy, audits) in saved) Tracker.Restore(copy, audits);
@@ -47,7 +45,6 @@ internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory
     /// <summary>Republishes the report at the next tick, because some nodes may have dropped it.</summary>
     public void Republish() => _republish |= Tracker.Copies.Count > 0 || _reportedMs != long.MinValue;
 
-    /// <summary>Returns a report of the passed audits if one is due, otherwise null.</summary>
     public V1.AuditReport? BuildReportIfDue(Timings timings, Instant now)
     {
         if (now.MonotonicMs < GetReportDueMs(timings)) return null;
@@ -56,9 +53,7 @@ internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory
         return AuditReportCodec.Write(Tracker.Copies, now.UnixMs, timings);
     }
 
-    /// <summary>
-    /// Scans for replicas to audit if the network view has changed or a new audit period has started.
-    /// </summary>
+    /// <summary>Scans for replicas to audit if the network view has changed or an audit period has started.</summary>
     public void Scan(SwarmView view, Instant now)
     {
         _scanner ??= new AuditAssignmentScanner(self, Tracker, _queue);
@@ -71,7 +66,6 @@ internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory
         _scanner.Run(view, now);
     }
 
-    /// <summary>Issues the challenges that are due.</summary>
     public void Update(SwarmView view, Instant now)
     {
         while (_open.Count < MaxConcurrent && _queue.NextDueMs <= now.MonotonicMs)

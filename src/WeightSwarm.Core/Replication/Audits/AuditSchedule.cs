@@ -32,7 +32,6 @@ internal sealed class AuditSchedule
 
     public AuditSchedule(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
 
-    /// <summary>Returns the number of the replica's audit period (epoch) that contains the given time.</summary>
     public static long GetEpoch(CopyKey copy, long unixMs, Timings timings) =>
         (unixMs - GetOffsetMs(HashReplica(copy), timings)) / timings.AuditMs;
 
@@ -41,7 +40,7 @@ internal sealed class AuditSchedule
         epoch * timings.AuditMs + GetOffsetMs(HashReplica(copy), timings);
 
     /// <summary>
-    /// Returns the number of a replica's audit period (epoch) at a time, and its start in Unix milliseconds.
+    /// Returns a replica's epoch (audit period) number at a time, and its start in Unix milliseconds.
     /// </summary>
     internal static (long Epoch, long StartMs) GetEpochAndStart(CopyKey copy, long unixMs, Timings timings)
     {
@@ -62,9 +61,7 @@ internal sealed class AuditSchedule
     public static long GetJitterMs(CopyKey copy, long boundMs) =>
         (long)Math.BigMul(SplitMix64.Mix(HashReplica(copy)), (ulong)boundMs, out _);
 
-    /// <summary>
-    /// Returns the next time at which any replica's audit period (epoch) starts, in Unix milliseconds.
-    /// </summary>
+    /// <summary>Returns the next start of any replica's audit period (epoch), in Unix milliseconds.</summary>
     public static long GetNextEpochStartMs(long unixMs, Timings timings)
     {
         var next = long.MaxValue;
@@ -76,10 +73,7 @@ internal sealed class AuditSchedule
         return next;
     }
 
-    /// <summary>
-    /// Returns a replica's auditors in the order in which they act; fewer than three if there are too few failure
-    /// domains.
-    /// </summary>
+    /// <summary>Returns a replica's auditors in turn order; fewer than three if failure domains are too few.</summary>
     public ImmutableArray<NodeId> GetAuditors(CopyKey copy, long epoch)
     {
         var holder = _nodes.Find(copy.Holder);

@@ -10,9 +10,7 @@ public enum AuditVerdict
     Inconclusive,
     /// <summary>The holder proved possession.</summary>
     Passed,
-    /// <summary>
-    /// The replica had failed an audit, and has since proved enough Merkle leaves to be counted again.
-    /// </summary>
+    /// <summary>The replica had failed an audit, and has since proved enough Merkle leaves to count again.</summary>
     Cleared,
     /// <summary>
     /// The holder denied having the slice. It is challenged again once its updated holding record has had time to
@@ -60,16 +58,14 @@ public sealed class AuditTracker
     /// <summary>Restores a history saved by an earlier run.</summary>
     public void Restore(CopyKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
 
-    /// <summary>
-    /// Records that a replica was audited because its holder restarted, so that this is not repeated soon.
-    /// </summary>
+    /// <summary>Records an audit triggered by the holder's restart, so that it is not repeated soon.</summary>
     public void NoteRestart(CopyKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
 
     /// <summary>
-    /// Corrects audit times that are in the future because the clock was set back. A passed audit becomes stale, since
-    /// its age is unknown. A failure stays in force and is retried as if it had happened now.
+    /// Corrects audit times that are in the future because the clock was set back, and returns the changed replicas. A
+    /// passed audit becomes stale, since its age is unknown. A failure stays in force and is retried as if it had
+    /// happened now.
     /// </summary>
-    /// <returns>The replicas that changed.</returns>
     internal List<CopyKey> CorrectFutureTimes(long unixMs, Timings timings)
     {
         var horizon = unixMs + timings.ClockSkewMs;

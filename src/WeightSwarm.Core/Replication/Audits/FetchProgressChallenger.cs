@@ -57,9 +57,7 @@ internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilde
     public long NextDueMs => _open.Count >= MaxConcurrent ? long.MaxValue
         : _checks.Select(GetDueMs).DefaultIfEmpty(long.MaxValue).Min();
 
-    /// <summary>
-    /// Issues the progress challenges that are due, starting with the least recently challenged nodes.
-    /// </summary>
+    /// <summary>Issues the challenges that are due, starting with the least recently challenged nodes.</summary>
     public void Update(Timings timings, Instant now)
     {
         if (_checks.IsEmpty || NextDueMs > now.MonotonicMs) return;
@@ -69,7 +67,6 @@ internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilde
                 Challenge(check, timings, now);
     }
 
-    /// <summary>Handles the end of a challenge.</summary>
     public void OnChallengeEnded(CoreInput.ProgressEnded ended, Timings timings, Instant now)
     {
         if (!_open.TryGetValue(ended.Claim, out var open) || open.Nonce != ended.Nonce) return;
@@ -103,9 +100,7 @@ internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilde
         else views.OnUnproven(ended.Claim);
     }
 
-    /// <summary>
-    /// Whether a fetching node has reached its limit of open challenges: several if it is responsive, otherwise one.
-    /// </summary>
+    /// <summary>Whether a fetching node is at its limit of open challenges: several if responsive, else one.</summary>
     private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Responsive ? MaxPerClaimant : 1);
 
     private long GetDueMs(FetchClaimCheck check)

@@ -17,13 +17,10 @@ internal enum AuditCause
     Failure,
 }
 
-/// <summary>A pending audit of one replica.</summary>
-/// <param name="Copy">The replica to audit.</param>
-/// <param name="Cause">The reason for the audit.</param>
-/// <param name="DueMs">Due time on the monotonic clock.</param>
-/// <param name="Leaves">Number of leaves per challenge.</param>
-/// <param name="Challenges">Number of challenges still to pass.</param>
-/// <param name="Tries">Number of attempts without a clear answer.</param>
+/// <summary>
+/// A pending audit of one replica, due at a monotonic time. <c>Leaves</c> is per challenge, <c>Challenges</c> counts
+/// those still to pass, and <c>Tries</c> counts attempts without a clear answer.
+/// </summary>
 internal sealed record ScheduledAudit(
     CopyKey Copy, AuditCause Cause, long DueMs, int Leaves, int Challenges = 1, int Tries = 0);
 
@@ -38,7 +35,6 @@ internal sealed class AuditQueue
 
     public ScheduledAudit? Find(CopyKey copy) => _byCopy.GetValueOrDefault(copy);
 
-    /// <summary>Removes and returns the earliest audit.</summary>
     public ScheduledAudit Dequeue()
     {
         var copy = _queue.Min.Copy;
@@ -47,9 +43,7 @@ internal sealed class AuditQueue
         return audit;
     }
 
-    /// <summary>
-    /// Queues an audit, unless the replica already has one whose reason has equal or higher priority.
-    /// </summary>
+    /// <summary>Queues an audit, unless the replica has one whose reason has equal or higher priority.</summary>
     public void Add(ScheduledAudit audit)
     {
         if (_byCopy.TryGetValue(audit.Copy, out var other))

@@ -7,7 +7,6 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <summary>Binary searches over the sorted model and holder arrays of the network view.</summary>
 internal static class SwarmViewSearch
 {
-    /// <summary>Returns the model with the given id, or null.</summary>
     public static ModelView? BinarySearch(this ImmutableArray<ModelView> models, Hash256 id)
     {
         int low = 0, high = models.Length - 1;
@@ -22,7 +21,6 @@ internal static class SwarmViewSearch
         return null;
     }
 
-    /// <summary>Returns the holder with the given node id, or null.</summary>
     public static Holder? BinarySearch(this ImmutableArray<Holder> holders, NodeId node)
     {
         int low = 0, high = holders.Length - 1;

@@ -27,7 +27,6 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutbox outbox, ReadOn
     /// <summary>Time (monotonic) of the next scan or challenge.</summary>
     public long NextDueMs => _open is not null || _due.Count == 0 ? _nextScanMs : Math.Min(_nextScanMs, _due.Min.DueMs);
 
-    /// <summary>Schedules upcoming challenges and issues the one that is due.</summary>
     public void Update(SwarmView view, Instant now)
     {
         if (!_started || now.MonotonicMs >= _nextScanMs) Scan(view, now);

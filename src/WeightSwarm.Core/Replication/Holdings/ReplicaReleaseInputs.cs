@@ -18,7 +18,6 @@ internal sealed record OtherSliceHolder(
 /// </summary>
 internal sealed record ReplicaReleaseInputs
 {
-    /// <summary>Target number of replicas (N).</summary>
     public required int Target { get; init; }
     /// <summary>Other nodes that advertise the slice, ordered by node id.</summary>
     public required ImmutableArray<OtherSliceHolder> Holders { get; init; }
@@ -35,7 +34,6 @@ internal sealed record ReplicaReleaseInputs
     public string? BlockedReason { get; init; }
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
     public bool MonitorsUnreachable { get; init; }
-    /// <summary>Current number of overlay neighbours.</summary>
     public int Neighbours { get; init; }
     /// <summary>Whether this node may announce another intent to delete a slice.</summary>
     public bool MayAnnounce { get; init; } = true;

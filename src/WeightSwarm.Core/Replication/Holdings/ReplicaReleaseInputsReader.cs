@@ -13,9 +13,7 @@ internal sealed class ReplicaReleaseInputsReader(SwarmView view, NodeId self, In
     private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
     private readonly ImmutableSortedSet<NodeId> _discredited = DiscreditedNodes.Find(view.FailedAudits);
 
-    /// <summary>
-    /// Returns the inputs for deciding whether to delete a slice, or null if the model is not in the network view.
-    /// </summary>
+    /// <summary>Returns the inputs for one slice, or null if the model is not in the network view.</summary>
     public ReplicaReleaseInputs? Read(Hash256 model, int slice)
     {
         if (FindModel(model) is not { IsWatched: true } seen) return null;
@@ -30,7 +28,6 @@ internal sealed class ReplicaReleaseInputsReader(SwarmView view, NodeId self, In
         };
     }
 
-    /// <summary>Finds a model by binary search on its id.</summary>
     public ModelView? FindModel(Hash256 model)
     {
         int low = 0, high = view.Models.Length - 1;

@@ -17,15 +17,11 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal readonly record struct ReplicaReleaseConditions(
     string? BlockedReason, bool ClockSuspect, bool MonitorsUnreachable, int Neighbours);
 
-/// <summary>The status of one release (deletion) of a local replica, for display.</summary>
-/// <param name="Model">The model id.</param>
-/// <param name="Slice">The slice index.</param>
-/// <param name="Reason">The reason for the release.</param>
-/// <param name="Phase">The current phase.</param>
-/// <param name="DueInMs">Time until the phase may end.</param>
-/// <param name="Copies">Number of replicas elsewhere according to the view.</param>
-/// <param name="Needed">Number of replicas required elsewhere.</param>
-/// <param name="StatusText">Describes what the release is waiting for.</param>
+/// <summary>
+/// The status of one release (deletion) of a local replica, for display. <c>DueInMs</c> is the time until the phase may
+/// end, and <c>StatusText</c> describes what the release is waiting for. <c>Copies</c> and <c>Needed</c> are the
+/// numbers of replicas elsewhere that the view shows and that are required.
+/// </summary>
 public sealed record SliceReleaseStatus(
     Hash256 Model, int Slice, SliceReleaseReason Reason, SliceReleasePhase Phase, long DueInMs, int Copies, int Needed,
     string StatusText);
@@ -58,9 +54,7 @@ internal sealed class ReplicaReleaseManager(
 
     public void SetDemands(ImmutableArray<SpaceReleaseRequest> demands) => _demands = demands;
 
-    /// <summary>
-    /// Schedules the withdrawal of a release intent (deletion notice) published before the last restart.
-    /// </summary>
+    /// <summary>Schedules the withdrawal of a deletion notice published before the last restart.</summary>
     public void WithdrawStaleIntent(Hash256 model, int slice) => _staleIntents.Add((model, slice));
 
     /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>

@@ -10,9 +10,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal enum ReplicaReleaseAction
 {
     None,
-    /// <summary>
-    /// Publish this node's intent to delete the slice, with the ticket that orders it among other nodes' intents.
-    /// </summary>
+    /// <summary>Publish the intent to delete the slice, with the ticket that orders it among other intents.</summary>
     Announce,
     /// <summary>Challenge the holders in <see cref="SliceReleaseAttempt.Challenged"/>.</summary>
     Challenge,
@@ -20,15 +18,12 @@ internal enum ReplicaReleaseAction
     Withdraw,
     /// <summary>Enough other replicas are proven: stop advertising the slice, then move it to the trash.</summary>
     Complete,
-    /// <summary>
-    /// Delete the slice without proof of other replicas, because the owner's deadline for freeing space has passed.
-    /// </summary>
+    /// <summary>Delete the slice without proof of other replicas: the owner's deadline for space has passed.</summary>
     CompleteUnproven,
     /// <summary>Discard the attempt: the slice no longer needs to be deleted, and no intent is published.</summary>
     Drop,
 }
 
-/// <summary>The new state of an attempt to delete a slice after one step, and the action to perform.</summary>
 internal sealed record ReplicaReleaseStep(SliceReleaseAttempt Release, ReplicaReleaseAction Action);
 
 /// <summary>
@@ -47,7 +42,6 @@ internal sealed class ReplicaReleaseRule(NodeId self, Timings timings, SplitMix6
     /// <summary>Maximum number of holders challenged per attempt.</summary>
     public const int MaxChallenged = 64;
 
-    /// <summary>Advances an attempt to delete a slice by one step.</summary>
     public ReplicaReleaseStep Advance(SliceReleaseAttempt release, ReplicaReleaseInputs facts, Instant now)
     {
         if (!facts.Wanted)
@@ -118,9 +112,7 @@ internal sealed class ReplicaReleaseRule(NodeId self, Timings timings, SplitMix6
     public static int CountAvailable(ReplicaReleaseInputs facts) =>
         CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
 
-    /// <summary>
-    /// Counts the replicas in distinct failure domains whose holders have proven possession in this attempt.
-    /// </summary>
+    /// <summary>Counts the replicas in distinct failure domains that were proven to exist in this attempt.</summary>
     public static int CountProven(SliceReleaseAttempt release, ReplicaReleaseInputs facts) =>
         CountIndependent(facts.Holders.Where(holder =>
         holder.Counts && !release.Excluded.Contains(holder.Node) &&

@@ -37,7 +37,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         public bool InPlace { get; set; }
 
         /// <summary>
-        /// Whether the node held part of the model before its restart and has not yet reported what remains.
+        /// Whether the node held part of the model before restarting and has yet to report what remains.
         /// </summary>
         public bool IsAwaitingRecovery { get; set; }
         public bool Dirty { get; set; }
@@ -93,19 +93,15 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         held.Dirty = true;
     }
 
-    /// <summary>
-    /// Returns the slices of a model that are stored in donated space. Only these can be released (deleted).
-    /// </summary>
+    /// <summary>Returns a model's slices in donated space, the only ones that can be released (deleted).</summary>
     public SliceSet GetReleasable(Hash256 model) =>
         _held.TryGetValue(model, out var held) && !held.InPlace
             ? SliceSet.Create(held.Slices.Slices.Except(held.Away.Slices))
             : SliceSet.Empty;
 
-    /// <summary>Slices in this node's trash, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> TrashedSlices =>
         _held.Where(h => !h.Value.Trash.IsEmpty).ToImmutableSortedDictionary(h => h.Key, h => h.Value.Trash);
 
-    /// <summary>Sets the slices of a model that are in the trash.</summary>
     public void SetTrash(Hash256 model, SliceSet slices)
     {
         if (slices.IsEmpty && !_held.ContainsKey(model)) return;
@@ -114,9 +110,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         held.Trash = SliceSet.Create(slices.Slices.Except(held.Slices.Slices));
     }
 
-    /// <summary>
-    /// Sets the slices whose space the owner wants back. They are published so that other nodes replace them.
-    /// </summary>
+    /// <summary>Sets the slices whose space the owner wants back, and which other nodes are asked to replace.</summary>
     public void SetReleasing(IReadOnlyDictionary<Hash256, SliceSet> slices)
     {
         foreach (var (model, held) in _held)
@@ -157,9 +151,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         PublishHolding(model, held, timings, now);
     }
 
-    /// <summary>
-    /// Starts fetching a slice that a local program wants to read, unless this node declines the model.
-    /// </summary>
+    /// <summary>Starts fetching a slice that a local program wants, unless this node declines the model.</summary>
     public void OnFetchRequested(Entry entry, int slice)
     {
         if (Declines.FindMatchingRule(entry) is null) outbox.Add(new CoreOutput.StartFetch(entry.ModelId, slice));
@@ -179,9 +171,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         PublishHolding(model, held, timings, now);
     }
 
-    /// <summary>
-    /// Announces that this node no longer holds a model; does nothing if it never announced holding it.
-    /// </summary>
+    /// <summary>Announces that this node no longer holds a model, if it ever announced holding it.</summary>
     public void DropModel(Hash256 model, Timings timings, Instant now)
     {
         if (!_held.TryGetValue(model, out var held)
@@ -206,7 +196,6 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
     /// <summary>Schedules the withdrawal of a fetch claim published before the last restart.</summary>
     public void WithdrawStaleClaim(Hash256 model, int slice) => _staleClaims.Add((model, slice));
 
-    /// <summary>Whether a planner pass is due.</summary>
     public bool IsPlanDue(Instant now) => now.MonotonicMs >= _nextPassMs;
 
     /// <summary>Time (monotonic) of the next planner pass.</summary>
@@ -277,9 +266,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
 
-    /// <summary>
-    /// Republishes all holdings at the next tick, because the network has newer records from this node.
-    /// </summary>
+    /// <summary>Republishes all holdings at the next tick, as the network has newer records from this node.</summary>
     public void Republish()
     {
         foreach (var held in _held.Values) held.Dirty = true;

@@ -12,7 +12,7 @@ public enum SliceReleasePhase
     /// <summary>The node wants to delete the slice, but it is too early or too few other replicas are known.</summary>
     Waiting,
     /// <summary>
-    /// The node has announced its intent to delete the slice, and is waiting for that to reach the other holders.
+    /// The intent to delete the slice is announced; the node waits for it to reach the other holders.
     /// </summary>
     Announced,
     /// <summary>The other holders are being challenged to prove that they have the slice.</summary>
@@ -30,9 +30,7 @@ internal sealed record SliceReleaseAttempt
     public required int Slice { get; init; }
     public required SliceReleaseReason Reason { get; init; }
     public SliceReleasePhase Phase { get; init; }
-    /// <summary>
-    /// Monotonic time at which the phase may end (Waiting, BackingOff) or ends (Announced, Collecting).
-    /// </summary>
+    /// <summary>Monotonic time when the phase may end (Waiting, BackingOff) or ends (Announced, Collecting).</summary>
     public required long DueMs { get; init; }
     /// <summary>
     /// This node's ticket, which orders competing attempts to delete the same slice. Set from
