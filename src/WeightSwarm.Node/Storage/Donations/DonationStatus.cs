@@ -46,8 +46,6 @@ internal sealed record DonationStatus(
     /// <summary>Space for recovery metadata within the quota and reserve, even while slices are not accepted.</summary>
     public long MetadataAvailableBytes { get; init; }
 
-    /// <summary>
-    /// ID of the device that holds the donation (<see cref="VolumeInfo.Device"/>); 0 while it is unavailable.
-    /// </summary>
+    /// <summary>The donation's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
     public ulong Volume { get; init; }
 }

@@ -11,9 +11,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal sealed record DonationTakeOverCandidate(
     string Path, DonationMarker? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
 {
-    /// <summary>
-    /// Finds the donation at a path: the folder itself, or the subfolder that the system service created.
-    /// </summary>
+    /// <summary>Finds the donation at a path: the folder itself, or the system service's subfolder in it.</summary>
     public static string Locate(string path)
     {
         var real = DonationPaths.Resolve(path);

@@ -6,9 +6,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <summary>Checks whether a folder can be a donation, without changing it. A null result means it passed.</summary>
 internal sealed class DonationValidator(NodeId self, string stateFolder, IVolumeInspector volumes)
 {
-    /// <summary>
-    /// The default donation path, which is the only folder inside the daemon's state folder that may be donated.
-    /// </summary>
+    /// <summary>The default donation path: the only folder inside the state folder that may be donated.</summary>
     internal string DefaultPath { get; } = Path.Combine(DonationPaths.Resolve(stateFolder), "donation");
 
     private const long Megabyte = 1_000_000;
@@ -74,9 +72,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
         }
     }
 
-    /// <summary>
-    /// Creates the fault for an older donation that stores unsplit files on a volume without sparse files.
-    /// </summary>
+    /// <summary>Creates the fault for an older donation with unsplit files on a volume without sparse files.</summary>
     internal static DonationFault CreateNoSparseFilesFault(string path) => new(
         DonationFaultCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
@@ -140,7 +136,6 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
     internal VolumeInfo? GetVolume(string folder) => _probe.Run(folder, () => volumes.GetVolume(folder));
 
-    /// <summary>Determines a donation's current state, with the fault and remedy if it is unusable.</summary>
     internal (DonationState State, DonationFault? Fault, VolumeInfo? Volume) Examine(Donation donation) =>
         _probe.Run(donation.Path, () => new ProbeResult(Probe(donation)))?.Value ?? CreateAwayResult(
             $"the volume of {donation.Path} is not responding",
@@ -177,9 +172,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
         return new(isReadOnly ? DonationFaultCause.ReadOnly : DonationFaultCause.NotPermitted, description, remedy);
     }
 
-    /// <summary>
-    /// Checks the folder's marker file. Returns null if it identifies this donation, otherwise the fault.
-    /// </summary>
+    /// <summary>Returns null if the folder's marker file identifies this donation, otherwise the fault.</summary>
     internal DonationFault? CheckMarker(Donation donation)
     {
         var path = DonationMarker.GetPath(donation.Path);

@@ -20,9 +20,7 @@ internal sealed class LowSpacePolicy(FreeSpaceShortageStore store, Clock clock)
 
     private sealed record Shortage(long DurationMs, long AtMs, long SavedMs);
 
-    /// <summary>
-    /// Returns how long free space may be low before the node starts to give up data: an hour in production.
-    /// </summary>
+    /// <summary>Returns how long free space may be low before data is given up: an hour in production.</summary>
     public static long GetGracePeriodMs(Timings timings) => 2 * timings.ReleaseWaitMs;
 
     /// <summary>

@@ -22,9 +22,7 @@ internal sealed class SpaceReservation : IDisposable
     /// <summary>The size originally reserved.</summary>
     public long Bytes { get; }
 
-    /// <summary>
-    /// Records the total bytes written so far, which only grows and is capped at <see cref="Bytes"/>.
-    /// </summary>
+    /// <summary>Records the total bytes written, which only grows and is capped at <see cref="Bytes"/>.</summary>
     public void ReportWritten(long totalBytes)
     {
         lock (_lock)

@@ -12,11 +12,9 @@ internal static class SpaceToFreeCalculator
 {
     /// <summary>
     /// Returns how much space must be freed in a donation, and why; null if none, or if the donation is unavailable.
+    /// Spare bytes, such as trash, are deleted first and so count as free. The held slices are requested only if space
+    /// must be freed.
     /// </summary>
-    /// <param name="status">The donation's current status.</param>
-    /// <param name="spareBytes">Bytes that are deleted first, such as trash, and so count as free.</param>
-    /// <param name="drain">The node's drain request, or null.</param>
-    /// <param name="getHeldSlices">Returns the slices held in a donation; called only when there is a demand.</param>
     public static SpaceReleaseRequest? Compute(
         DonationStatus status, long spareBytes, NodeDrainRequest? drain,
         Func<Guid, ImmutableSortedDictionary<Hash256, SliceSet>> getHeldSlices)

@@ -32,7 +32,6 @@ internal interface IVolumeInspector
     bool SupportsSparseFiles(string folder);
 }
 
-/// <summary>Queries this machine's volumes.</summary>
 internal sealed class LinuxVolumeInspector : IVolumeInspector
 {
     public VolumeInfo? GetVolume(string folder)

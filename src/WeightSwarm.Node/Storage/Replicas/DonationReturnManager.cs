@@ -130,9 +130,7 @@ internal sealed partial class DonationReturnManager(
         return inbox.QueryAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
     }
 
-    /// <summary>
-    /// Returns this node's replica in another folder if it has all of this folder's slices; otherwise null.
-    /// </summary>
+    /// <summary>Returns this node's replica in another folder if it has all this folder's slices, else null.</summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
         table.Models.TryGetValue(local.Key.Model, out var replica) && replica.LocalKey != local.Key
         && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;

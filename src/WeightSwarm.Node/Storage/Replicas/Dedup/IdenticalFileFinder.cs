@@ -21,9 +21,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         ListFiles(donation).Where(file => file.IsHeld)
             .ToLookup(file => file.ManifestEntry.Sha256.ToString(), file => file.Path);
 
-    /// <summary>
-    /// Returns the donations that already hold at least half of a model's bytes in other models' files.
-    /// </summary>
+    /// <summary>Returns the donations that hold at least half of a model's bytes in other models' files.</summary>
     internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ModelContent content)
     {
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();

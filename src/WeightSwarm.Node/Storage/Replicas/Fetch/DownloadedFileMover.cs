@@ -13,13 +13,9 @@ internal static class DownloadedFileMover
     private const int BufferBytes = 1 << 20;
 
     /// <summary>
-    /// Moves the files; durable on return. After a crash, data is either complete or gone from its old location.
+    /// Moves the files listed in the torrent to the model's save folder, replacing its contents, and deletes the source
+    /// folder. Durable on return. After a crash, data is either complete or gone from its old location.
     /// </summary>
-    /// <param name="from">The source folder, which is removed.</param>
-    /// <param name="folder">The model's save folder. Its existing contents are deleted.</param>
-    /// <param name="metainfo">Lists the files to keep; others are deleted.</param>
-    /// <param name="layout">The target layout.</param>
-    /// <exception cref="IOException">A disk operation failed.</exception>
     public static void Place(string from, string folder, Metainfo metainfo, ModelDiskLayout layout)
     {
         var destination = Path.Combine(folder, metainfo.Name);

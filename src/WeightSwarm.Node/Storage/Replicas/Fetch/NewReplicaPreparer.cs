@@ -37,9 +37,7 @@ internal sealed partial class NewReplicaPreparer(
         slices.Add(slice);
     }
 
-    /// <summary>
-    /// Removes a slice that is waiting for its model's metadata, because the planner no longer wants it.
-    /// </summary>
+    /// <summary>Removes a slice that is waiting for its model's metadata but is no longer wanted.</summary>
     public void Forget(Hash256 model, int slice) => _waiting.GetValueOrDefault(model)?.Remove(slice);
 
     /// <summary>Cancels and returns the slices that are waiting for a model's metadata (null: for any model).</summary>
@@ -51,9 +49,7 @@ internal sealed partial class NewReplicaPreparer(
         return cancelled;
     }
 
-    /// <summary>
-    /// Removes and returns the slices that were waiting for a model's metadata, once fetching it has finished.
-    /// </summary>
+    /// <summary>Removes and returns the slices that were waiting for this finished metadata fetch.</summary>
     public IReadOnlyCollection<int> DequeueWaiting(FetchQueue.ContentPrepared prepared)
     {
         if (!_waiting.Remove(prepared.Model, out var slices)) return [];

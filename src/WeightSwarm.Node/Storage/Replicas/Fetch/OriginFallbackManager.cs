@@ -18,9 +18,7 @@ internal sealed class OriginFallbackManager(
 {
     private ImmutableSortedSet<Hash256> _usable = [];
 
-    /// <summary>
-    /// Clears the record of which download origins were reported, after the swarm core has been replaced.
-    /// </summary>
+    /// <summary>Forgets which download origins were reported, after the swarm core has been replaced.</summary>
     public void Reset() => _usable = [];
 
     /// <summary>

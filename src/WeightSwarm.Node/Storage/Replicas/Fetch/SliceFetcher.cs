@@ -11,7 +11,6 @@ internal sealed class SliceFetcher(
     SliceTrashBin trash, NewReplicaPreparer opener, LeftoverPieceScanner leftovers, SliceFlusher flusher,
     IdenticalFileFinder identical, SharedFileDamagePropagator shared)
 {
-    /// <summary>Starts fetching a slice.</summary>
     public Task StartFetchAsync(Hash256 model, int slice, CancellationToken stopping)
     {
         if (table.Models.TryGetValue(model, out var replica)) return FetchAsync(replica, slice, stopping);
@@ -19,9 +18,7 @@ internal sealed class SliceFetcher(
         return Task.CompletedTask;
     }
 
-    /// <summary>
-    /// Starts or fails the waiting fetches once a model's metadata has arrived or proved unavailable.
-    /// </summary>
+    /// <summary>Starts or fails the waiting fetches once a model's metadata arrives or proves unavailable.</summary>
     public async Task OnPreparedAsync(FetchQueue.ContentPrepared prepared, CancellationToken stopping)
     {
         var slices = opener.DequeueWaiting(prepared);
@@ -35,9 +32,7 @@ internal sealed class SliceFetcher(
             else await FetchAsync(replica, slice, stopping);
     }
 
-    /// <summary>
-    /// Cancels a fetch that the planner no longer wants. A slice that is already stored is not deleted by this call.
-    /// </summary>
+    /// <summary>Cancels a fetch that the planner no longer wants. Never deletes a stored slice.</summary>
     public async Task CancelFetchAsync(Hash256 model, int slice, CancellationToken stopping)
     {
         opener.Forget(model, slice);

@@ -26,9 +26,7 @@ internal sealed partial class SliceTrashBin(
 {
     private const long EraseRetryMs = 60_000;
 
-    /// <summary>
-    /// Moves a slice to the trash. The swarm core has already told peers that this node no longer keeps it.
-    /// </summary>
+    /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
     public void Put(CoreOutput.MoveToTrash release)
     {
         if (!table.Models.TryGetValue(release.Model, out var replica) || replica.InPlace ||
@@ -42,9 +40,7 @@ internal sealed partial class SliceTrashBin(
             LogReleased(replica.Entry.Model, release.Slice, release.Reason, release.CopiesLeft);
     }
 
-    /// <summary>
-    /// Restores a slice from the trash. Returns false if it is not there, or its donation is not accepting data.
-    /// </summary>
+    /// <summary>Restores a trashed slice; false if it is not in the trash or its donation accepts no data.</summary>
     public bool Restore(LocalReplica replica, int slice)
     {
         if (replica[slice] != SliceState.Trash || replica.Donation is not { } donation) return false;
@@ -72,9 +68,7 @@ internal sealed partial class SliceTrashBin(
         return restored;
     }
 
-    /// <summary>
-    /// Deletes trash that has expired, is in an overfull donation, or whose deletion a crash interrupted.
-    /// </summary>
+    /// <summary>Deletes trash that has expired, overfills its donation, or was half deleted before a crash.</summary>
     public async Task UpdateAsync(IEnumerable<DonationStatus> donations, Timings timings, CancellationToken stopping)
     {
         var now = store.Deadlines.Read();

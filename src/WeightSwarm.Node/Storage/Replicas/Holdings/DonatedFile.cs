@@ -18,13 +18,11 @@ internal readonly record struct DonatedFile(LocalReplica Replica, int Index)
     /// <summary>The size, pieces and pieces root. Files with equal size and root are identical.</summary>
     public MetainfoFile Layout => Replica.Content.Metainfo.Files[Index];
 
-    /// <summary>The curator's manifest entry for the file.</summary>
     public ManifestFile ManifestEntry => Replica.Content.Manifest.Files[Index];
 
     /// <summary>The absolute path.</summary>
     public string Path => System.IO.Path.Combine(Replica.SaveFolder, Replica.Content.Metainfo.Name, Layout.Path);
 
-    /// <summary>The slices that overlap the file.</summary>
     public IEnumerable<int> Slices => GetSlices(0, Layout.Bytes);
 
     /// <summary>Whether this node holds every slice that overlaps the file. Thread-safe.</summary>
@@ -39,11 +37,9 @@ internal readonly record struct DonatedFile(LocalReplica Replica, int Index)
             .Range(0, replica.Content.Metainfo.Files.Length).Select(index => new DonatedFile(replica, index))
             .Where(file => file.Layout.Bytes >= MinBytes);
 
-    /// <summary>Lists the files that overlap a slice and can be deduplicated.</summary>
     public static IEnumerable<DonatedFile> ListForSlice(LocalReplica replica, int slice) =>
         List(replica).Where(file => file.Slices.Contains(slice));
 
-    /// <summary>Returns the slices that overlap a byte range of the file.</summary>
     public IEnumerable<int> GetSlices(long offset, long bytes)
     {
         var (entry, first) = (Replica.Entry, Layout.FirstPiece);

@@ -2,8 +2,8 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>Two files that were compared and found identical.</summary>
-/// <param name="Redundant">The file to replace with a hard link.</param>
-/// <param name="Kept">The file to keep.</param>
-/// <param name="KeptBefore">The kept file's metadata from before the comparison.</param>
+/// <summary>
+/// Two files found to be identical, with the kept file's metadata from before the comparison. The redundant file is to
+/// be replaced with a hard link.
+/// </summary>
 internal sealed record DuplicateFilePair(DonatedFile Redundant, DonatedFile Kept, FileMetadata KeptBefore);

@@ -79,10 +79,8 @@ internal sealed class FetchQueue
 
     internal ChannelReader<Work> Reader => _work.Reader;
 
-    /// <summary>Queues a fetch that the planner requested.</summary>
     public void Start(Hash256 model, int slice) => Post(new StartFetch(model, slice, NextSequence()));
 
-    /// <summary>Cancels the fetch of a slice.</summary>
     public void Stop(Hash256 model, int slice) => Post(new StopFetch(model, slice));
 
     /// <summary>Queues moving a slice to the trash, after the swarm core decided to stop keeping it.</summary>
@@ -129,9 +127,10 @@ internal sealed class FetchQueue
     /// <param name="replaceCore">Must not wait for the replica loop. Its exceptions are propagated.</param>
     public Task ReplaceNetworkAsync(Func<Task> replaceCore) => RunAsync(done => new ReplaceNetwork(replaceCore, done));
 
-    /// <summary>Stops sharing a model. Completes once the owner's files are no longer served.</summary>
-    /// <param name="model">The model's id.</param>
-    /// <param name="deleteFiles">Whether its files in donations are deleted without waiting for other copies.</param>
+    /// <summary>
+    /// Stops sharing a model, optionally deleting its donated files without waiting for other copies. Completes once
+    /// the owner's files are no longer served.
+    /// </summary>
     public Task UnshareAsync(Hash256 model, bool deleteFiles) =>
         RunAsync(done => new Unshare(model, deleteFiles, done));
 

@@ -51,9 +51,7 @@ internal sealed partial class HoldingTracker(
     public void Withdraw(LocalReplica replica, int slice, string reason) =>
         Withdraw(replica, slice, reason, SliceState.Missing);
 
-    /// <summary>
-    /// Stops advertising a slice and marks it for re-verification, so that intact pieces are not fetched again.
-    /// </summary>
+    /// <summary>Stops advertising a slice and marks it for re-verification, to avoid refetching good pieces.</summary>
     public void MarkSuspect(LocalReplica replica, int slice, string reason)
     {
         Withdraw(replica, slice, reason, SliceState.Suspect);
@@ -112,21 +110,18 @@ internal sealed partial class HoldingTracker(
         PublishCapacity();
     }
 
-    /// <summary>Notifies the core that a fetch failed.</summary>
     public void PublishFailed(Hash256 model, int slice)
     {
         PublishCapacity();
         inbox.Post(new CoreInput.FetchFailed(model, slice));
     }
 
-    /// <summary>Reports a model's held slices to the core.</summary>
     public void PublishHeld(LocalReplica replica)
     {
         if (!replica.IsShared) return;
         inbox.Post(new CoreInput.SlicesHeld(replica.Entry.ModelId, replica.Held, replica.InPlace));
     }
 
-    /// <summary>Reports a model's trashed slices to the core.</summary>
     public void PublishTrash(LocalReplica replica)
     {
         if (replica.IsShared) inbox.Post(new CoreInput.TrashHeld(replica.Entry.ModelId, replica.Trash));
@@ -139,15 +134,12 @@ internal sealed partial class HoldingTracker(
         inbox.Post(new CoreInput.ModelDropped(model));
     }
 
-    /// <summary>Notifies the core that slices are no longer held.</summary>
     public void PublishLost(Hash256 model, IEnumerable<int> slices)
     {
         foreach (var slice in slices) inbox.Post(new CoreInput.SliceLost(model, slice));
     }
 
-    /// <summary>
-    /// Tells the swarm core which slices the database lists on a volume that is currently unavailable.
-    /// </summary>
+    /// <summary>Reports to the swarm core the slices recorded on a volume that is currently unavailable.</summary>
     public void PublishAway(LocalModelFolder local)
     {
         if (table.Models.ContainsKey(local.Key.Model)) return;
@@ -162,7 +154,6 @@ internal sealed partial class HoldingTracker(
     /// </summary>
     public bool IsAway(Hash256 model) => ListAwayModels(ledger.GetStatus()).Contains(model);
 
-    /// <summary>Reports a model's fetch progress to the core.</summary>
     public void PublishProgress(LocalReplica replica)
     {
         foreach (var slice in replica.Wanted)
@@ -170,7 +161,6 @@ internal sealed partial class HoldingTracker(
                 replica.Entry.ModelId, slice, replica.Pieces.GetPercent(slice), replica.Pieces.GetPartMap(slice)));
     }
 
-    /// <summary>Reports the space available for new slices to the core.</summary>
     public void PublishCapacity()
     {
         var donations = ledger.GetStatus();

@@ -29,26 +29,21 @@ internal sealed class LocalPieceTracker(Entry entry, SliceSet held)
     /// <summary>Whether a piece was found corrupt on disk and has not been fetched since.</summary>
     public bool IsBad(int piece) => _bad.Contains(piece);
 
-    /// <summary>Marks a piece as present after it was fetched or verified.</summary>
     public void MarkPresent(int piece)
     {
         _present[piece] = true;
         _bad.Remove(piece);
     }
 
-    /// <summary>Marks a piece as absent after its download failed verification.</summary>
     public void MarkAbsent(int piece) => _present[piece] = false;
 
-    /// <summary>Marks a piece as corrupt on disk.</summary>
     public void MarkCorrupt(int piece)
     {
         _present[piece] = false;
         _bad.Add(piece);
     }
 
-    /// <summary>
-    /// Replaces the state of every piece with the result of the BitTorrent engine's check of the folder.
-    /// </summary>
+    /// <summary>Replaces the state of every piece with the BitTorrent engine's check of the folder.</summary>
     public void ApplyScan(bool[] pieces)
     {
         pieces.CopyTo(_present, 0);
@@ -80,22 +75,18 @@ internal sealed class LocalPieceTracker(Entry entry, SliceSet held)
         return pieces;
     }
 
-    /// <summary>
-    /// Whether the BitTorrent engine's piece flags for a slice match the pieces recorded here as present.
-    /// </summary>
+    /// <summary>Whether the BitTorrent engine's piece flags for a slice match those recorded here.</summary>
     public bool Matches(bool[] pieces, int slice)
     {
         var (first, count) = entry.GetPieceRange(slice);
         return pieces.AsSpan(first, count).SequenceEqual(GetFlags(slice));
     }
 
-    /// <summary>Whether all pieces of a slice are present.</summary>
     public bool IsComplete(int slice) => !GetFlags(slice).Contains(false);
 
     /// <summary>Returns the percentage of a slice's pieces that are present, rounded down.</summary>
     public int GetPercent(int slice) => GetFlags(slice).Count(true) * 100 / GetFlags(slice).Length;
 
-    /// <summary>Returns the map of a slice's present pieces.</summary>
     public SliceProgressMap GetPartMap(int slice) => SliceProgressMap.FromPieces(GetFlags(slice));
 
     private Span<bool> GetFlags(int slice)

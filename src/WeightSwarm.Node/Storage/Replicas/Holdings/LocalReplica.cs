@@ -30,12 +30,9 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// <summary>The BitTorrent save path: the folder that contains the torrent's root folder.</summary>
     public required string SaveFolder { get; init; }
 
-    /// <summary>The on-disk files that hold the model's pieces.</summary>
     public required ModelDiskLayout DiskFiles { get; init; }
 
-    /// <summary>
-    /// The state of the owner's own files when they were hashed; empty if the model is stored in a donation.
-    /// </summary>
+    /// <summary>The state of the owner's own files when they were hashed; empty for a donation.</summary>
     public ImmutableArray<InPlaceFileStamp> Files { get; set; } = [];
 
     /// <summary>
@@ -89,9 +86,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
     public bool IsPrivate { get; set; }
 
-    /// <summary>
-    /// The BitTorrent engine's key for the model's additional BitTorrent v1 torrent; empty if there is none.
-    /// </summary>
+    /// <summary>The BitTorrent engine's key for the model's additional v1 torrent; empty if there is none.</summary>
     public string V1Key { get; set; } = "";
 
     /// <summary>The slices that the model's BitTorrent v1 torrent serves.</summary>
@@ -137,9 +132,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// <summary>Whether its files have been deduplicated against other models since its last slice arrived.</summary>
     public bool IsDeduplicated { get; set; }
 
-    /// <summary>
-    /// Bytes on disk of incomplete slices that the planner no longer wants, counting complete pieces only.
-    /// </summary>
+    /// <summary>Bytes on disk, in complete pieces, of incomplete slices that the planner no longer wants.</summary>
     public long DroppedBytes => Dropped.Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
 
     public SliceSet Held => slices.GetSlices(SliceState.Held);
@@ -149,7 +142,6 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public SliceSet Fetching => slices.GetSlices(SliceState.Fetching);
     public SliceSet Flushing => slices.GetSlices(SliceState.Flushing);
 
-    /// <summary>Slices in any state other than missing.</summary>
     public SliceSet NotMissing =>
         SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice => slices[slice] != SliceState.Missing));
 
@@ -221,9 +213,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
         Repairs = _repairs,
     };
 
-    /// <summary>
-    /// Whether the slice was repaired after the given verification started, which makes its result stale.
-    /// </summary>
+    /// <summary>Whether the slice was repaired after this verification started, making its result stale.</summary>
     public bool WasRepairedSince(SliceVerificationResult finding) =>
         _lastRepair.GetValueOrDefault(finding.Slice) > finding.Repairs;
 

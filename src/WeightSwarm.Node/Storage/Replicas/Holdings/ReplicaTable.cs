@@ -37,7 +37,6 @@ internal sealed class ReplicaTable
     public ModelContent? GetContent(Hash256 model) => Models.TryGetValue(model, out var replica)
         ? replica.Content : null;
 
-    /// <summary>Returns whether a slice of a shared model is held, and whether it is in the trash.</summary>
     public (bool Held, bool Trash) GetSliceState(Hash256 model, int slice)
     {
         var state = Models.TryGetValue(model, out var replica) && replica.IsShared
@@ -52,10 +51,8 @@ internal sealed class ReplicaTable
     /// <summary>Returns the engine's key for a model; empty if it is not loaded.</summary>
     public string GetTorrentKey(Hash256 model) => Models.TryGetValue(model, out var replica) ? replica.Key : "";
 
-    /// <summary>Counts the slices served from the owner's own files.</summary>
     public int CountInPlace() => Models.Values.Where(c => c.InPlace).Sum(c => c.Held.Count);
 
-    /// <summary>Counts the held and trashed slices in a donation.</summary>
     public (int Held, long HeldBytes, int Trash, long TrashBytes) CountSlices(Guid donation)
     {
         var (held, heldBytes, trash, trashBytes) = (0, 0L, 0, 0L);
@@ -69,13 +66,10 @@ internal sealed class ReplicaTable
         return (held, heldBytes, trash, trashBytes);
     }
 
-    /// <summary>
-    /// Returns the reclaimable bytes in a donation: the trash and the partial data of cancelled fetches.
-    /// </summary>
+    /// <summary>Returns a donation's reclaimable bytes: the trash and the partial data of cancelled fetches.</summary>
     public long GetReclaimableBytes(Guid donation) =>
         CountSlices(donation).TrashBytes + Models.Values.Where(c => c.Donation == donation).Sum(c => c.DroppedBytes);
 
-    /// <summary>Returns the slices held in a donation, by model.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> GetHeldSlices(Guid donation) => Models.Values
         .Where(c => c.Donation == donation && !c.Held.IsEmpty)
         .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => c.Held);

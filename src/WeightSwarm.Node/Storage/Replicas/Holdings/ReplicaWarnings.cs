@@ -2,11 +2,10 @@ using System.Collections.Concurrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>A problem with replicas on this machine.</summary>
-/// <param name="Subject">The subject of the warning.</param>
-/// <param name="Text">A sentence that names the item and the value, without a full stop.</param>
-/// <param name="Remedy">The fix, in the same form, with commands in backticks.</param>
-/// <param name="Model">The affected model; null if the warning is not about one model.</param>
+/// <summary>
+/// A problem with replicas on this machine. The text names the item and the value. Text and remedy are sentences
+/// without a full stop, with commands in backticks. The model is null unless the warning is about one model.
+/// </summary>
 internal sealed record ReplicaWarning(
     ReplicaWarnings.ReplicaWarningSubject Subject, string Text, string Remedy, Hash256? Model);
 
@@ -28,7 +27,6 @@ internal sealed class ReplicaWarnings
     /// <summary>Clears the warning for a subject, and returns whether there was one.</summary>
     internal bool Clear(ReplicaWarningSubject subject) => _warnings.TryRemove(subject, out _);
 
-    /// <summary>Clears all warnings about a model.</summary>
     internal void ClearModel(Hash256 model)
     {
         foreach (var (subject, warning) in _warnings)
@@ -36,16 +34,12 @@ internal sealed class ReplicaWarnings
                 Clear(subject);
     }
 
-    /// <summary>The subject of a warning.</summary>
     internal abstract record ReplicaWarningSubject;
 
-    /// <summary>The files of a model in a folder.</summary>
     internal sealed record ModelFilesSubject(string Folder) : ReplicaWarningSubject;
 
-    /// <summary>A corrupt slice in a folder.</summary>
     internal sealed record CorruptSliceSubject(string Folder, int Slice) : ReplicaWarningSubject;
 
-    /// <summary>A donation whose volume is full.</summary>
     internal sealed record FullVolumeSubject(Guid Donation) : ReplicaWarningSubject;
 
     /// <summary>Files left in a folder after the donation was given back to its owner.</summary>

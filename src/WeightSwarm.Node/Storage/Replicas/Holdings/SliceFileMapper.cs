@@ -8,9 +8,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// <summary>Maps between slices and files. Files start on piece boundaries, so each piece is in one file.</summary>
 internal static class SliceFileMapper
 {
-    /// <summary>
-    /// Flushes a slice's files and their parent folders, so that earlier writes survive a power failure.
-    /// </summary>
+    /// <summary>Flushes a slice's files and their parent folders, so that writes survive a power failure.</summary>
     /// <exception cref="IOException">A file is missing, or the disk is faulty.</exception>
     public static void Sync(HeldModel model, int slice)
     {
@@ -27,9 +25,7 @@ internal static class SliceFileMapper
         foreach (var folder in folders) FileFlusher.FlushFolder(folder);
     }
 
-    /// <summary>
-    /// Returns the slices that overlap a file; all slices if the path is not one of the model's files.
-    /// </summary>
+    /// <summary>Returns the slices that overlap a file; all slices if the file is not one of the model's.</summary>
     public static IEnumerable<int> GetSlices(Metainfo metainfo, Entry entry, string path, string saveFolder)
     {
         var relative = Path.GetRelativePath(Path.Combine(saveFolder, metainfo.Name), path);
