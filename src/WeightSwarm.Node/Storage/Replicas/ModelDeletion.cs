@@ -46,7 +46,6 @@ internal sealed partial class ModelDeletion(
         holdings.PublishCapacity();
     }
 
-    /// <summary>Resumes unfinished deletions.</summary>
     public async Task UpdateAsync(CancellationToken stopping)
     {
         if (clock.Now.MonotonicMs < _retryAtMs) return;

@@ -50,9 +50,7 @@ internal sealed partial class ModelLoader(
         if (table.Models.TryGetValue(model, out var replica)) await torrents.CancelAndUnloadAsync(replica, stopping);
     }
 
-    /// <summary>
-    /// Cancels the queued fetches and slice releases of a model (null: all models) that have not started.
-    /// </summary>
+    /// <summary>Cancels the fetches and slice releases of a model (null: all models) that have not started.</summary>
     public async Task CancelQueuedAsync(Hash256? model, CancellationToken stopping)
     {
         // After this round trip, every request that the core based on earlier reports is in the queue.

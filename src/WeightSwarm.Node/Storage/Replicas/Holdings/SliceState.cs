@@ -15,8 +15,6 @@ internal enum SliceState
     Held,
     /// <summary>Formerly held, but withdrawn because of suspected corruption; awaiting re-verification.</summary>
     Suspect,
-    /// <summary>
-    /// No longer kept by this node. The data is still on disk and served on request, but not advertised as held.
-    /// </summary>
+    /// <summary>No longer kept. The data is still on disk and served on request, but not advertised as held.</summary>
     Trash,
 }

@@ -27,16 +27,13 @@ internal sealed class SliceStates
             SliceSet.Create(Enumerable.Range(0, slices).Where(slice => _states[slice] == state)))];
     }
 
-    /// <summary>Creates the states for a model with no local data.</summary>
     public static SliceStates CreateAllMissing(Entry entry) =>
         new(entry.Model, entry.Slices, SliceSet.Empty, SliceSet.Empty, SliceSet.Empty);
 
     public SliceState this[int slice] => _states[slice];
 
-    /// <summary>Returns the slices in a state.</summary>
     public SliceSet GetSlices(SliceState state) => Volatile.Read(ref _sets[(int)state]);
 
-    /// <summary>Whether a transition is allowed.</summary>
     public static bool CanTransition(SliceState from, SliceState to) => from switch
     {
         // Flushing: a scan of the folder found all of its pieces.

@@ -13,9 +13,7 @@ internal sealed record VerifiedPieceBatch(PieceVerified First) : FetchQueue.Work
     private int _count = 1;
     private bool _isClosed;
 
-    /// <summary>
-    /// Appends a piece; returns false if it does not directly follow the last one, or the batch is closed.
-    /// </summary>
+    /// <summary>Appends a piece; returns false if it is not the next in sequence or the batch is closed.</summary>
     public bool TryAppend(PieceVerified next)
     {
         lock (_lock)

@@ -12,12 +12,9 @@ internal sealed class InPlaceChangeTracker
 {
     private readonly ConcurrentDictionary<LocalModelKey, string> _found = [];
 
-    /// <summary>Records the changes found in a folder.</summary>
     public void Set(LocalModelKey key, ImmutableArray<FileChange> changes) => _found[key] = Format(changes);
 
-    /// <summary>
-    /// Whether the given file changes are those last handled for the folder; false if it has not been checked.
-    /// </summary>
+    /// <summary>Whether these changes are the last ones handled for the folder; false if never checked.</summary>
     public bool Matches(LocalModelKey key, ImmutableArray<FileChange> changes) =>
         _found.TryGetValue(key, out var found) && found == Format(changes);
 

@@ -75,9 +75,7 @@ internal sealed partial class InPlaceFileMonitor : BackgroundLoop
         }
     }
 
-    /// <summary>
-    /// Queues a check for every folder that differs from its last known state. Returns whether there was any.
-    /// </summary>
+    /// <summary>Queues a check of each folder that differs from its last known state; false if none does.</summary>
     private bool CheckFolders()
     {
         var isChanged = false;

@@ -23,9 +23,7 @@ internal sealed partial class InPlaceFileServer(
     // In-place models of which nothing is currently served because their files changed.
     private readonly SortedDictionary<Hash256, ModelContent> _changed = [];
 
-    /// <summary>
-    /// Starts serving a model, or some of its files, that the owner added and that have just been hashed.
-    /// </summary>
+    /// <summary>Starts serving the newly hashed files that the owner added: all of a model's, or only some.</summary>
     /// <exception cref="IOException">Only some files were added, and a donation already holds some of the
     /// model.</exception>
     public async Task AdoptAsync(FetchQueue.Adopt adopt, CancellationToken stopping)

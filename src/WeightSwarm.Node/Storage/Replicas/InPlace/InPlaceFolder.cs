@@ -58,9 +58,7 @@ internal static class InPlaceFolder
         }
     }
 
-    /// <summary>
-    /// Returns the current size, timestamp and inode number of each of the model's files that exists.
-    /// </summary>
+    /// <summary>Returns the current size, timestamp and inode number of each model file that exists.</summary>
     public static ImmutableArray<InPlaceFileStamp> ReadStamps(Manifest manifest, string folder) =>
     [
         .. manifest.Files.Select(f => (f.Path, Stamp: FileChangeStamp.Read(Path.Combine(folder, f.Path))))
@@ -111,7 +109,8 @@ internal static class InPlaceFolder
     }
 }
 
-/// <summary>A file that has changed since it was hashed.</summary>
-/// <param name="Path">Relative to the owner's folder.</param>
-/// <param name="Reason">A description of the change, including the full path.</param>
+/// <summary>
+/// A file that has changed since it was hashed. The path is relative to the owner's folder; the reason includes the
+/// full path.
+/// </summary>
 internal sealed record FileChange(string Path, string Reason);

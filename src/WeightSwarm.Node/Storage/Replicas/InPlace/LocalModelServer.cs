@@ -16,7 +16,6 @@ internal sealed class LocalModelServer(
     NodeStore store, DonationLedger ledger, StateFolder state, HoldingTracker holdings,
     ModelTorrentManager torrents, StraySliceScanner strays, IEnumerable<IModelFolderObserver> observers)
 {
-    /// <summary>Lists the models that the database records in a donation.</summary>
     public IReadOnlyList<LocalModelFolder> ListInDonation(Guid donation) =>
         [.. store.Models.List().Where(m => m.Donation == donation)];
 
@@ -47,7 +46,6 @@ internal sealed class LocalModelServer(
         store.Entries.Replace(entry);
     }
 
-    /// <summary>Notifies the observers of a new model folder in a donation.</summary>
     public async Task OnCreatedAsync(ModelContent content, Guid donation, string folder, CancellationToken stopping)
     {
         foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);

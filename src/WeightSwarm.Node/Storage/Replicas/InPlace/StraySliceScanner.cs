@@ -19,9 +19,7 @@ internal sealed partial class StraySliceScanner(
     // The last scan queued for each donation, so that each disk scans one model at a time.
     private readonly Dictionary<Guid, Task> _lastScans = [];
 
-    /// <summary>
-    /// Starts a background scan. None of the model's data is deleted until <see cref="OnScannedAsync"/> runs.
-    /// </summary>
+    /// <summary>Starts a background scan. No model data is deleted until <see cref="OnScannedAsync"/> runs.</summary>
     public void StartScan(LocalReplica replica, CancellationToken stopping)
     {
         var missing = SliceSet.All(replica.Entry.Slices).Slices.Except(replica.NotMissing.Slices).ToImmutableArray();
@@ -44,9 +42,7 @@ internal sealed partial class StraySliceScanner(
         replica.NeedsScan = false;
     }
 
-    /// <summary>
-    /// Flushes the complete slices that a scan found. Slices requested in the meantime are scanned separately.
-    /// </summary>
+    /// <summary>Flushes the complete slices found by a scan. Slices requested since are scanned separately.</summary>
     public async Task OnScannedAsync(FetchQueue.StrayPiecesScanned strays, CancellationToken stopping)
     {
         var replica = strays.Replica;

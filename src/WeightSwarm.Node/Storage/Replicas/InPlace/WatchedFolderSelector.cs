@@ -2,10 +2,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
-/// <summary>A folder that is watched for changes to in-place files.</summary>
-/// <param name="Path">Absolute.</param>
-/// <param name="Name">The only entry to watch, which is a folder of model files; empty for all entries.</param>
-/// <param name="IsRecursive">Whether to watch subfolders too.</param>
+/// <summary>
+/// A folder, by absolute path, that is watched for changes to in-place files. The name is the only entry to watch (a
+/// folder of model files), or empty for all entries.
+/// </summary>
 internal sealed record WatchedFolder(string Path, string Name, bool IsRecursive);
 
 /// <summary>Selects the folders to watch for changes to in-place files.</summary>

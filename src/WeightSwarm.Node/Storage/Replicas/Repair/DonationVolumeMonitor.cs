@@ -30,9 +30,7 @@ internal sealed partial class DonationVolumeMonitor(
     /// <summary>The volume on which each donation was last seen.</summary>
     private readonly Dictionary<Guid, ulong> _volumes = [];
 
-    /// <summary>
-    /// Donations whose generation counter has been incremented since startup, or since their volume returned.
-    /// </summary>
+    /// <summary>Donations whose generation counter was incremented since startup or their volume's return.</summary>
     private readonly HashSet<Guid> _current = [];
 
     /// <summary>Donations whose marker file was found to be newer than the database.</summary>
@@ -66,9 +64,7 @@ internal sealed partial class DonationVolumeMonitor(
         return true;
     }
 
-    /// <summary>
-    /// Resumes serving a model that an earlier run stored in a donation, now or when its volume returns.
-    /// </summary>
+    /// <summary>Resumes serving a model stored in a donation, now or when its volume returns.</summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     public async Task ResumeAsync(ModelContent content, LocalModelFolder local, CancellationToken stopping)
     {
@@ -91,7 +87,6 @@ internal sealed partial class DonationVolumeMonitor(
             strays.StartScan(table.Models[local.Key.Model], stopping);
     }
 
-    /// <summary>Handles the result of scanning a folder for slices that the database does not list.</summary>
     public Task OnStraysScannedAsync(FetchQueue.StrayPiecesScanned found, CancellationToken stopping) =>
         strays.OnScannedAsync(found, stopping);
 
