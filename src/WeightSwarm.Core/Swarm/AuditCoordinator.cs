@@ -31,7 +31,6 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
         parts.Timed.Update(view, now);
     }
 
-    /// <summary>Handles the end of an audit.</summary>
     public void OnEnded(CoreInput.AuditEnded ended, Instant now)
     {
         if (parts.Records.Charter is null) return;
@@ -40,14 +39,12 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
             parts.Views.SetFailedAudits(parts.Audits.Tracker.Failed);
     }
 
-    /// <summary>Handles the end of a timed challenge.</summary>
     public void OnEnded(CoreInput.TimedEnded ended, Instant now)
     {
         if (parts.Records.Charter is not null && parts.Timed.OnChallengeEnded(ended))
             parts.Audits.ConfirmMismatch(ended.Copy, now);
     }
 
-    /// <summary>Restores the audit results saved before the last restart.</summary>
     public void Restore(CoreInput.AuditsRestored saved)
     {
         parts.Audits.Restore(saved.Saved);

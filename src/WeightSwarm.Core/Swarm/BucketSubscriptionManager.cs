@@ -34,15 +34,12 @@ internal sealed class BucketSubscriptionManager(
 
     private Timings Timings => records.Timings;
 
-    /// <summary>Returns the catalogue shard (bucket) that a model belongs to.</summary>
     public int GetBucket(Hash256 model) => Bucket.Compute(model, subscriptions.Rules.Bits);
 
     /// <summary>Sets the models that this node must keep regardless of other replicas.</summary>
     public void SetWantedModels(ImmutableSortedSet<Hash256> models) => _wanted = models;
 
-    /// <summary>
-    /// Schedules a subscription update for the next tick if an input may have changed the relevant models.
-    /// </summary>
+    /// <summary>Schedules an update for the next tick if an input may change which models are relevant.</summary>
     public void OnInput(CoreInput input, Instant now)
     {
         if (subscriptions.IsSharded && input is CoreInput.SlicesHeld or CoreInput.TrashHeld or CoreInput.ModelsWanted)
@@ -61,9 +58,7 @@ internal sealed class BucketSubscriptionManager(
             $"model is in bucket {bucket}, which {Plural.Format(others, "node tracks", "nodes track")}";
     }
 
-    /// <summary>
-    /// Subscribes to the catalogue shards (buckets) that this node needs and connects to their other subscribers.
-    /// </summary>
+    /// <summary>Subscribes to the catalogue shards this node needs and connects to their other subscribers.</summary>
     public void Update(Instant now)
     {
         // Creating thousands of keys in a few subnets must not be enough to shard the network.

@@ -10,7 +10,6 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     /// <summary>How the inputs since the last tick affect the time of the next tick.</summary>
     private enum WakeNeed
     {
-        /// <summary>The next tick is not needed any earlier.</summary>
         None,
         /// <summary>A tick may be needed earlier; the components' due times must be checked again.</summary>
         Recheck,
@@ -69,7 +68,6 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
         (_streamsSeen, _recordNeed) = (parts.Gossip.SessionCount, WakeNeed.None);
     }
 
-    /// <summary>Requests a tick as soon as possible.</summary>
     public void RequestTick(Instant now) =>
         (_need, NextMs, _nonGossipDueMs) = (WakeNeed.Tick, now.MonotonicMs, now.MonotonicMs);
 

@@ -7,7 +7,6 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Applies accepted records to the components of this node.</summary>
 internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErrorRecovery clock)
 {
     // Stored curator entries on a node whose charter was dropped by a 0.1 daemon when its lease expired.
@@ -80,9 +79,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Author == parts.Self) RestoreOwn(record);
     }
 
-    /// <summary>
-    /// Handles a lease renewal that covers its author's node record as if that record had just been received again.
-    /// </summary>
+    /// <summary>Treats a lease renewal that covers its author's node record as a new receipt of that record.</summary>
     private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
     {
         if (parts.Records.Find(RecordKey.Create(renewal.Author, RecordKind.Node, [])) is not { } node) return;
@@ -91,9 +88,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         parts.Gossip.Addresses.Learn(node, source, now);
     }
 
-    /// <summary>
-    /// Handles a record that this node published before its restart, which must be either renewed or retracted.
-    /// </summary>
+    /// <summary>Handles a record this node published before restarting, which must be renewed or retracted.</summary>
     private void RestoreOwn(Record record)
     {
         if (record.Kind == RecordKind.Claim && !RecordBodies.ReadClaim(record).Cancelled)

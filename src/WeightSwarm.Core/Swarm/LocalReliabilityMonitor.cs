@@ -15,9 +15,7 @@ internal sealed class LocalReliabilityMonitor(
 {
     private readonly LocalHealth _health = new();
 
-    /// <summary>
-    /// Whether startup recovery has finished: every replica stored before the restart was found or written off.
-    /// </summary>
+    /// <summary>Whether every replica stored before the restart has been found or written off.</summary>
     public bool HasRecovered { get; set; }
 
     /// <summary>Whether too few of the monitored peers are responding. Any incoming frame may change this.</summary>
@@ -45,7 +43,6 @@ internal sealed class LocalReliabilityMonitor(
 
     public bool IsDegraded(Instant now) => GetHealth(now) >= LocalHealth.DegradedScore;
 
-    /// <summary>Explains why this node is degraded, or returns null if it is not.</summary>
     public string? ExplainDegraded(Instant now) => !IsDegraded(now) ? null
         : $"this node is degraded (local health score {GetHealth(now)} of 8) because {_health.Reason}: it reports no " +
             "peer as offline, accepts no new parts and releases none";
@@ -53,7 +50,6 @@ internal sealed class LocalReliabilityMonitor(
     /// <summary>Explains why the wall clock may be wrong, or returns null if there is no sign of that.</summary>
     public string? ExplainClockSuspect(Instant now) => clocks.GetSuspectReason(now, Timings);
 
-    /// <summary>Records that the node's event loop ran late.</summary>
     public void OnLagged(long byMs, Instant now) => _health.OnLag(byMs, now, Timings);
 
     /// <summary>Updates the local health score from the share of monitored nodes that are responding.</summary>

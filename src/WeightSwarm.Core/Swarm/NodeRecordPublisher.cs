@@ -39,9 +39,7 @@ internal sealed class NodeRecordPublisher(
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) =>
         (_freeBytes, _donatedBytes, _body) = (space.FreeBytes, space.DonatedBytes, null);
 
-    /// <summary>
-    /// Corrects this node's recorded start time if a wall clock adjustment has left it in the future.
-    /// </summary>
+    /// <summary>Corrects this node's recorded start time if a wall clock change has left it in the future.</summary>
     public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);
 
     /// <summary>Marks the node record as outdated after this node's catalogue shard subscriptions change.</summary>

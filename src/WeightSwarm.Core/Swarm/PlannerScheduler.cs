@@ -23,14 +23,11 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
     private long _version = -1, _plannedLiveness = -1, _validUntilMs = long.MinValue;
     private long _livenessSeen = -1;
 
-    /// <summary>Whether any node's liveness has changed since the last tick.</summary>
     public bool HasLivenessChanged => _livenessSeen != parts.Liveness.Version;
 
     private Timings Timings => parts.Records.Timings;
 
-    /// <summary>
-    /// Flags the planner's local input as changed if the event can affect stored slices, fetches or free space.
-    /// </summary>
+    /// <summary>Flags the planner's local input as changed if the event can affect slices, fetches or space.</summary>
     public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
         or CoreInput.Bootstrap or CoreInput.PeersRestored or CoreInput.AddressesDiscovered or CoreInput.DialBackEnded

@@ -17,9 +17,7 @@ internal sealed class RecordLeaseRenewer(
     private long _renewedMs = long.MinValue;
     private bool _forceRenewal;
 
-    /// <summary>
-    /// Returns the monotonic time at which the oldest lease is due for renewal. All leases are renewed together.
-    /// </summary>
+    /// <summary>Returns when (monotonic) the oldest lease is due for renewal. All are renewed together.</summary>
     public long GetNextDueMs()
     {
         if (_forceRenewal) return long.MinValue;
@@ -27,13 +25,10 @@ internal sealed class RecordLeaseRenewer(
         return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Timings.LeaseRenewMs;
     }
 
-    /// <summary>
-    /// Schedules a lease renewal for the next tick if other nodes may still hold an earlier one from this node.
-    /// </summary>
+    /// <summary>Schedules a renewal for the next tick if other nodes may hold an earlier one from this node.</summary>
     public void Republish() =>
         _forceRenewal |= Enumerable.Range(0, LeaseRenewalCodec.MaxPages).Any(page => Find(page) is not null);
 
-    /// <summary>Renews the leases if they are due.</summary>
     public void Update(Instant now)
     {
         if (now.MonotonicMs < GetNextDueMs()) return;

@@ -72,42 +72,29 @@ internal sealed class SwarmComponents
 
     /// <summary>All unexpired records known to this node.</summary>
     public RecordSet Records { get; }
-    /// <summary>Builds the planner's view from the records.</summary>
     public SwarmViewBuilder Views { get; }
     public SwarmViewProvider View { get; }
-    /// <summary>Keeps the view in sync with the records.</summary>
     public SwarmViewUpdater Updater { get; }
 
-    /// <summary>Tracks which nodes are reachable.</summary>
     public LivenessState Liveness { get; }
     /// <summary>Tracks the nodes that this node monitors for failure, and those that monitor it.</summary>
     public FailureDetector Watch { get; }
     /// <summary>Tracks the wall clock and compares it with the peers' clocks.</summary>
     public ClockMonitor Clocks { get; } = new();
-    /// <summary>Decides whether this node can trust its view of the network.</summary>
     public LocalReliabilityMonitor Trust { get; }
-    /// <summary>Detects another node running with this node's key.</summary>
     public ClonedNodeDetector Clones { get; }
 
     /// <summary>Peer streams and their traffic.</summary>
     public GossipCoordinator Gossip { get; }
-    /// <summary>Signs and broadcasts this node's records.</summary>
     public OwnRecordPublisher Publisher { get; }
-    /// <summary>Publishes the record that describes this node.</summary>
     public NodeRecordPublisher Node { get; }
-    /// <summary>Renews the leases of the records that describe this node and the slices it holds.</summary>
     public RecordLeaseRenewer Leases { get; }
-    /// <summary>Manages this node's subscriptions to catalogue shards (buckets).</summary>
     public BucketSubscriptionManager Buckets { get; }
 
     /// <summary>Held slices and running fetches.</summary>
     public ReplicationState Replication { get; }
-    /// <summary>Manages the pending releases (deletions) of this node's replicas.</summary>
     public ReplicaReleaseManager Releases { get; }
-    /// <summary>Audits of other nodes' replicas.</summary>
     public AuditRunner Audits { get; }
-    /// <summary>Sends timed proof-of-possession challenges to other nodes that hold replicas.</summary>
     public TimedHashChallenger Timed { get; }
-    /// <summary>Asks nodes that claim to be fetching a slice to prove their progress.</summary>
     public FetchProgressChallenger Progress { get; }
 }

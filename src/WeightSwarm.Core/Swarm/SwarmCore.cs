@@ -232,9 +232,7 @@ public sealed class SwarmCore
     /// <summary>Returns the signed record that adds a model to the catalogue or withdraws it, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
-    /// <summary>
-    /// Returns a model's withdrawal from the catalogue, or null if it is listed or was never withdrawn.
-    /// </summary>
+    /// <summary>Returns a model's withdrawal from the catalogue; null if it is listed or never withdrawn.</summary>
     public CatalogueWithdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
             ? new CatalogueWithdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited)
@@ -248,15 +246,11 @@ public sealed class SwarmCore
         .. ModelProposalListBuilder.Build(Records, View).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
-    /// <summary>
-    /// The models that each curator has added to the catalogue, and each curator's remaining size budget.
-    /// </summary>
+    /// <summary>The models that each curator has catalogued, and each curator's remaining size budget.</summary>
     public CuratorBudgetLedger Curation => _parts.Views.Curation;
     /// <summary>The node records by author.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
-    /// <summary>
-    /// Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if no record of it is known.
-    /// </summary>
+    /// <summary>Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if it has no record here.</summary>
     public ImmutableArray<byte> GetPublicKey(NodeId node) =>
         _parts.Records.FindByAuthor(node) is { } record ? [.. record.PublicKey] : [];
     /// <summary>Returns the monotonic time at which a node became unreachable, or null if it is reachable.</summary>
@@ -333,13 +327,9 @@ public sealed class SwarmCore
     public TimedChallengeTracker TimedHashes => _parts.Timed.Tracker;
     /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
     public (long Challenges, long Leaves) AuditsIssued => _parts.Audits.Issued;
-    /// <summary>
-    /// Number of challenges to prove fetch progress since startup, and how many were answered correctly.
-    /// </summary>
+    /// <summary>Number of fetch progress challenges since startup, and how many were answered correctly.</summary>
     public (long Challenges, long Shown) ProgressChallenges => _parts.Progress.Count;
-    /// <summary>
-    /// Determines which replicas were audited recently; null until the network rules have been received.
-    /// </summary>
+    /// <summary>Determines which replicas were audited recently; null until the network rules are received.</summary>
     public AuditFreshnessEvaluator? AuditFreshness => View is not { } view ? null
         : new AuditFreshnessEvaluator(view, Audits, auditor => AuditReportCodec.Find(_parts.Records, auditor), Now);
 }

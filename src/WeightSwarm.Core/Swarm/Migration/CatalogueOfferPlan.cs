@@ -16,9 +16,7 @@ public sealed class CatalogueOfferPlan
 
     private CatalogueOfferPlan() { }
 
-    /// <summary>
-    /// Models to remove from the queue of offers, because they are catalogued, withdrawn or no longer shared.
-    /// </summary>
+    /// <summary>Models to remove from the offer queue because they are catalogued, withdrawn or unshared.</summary>
     public IReadOnlyList<Hash256> Finished => _finished;
     /// <summary>Offered models that a curator has rejected, where the rejection is not yet stored locally.</summary>
     public IReadOnlyList<PendingCatalogueOffer> Refused => _refused;
@@ -30,12 +28,10 @@ public sealed class CatalogueOfferPlan
     public IReadOnlyList<Entry> Retract => _retract;
 
     /// <summary>
-    /// Computes the steps for the queued model offers. The plan is empty while the wall clock may be wrong.
+    /// Computes the steps for the queued offers (oldest first). The core must know its charter, and
+    /// <paramref name="shared"/> is the models that this node holds and the owner has not unshared. The plan is empty
+    /// while the wall clock may be wrong.
     /// </summary>
-    /// <param name="core">A core that knows its charter.</param>
-    /// <param name="offers">The queue, oldest first.</param>
-    /// <param name="shared">The models that this node holds and that the owner has not unshared.</param>
-    /// <param name="isFounder">Whether this node has the founder's key.</param>
     public static CatalogueOfferPlan Compute(
         SwarmCore core, IEnumerable<PendingCatalogueOffer> offers, IReadOnlySet<Hash256> shared, bool isFounder)
     {
@@ -81,9 +77,7 @@ public sealed class CatalogueOfferPlan
         core.View?.Find(offer.Entry.ModelId) is not null
         || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
 
-    /// <summary>
-    /// Creates offers of models for the catalogue that disregard any rejection or withdrawal known so far.
-    /// </summary>
+    /// <summary>Creates catalogue offers that disregard any rejection or withdrawal known so far.</summary>
     public static IReadOnlyList<PendingCatalogueOffer> CreateOverriding(
         SwarmCore core, IEnumerable<Entry> entries, long nowMs)
     {

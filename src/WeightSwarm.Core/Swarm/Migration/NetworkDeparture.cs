@@ -19,9 +19,7 @@ public static class NetworkDeparture
             .Select(model => model.Entry)];
     }
 
-    /// <summary>
-    /// Creates the unsigned records that retract this node's holdings, fetch claims, model proposals and addresses.
-    /// </summary>
+    /// <summary>Drafts the retractions of this node's holdings, fetch claims, model proposals and addresses.</summary>
     public static IEnumerable<RecordDraft> DraftRetractions(SwarmCore core)
     {
         if (core.Charter?.Policy.Timings.LeaseTtlMs is not { } leaseMs) return [];

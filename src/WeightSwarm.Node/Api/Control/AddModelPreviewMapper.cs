@@ -4,7 +4,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps previews of an <c>add</c> to control API replies.</summary>
 internal static class AddModelPreviewMapper
 {
     private const int MaxFiles = 100, MaxLeftOut = 1000;
@@ -21,7 +20,6 @@ internal static class AddModelPreviewMapper
         return reply;
     }
 
-    /// <summary>Maps the preview of a download from Hugging Face.</summary>
     public static PreviewInfo Map(HuggingFaceAddPlan plan)
     {
         var model = plan.Model;
@@ -41,7 +39,6 @@ internal static class AddModelPreviewMapper
         return info;
     }
 
-    /// <summary>Maps the preview of a torrent download.</summary>
     public static PreviewInfo Map(TorrentAddPlan plan)
     {
         var info = new PreviewInfo

@@ -5,13 +5,8 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps the result of an <c>add</c> to its control API reply.</summary>
 internal static class AddModelReplyMapper
 {
-    /// <param name="core">Provides the catalogue.</param>
-    /// <param name="outcome">The result to map.</param>
-    /// <param name="fetching">See <see cref="ModelDependencyMapper"/>.</param>
-    /// <param name="now">The current time.</param>
     public static AddResult Map(SwarmCore core, AddModelResult outcome, IEnumerable<string> fetching, Instant now)
     {
         var entry = outcome.Entry;

@@ -8,9 +8,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>
-/// Handles <c>adopt</c>: reports whether the network has the models found on this machine, and shares them.
-/// </summary>
+/// <summary>Handles <c>adopt</c>: reports whether the network has this machine's models, and shares them.</summary>
 internal sealed class AdoptModelsHandler(
     LocalModelCatalogueMatcher survey, ModelAdopter adopter, KnownPrivateModelCheck privacy, SwarmInbox inbox,
     DownloadJobManager jobs, Clock clock)

@@ -8,7 +8,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Adds audit results to control API replies.</summary>
 internal static class AuditReplyMapper
 {
     /// <summary>Adds the number of audited slices of each holder to a <c>show</c> reply.</summary>
@@ -21,9 +20,7 @@ internal static class AuditReplyMapper
                     slice => freshness.IsVerified(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
     }
 
-    /// <summary>
-    /// Adds each replica's audit status to a <c>why</c> reply, with an explanation for the replicas that count.
-    /// </summary>
+    /// <summary>Adds each replica's audit status to a <c>why</c> reply, explaining it for those that count.</summary>
     public static void AddTo(WhyReply reply, SwarmCore core, ModelView model)
     {
         if (core.AuditFreshness is not { } freshness) return;
@@ -63,9 +60,7 @@ internal static class AuditReplyMapper
         };
     }
 
-    /// <summary>
-    /// Describes a replica's audit status. Omits times, because the output groups slices with identical text.
-    /// </summary>
+    /// <summary>Describes a replica's audit status without times, so that identical slices can be grouped.</summary>
     private static string DescribeEvidence(ReplicaEvidence evidence) => evidence switch
     {
         ReplicaEvidence.Own => "; this node's own",

@@ -66,7 +66,6 @@ internal sealed class BandwidthLimitHandler(Clock clock, BandwidthLimiter bandwi
         return reply;
     }
 
-    /// <summary>Returns the bandwidth limits currently in force.</summary>
     public LimitsInForce GetLimitsInForce()
     {
         var decision = bandwidth.GetCurrentDecision();

@@ -15,12 +15,11 @@ internal static class CommitProofMapper
     // Small files are included, up to these limits, so that git finds no missing objects.
     private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
 
-    /// <summary>Maps a commit proof that the client explicitly requested; throws if it is missing or invalid.</summary>
-    /// <param name="entry">The model.</param>
-    /// <param name="found">The result of checking the proof.</param>
-    /// <param name="getPath">Returns the path of a complete local file; null unless the git objects are wanted
-    /// too.</param>
-    /// <exception cref="ControlException">There is no valid proof.</exception>
+    /// <summary>
+    /// Maps a commit proof that the client explicitly requested. <paramref name="getPath"/> returns the path of a
+    /// complete local file; pass null unless the Git objects are wanted too. Throws <see cref="ControlException"/> if
+    /// the proof is missing or invalid.
+    /// </summary>
     public static ProofInfo Map(Entry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
     {
         if (found.IsRejected)
@@ -42,9 +41,7 @@ internal static class CommitProofMapper
         return info;
     }
 
-    /// <summary>
-    /// Maps a commit proof that accompanies another result; a failed check is reported instead of thrown.
-    /// </summary>
+    /// <summary>Maps a commit proof that accompanies another result; a failed check is reported, not thrown.</summary>
     public static ProofInfo Map(CommitProofResult found)
     {
         if (found.Proof is not { Chain: var chain }) return new ProofInfo { Problem = found.Problem };
@@ -68,9 +65,7 @@ internal static class CommitProofMapper
         };
     }
 
-    /// <summary>
-    /// Lists the Git objects and LFS pointers that a user needs to verify the files against the commit with git.
-    /// </summary>
+    /// <summary>Lists the Git objects and LFS pointers needed to check the files against the commit with git.</summary>
     private static IEnumerable<StoredObject> ListObjects(VerifiedCommitProof proof) =>
     [
         ToStoredObject("commit", proof.Proof.Commit.Span),

@@ -9,8 +9,7 @@ public static class ControlChannel
     // Large enough for the .torrent of a multi-terabyte model. The daemon is trusted, so a generous limit is safe.
     private const int MaxReplyBytes = 256 * 1024 * 1024;
 
-    /// <summary>Opens a gRPC channel to the socket. The caller disposes it.</summary>
-    /// <param name="socketPath">The socket's path, at most 107 bytes.</param>
+    /// <summary>Opens a gRPC channel to a socket whose path is at most 107 bytes. The caller disposes it.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The path is longer than the system allows.</exception>
     public static GrpcChannel Open(string socketPath)
     {

@@ -5,7 +5,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps curators and proposals to control API replies.</summary>
 internal static class CuratorReplyMapper
 {
     private static readonly CuratorBudgetUsage _emptyAccount = new(0, 0, 0);
@@ -41,9 +40,7 @@ internal static class CuratorReplyMapper
         }
     }
 
-    /// <summary>
-    /// Lists all nodes' current catalogue proposals, then the models that this node has queued but not yet proposed.
-    /// </summary>
+    /// <summary>Lists all nodes' current catalogue proposals, then this node's queued but unproposed models.</summary>
     public static IEnumerable<ProposalInfo> ListProposals(SwarmCore core, IReadOnlyList<PendingCatalogueOffer> offers)
     {
         var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);

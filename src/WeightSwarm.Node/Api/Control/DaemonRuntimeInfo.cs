@@ -14,9 +14,7 @@ internal sealed class DaemonRuntimeInfo(
     /// <summary>Start time in Unix milliseconds.</summary>
     public long StartedMs { get; } = clock.Now.UnixMs;
 
-    /// <summary>
-    /// Creates a status reply that contains only the daemon's identity, start time and listening addresses.
-    /// </summary>
+    /// <summary>Creates a status reply with only the daemon's identity, start time and listening addresses.</summary>
     public StatusReply Describe() => new()
     {
         NodeId = key.Id.ToString(),

@@ -7,9 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>
-/// Handles <c>decline</c>, <c>declined</c> and <c>accept</c>, which control the models this node will not store.
-/// </summary>
+/// <summary>Handles <c>decline</c>, <c>declined</c> and <c>accept</c>: which models this node will not store.</summary>
 internal sealed class DeclineModelsHandler(SwarmInbox inbox, DeclineRuleService consent, NodeStore store)
 {
     public Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation) =>

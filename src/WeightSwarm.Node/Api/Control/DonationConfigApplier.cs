@@ -21,15 +21,11 @@ internal sealed partial class DonationConfigApplier(
 
     private readonly ConcurrentDictionary<string, string> _problems = new();
 
-    /// <summary>
-    /// Returns why a path's configured donation could not be applied; empty if it was or soon will be.
-    /// </summary>
+    /// <summary>Returns why a path's configured donation was not applied; empty if it was or soon will be.</summary>
     public string GetProblem(string path) =>
         _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
-    /// <summary>
-    /// Returns the donated size at a path if a command set it (0 if a command ended the donation), otherwise null.
-    /// </summary>
+    /// <summary>Returns the size that a command donated at a path (0 if it ended the donation), or null.</summary>
     public long? GetCommandOverride(string path)
     {
         var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));

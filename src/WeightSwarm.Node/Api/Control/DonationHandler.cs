@@ -74,7 +74,6 @@ internal sealed class DonationHandler(
         return reply;
     }
 
-    /// <summary>Lists the current state of every donation.</summary>
     public IEnumerable<DonationInfo> ListDonations() => ledger.GetStatus().Select(status =>
     {
         var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };

@@ -5,7 +5,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps donations to control API replies.</summary>
 internal static class DonationReplyMapper
 {
     public static DonationInfo Map(DonationStatus status, ReplicaTable replica)

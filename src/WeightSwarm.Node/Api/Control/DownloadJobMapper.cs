@@ -3,7 +3,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps download jobs to control API replies.</summary>
 internal static class DownloadJobMapper
 {
     public static JobInfo Map(DownloadJob job)

@@ -5,7 +5,6 @@ using WeightSwarm.Core.Replication.OriginChecks;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps a model's availability at its download origin to control API replies.</summary>
 internal static class DownloadOriginMapper
 {
     /// <summary>Maps a model's availability at its download origin; null while that is unknown.</summary>

@@ -12,8 +12,7 @@ internal static class FailureDomainWarnings
 {
     private const string Invite = "Invite someone who lives elsewhere: `weightswarm invite`";
 
-    /// <summary>Returns the warnings; none if this node is independent of the others.</summary>
-    /// <param name="view">Null if the charter is not known yet.</param>
+    /// <summary>Returns any warnings. <paramref name="view"/> is null if the charter is not known yet.</summary>
     public static IEnumerable<string> Build(SwarmView? view)
     {
         if (view is null) return [];

@@ -11,9 +11,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>
-/// Handles <c>network leave</c>, and previews the consequences for any command that leaves a network.
-/// </summary>
+/// <summary>Handles <c>network leave</c>, and previews the consequences of any command that leaves a network.</summary>
 internal sealed class LeaveNetworkHandler(
     NetworkService network, NetworkMembershipManager membership, SwarmInbox inbox, NodeStore store,
     DownloadJobManager jobs)

@@ -54,15 +54,11 @@ internal sealed class ModelDependencyMapper
         if (_states.ContainsKey(model)) _states[model] = state;
     }
 
-    /// <summary>
-    /// Ranks a model revision by health; lower is better. Complete revisions beat partial ones, which beat lost ones.
-    /// </summary>
+    /// <summary>Ranks a revision by health: complete, then partial, then lost. Lower is better.</summary>
     private static int GetRank(ModelHealth health) =>
         (int)health.Risk + (health.Risk == Risk.Lost ? 100 : IsPartial(health) ? 10 : 0);
 
-    /// <summary>
-    /// Whether the entry covers only some of a repository's files, shown by a "+" suffix on its revision.
-    /// </summary>
+    /// <summary>Whether the entry covers only some of a repository's files (its revision has a "+" suffix).</summary>
     private static bool IsPartial(ModelHealth health) => health.Risk != Risk.Lost
         && health.Entry.Revision.Contains('+', StringComparison.Ordinal);
 }

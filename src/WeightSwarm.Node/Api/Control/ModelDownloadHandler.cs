@@ -10,9 +10,7 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>
-/// Handles <c>add</c> for models downloaded from Hugging Face or a torrent, and the <c>jobs</c> command.
-/// </summary>
+/// <summary>Handles <c>jobs</c>, and <c>add</c> for models downloaded from Hugging Face or a torrent.</summary>
 internal sealed class ModelDownloadHandler(
     DownloadJobManager jobs, CommitCatalogueMatcher entries, CommitProofBackfill proofs, LocalHttpPort web,
     SwarmInbox inbox, Clock clock)

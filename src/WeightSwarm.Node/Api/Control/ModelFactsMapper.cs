@@ -6,7 +6,6 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Maps the metadata read from a model's weight files to control API replies.</summary>
 internal static class ModelFactsMapper
 {
-    /// <summary>Maps the result of inspecting a model's files.</summary>
     public static ModelFactsInfo Map(ModelInspectionResult facts) => Map(facts.Facts, facts.MissingShards);
 
     /// <summary>

@@ -15,9 +15,7 @@ internal static class ModelLookup
     /// <summary>Returns the models in the catalogue; empty until the network rules have been received.</summary>
     public static ImmutableArray<ModelView> GetModels(SwarmCore core) => core.View?.Models ?? [];
 
-    /// <summary>
-    /// Finds the single catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.
-    /// </summary>
+    /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
     public static ModelView Find(SwarmCore? core, string name)
     {
         var entries = RequireModels(core).Select(m => m.Entry).ToList();
@@ -26,13 +24,10 @@ internal static class ModelLookup
     }
 
     /// <summary>
-    /// Finds a model in the catalogue or among this node's local models, which exist even without a network.
+    /// Finds a model in the catalogue or among this node's local models, which exist even without a network
+    /// (<paramref name="core"/> is then null). With <paramref name="prefersCatalogue"/>, a catalogued match wins over
+    /// unlisted ones, and a complete commit over selections of its files.
     /// </summary>
-    /// <param name="core">Null without a network.</param>
-    /// <param name="store">Provides the entries of local models.</param>
-    /// <param name="name">See <see cref="ModelReferenceResolver"/>.</param>
-    /// <param name="prefersCatalogue">Whether a catalogued match wins over unlisted ones, and a complete commit over
-    /// its selections.</param>
     public static Entry FindEntry(SwarmCore? core, NodeStore store, string name, bool prefersCatalogue = true)
     {
         List<Entry> entries = [.. (core?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(core, store)];
@@ -81,9 +76,7 @@ internal static class ModelLookup
             ControlExit.Usage, "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
 
-    /// <summary>
-    /// Returns all catalogued models; throws if the node is in no network or has not received its rules yet.
-    /// </summary>
+    /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
     public static ImmutableArray<ModelView> RequireModels(SwarmCore? core)
     {
         if (core is null) throw SwarmInbox.NoNetwork();

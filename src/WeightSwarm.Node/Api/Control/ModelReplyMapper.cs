@@ -9,12 +9,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps models to control API replies.</summary>
 internal static class ModelReplyMapper
 {
-    /// <summary>
-    /// Describes a model that may not be in the catalogue, in which case its stored slices are read from the table.
-    /// </summary>
+    /// <summary>Describes a model. If it is not catalogued, its stored slices are read from the table.</summary>
     public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
     {
         var info = Map(core, entry);
@@ -27,7 +24,6 @@ internal static class ModelReplyMapper
         return info;
     }
 
-    /// <summary>Formats a model's catalogue listing state for <see cref="ModelInfo.State"/>.</summary>
     public static string FormatState(ModelListingState state) => state switch
     {
         ModelListingState.Catalogued => "active",
@@ -36,7 +32,6 @@ internal static class ModelReplyMapper
         _ => "withdrawn",
     };
 
-    /// <summary>Returns the value for <see cref="ModelInfo.Extent"/>.</summary>
     public static string FormatExtent(Core.Content.Models.Entry entry) => entry.Extent switch
     {
         Core.Content.Models.Extent.Commit => "commit",

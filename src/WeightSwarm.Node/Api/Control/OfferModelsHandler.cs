@@ -19,9 +19,7 @@ internal sealed class OfferModelsHandler(
     NetworkService network, CatalogueSubmissionQueue queue, FetchQueue replica, SwarmInbox inbox, NodeStore store,
     ReplicaTable table, Clock clock)
 {
-    /// <summary>
-    /// Queues the selected models to be offered for the catalogue, and lists them with the other eligible models.
-    /// </summary>
+    /// <summary>Queues the selected models to be offered, and lists them with the other eligible models.</summary>
     /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
     public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {

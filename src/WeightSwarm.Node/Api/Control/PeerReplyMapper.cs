@@ -5,7 +5,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps peers to control API replies.</summary>
 internal static class PeerReplyMapper
 {
     public static PeersReply Map(SwarmCore core, Instant now)
@@ -60,9 +59,7 @@ internal static class PeerReplyMapper
         return session?.Remote.ToString() ?? (addresses.Count > 0 ? addresses[0].ToString() : "");
     }
 
-    /// <summary>
-    /// Returns a node's liveness state from how long it has been unreachable, using the network's timeouts.
-    /// </summary>
+    /// <summary>Classifies a node by how long it has been unreachable, using the network's timeouts.</summary>
     private static string ClassifyLiveness(SwarmCore core, long absentMs)
     {
         var timings = core.Charter?.Policy.Timings;

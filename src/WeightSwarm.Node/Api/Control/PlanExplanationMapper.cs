@@ -33,9 +33,7 @@ internal static class PlanExplanationMapper
         return why;
     }
 
-    /// <summary>
-    /// Removes the "counted:" or "not counted:" prefix from a reason; the reply has a separate field for it.
-    /// </summary>
+    /// <summary>Removes a reason's "counted:" or "not counted:" prefix; the reply has its own field for it.</summary>
     private static string StripVerdict(string reason)
     {
         foreach (var verdict in new[] { "not counted: ", "counted: " })

@@ -10,9 +10,7 @@ public static class ProblemGrouper
 {
     private const string Note = "note";
 
-    /// <summary>
-    /// Groups problems, most severe first. Problems of the node itself that share a remedy form one item.
-    /// </summary>
+    /// <summary>Groups problems, most severe first. The node's own problems are grouped by their remedy.</summary>
     public static IReadOnlyList<IReadOnlyList<TroubleInfo>> Group(IEnumerable<TroubleInfo> diagnostics)
     {
         var items = new List<List<TroubleInfo>>();

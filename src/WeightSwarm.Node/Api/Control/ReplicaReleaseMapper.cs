@@ -11,9 +11,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Maps pending replica releases (deletions) and the contents of the trash to control API replies.</summary>
 internal static class ReplicaReleaseMapper
 {
-    /// <summary>
-    /// Lists the pending replica deletions, merging consecutive slices with the same state into one line.
-    /// </summary>
+    /// <summary>Lists pending replica deletions, merging consecutive slices that are in the same state.</summary>
     public static IReadOnlyList<ReleaseInfo> Map(SwarmCore? core) => Merge(
         from report in core?.Releases ?? []
         let entry = core!.View?.Find(report.Model)?.Entry
@@ -21,9 +19,7 @@ internal static class ReplicaReleaseMapper
         where report.Slice < entry?.Slices
         select Map(report, entry));
 
-    /// <summary>
-    /// Lists the replica deletions that need the owner's confirmation because the model is not in the catalogue.
-    /// </summary>
+    /// <summary>Lists the deletions that the owner must confirm because the model is not in the catalogue.</summary>
     public static IReadOnlyList<ReleaseInfo> ListUnlisted(ReplicaTable table) => Merge(
         from replica in table.Models.Values.OrderBy(replica => replica.Entry.ModelId)
         let blocked = replica.BlockedRelease

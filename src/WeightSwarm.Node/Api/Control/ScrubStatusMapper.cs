@@ -4,9 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>
-/// Reports in control API replies when each stored model was last re-read and checked against its hashes.
-/// </summary>
+/// <summary>Reports when each stored model was last re-read and checked against its hashes.</summary>
 internal static class ScrubStatusMapper
 {
     /// <summary>

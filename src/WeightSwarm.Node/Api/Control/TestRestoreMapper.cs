@@ -3,7 +3,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps test restores to control API replies.</summary>
 internal static class TestRestoreMapper
 {
     public static DrillInfo Map(TestRestoreRecord record) => new()

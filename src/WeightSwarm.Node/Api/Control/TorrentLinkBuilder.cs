@@ -53,9 +53,7 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmInbox inbox
         return Convert.ToHexStringLower(Sha1.Compute(torrent.AsSpan(7..^1)).AsSpan());
     }
 
-    /// <summary>
-    /// Returns the model's origin URL as a web seed; null if there is none or this daemon would not use it itself.
-    /// </summary>
+    /// <summary>Returns the model's origin URL as a web seed; null if it has none that this daemon would use.</summary>
     private Uri? GetWebSeed(ModelContent content) =>
         origins.IsUsable(content.Entry) && Origin.Parse(content.Entry.Origin, out _) is { } origin
             && origins.GetRejectionReason(origin) is null ? origin.GetWebSeedUrl(content.Metainfo.Name) : null;

@@ -5,9 +5,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Explains the state of a model that the catalogue does not list.</summary>
 public static class UnlistedModelText
 {
-    /// <summary>
-    /// Describes why a model is not in the catalogue, without a final full stop; empty for a catalogued model.
-    /// </summary>
+    /// <summary>Explains why a model is not in the catalogue, without a final full stop; empty if it is.</summary>
     public static string Explain(ModelInfo model) => model.State switch
     {
         "withdrawn" when model.Seeded => "withdrawn by its curator: still shared, but no new copies are made",
@@ -17,9 +15,7 @@ public static class UnlistedModelText
         _ => "",
     };
 
-    /// <summary>
-    /// Warns that this may be the model's last copy. For a withdrawn model, adds the command that deletes it.
-    /// </summary>
+    /// <summary>Warns that this may be the model's last copy. If it is withdrawn, adds how to delete it.</summary>
     public static string FormatWarning(ModelInfo model) =>
         "Yours may be the last copy." + (model.State != "withdrawn" ? ""
         : $" To remove it anyway: `weightswarm unshare {model.InfoHashV2[..12]} --now`");

@@ -11,7 +11,6 @@ internal sealed record DashboardPage(string Title, Html Main)
     /// <summary>Whether the user may make changes.</summary>
     public bool IsOwner { get; init; }
 
-    /// <summary>Renders the complete document.</summary>
     public Html Render() => Html.Of($"""
         <!doctype html>
         <html lang="en">

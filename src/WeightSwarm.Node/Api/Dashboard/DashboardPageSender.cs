@@ -12,9 +12,7 @@ internal static class DashboardPageSender
         "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-    /// <summary>
-    /// Renders and sends a page, or an error page if rendering throws a <see cref="ControlException"/>.
-    /// </summary>
+    /// <summary>Renders and sends a page, or an error page on a <see cref="ControlException"/>.</summary>
     public static async Task SendAsync(HttpContext context, Func<CancellationToken, Task<DashboardPage>> page)
     {
         try
@@ -27,9 +25,7 @@ internal static class DashboardPageSender
         }
     }
 
-    /// <summary>
-    /// Runs an action submitted from the dashboard and redirects to the overview page, or sends an error page.
-    /// </summary>
+    /// <summary>Runs a dashboard action and redirects to the overview page, or sends an error page.</summary>
     public static async Task ChangeAsync(HttpContext context, Func<CancellationToken, Task> work)
     {
         try
@@ -45,7 +41,6 @@ internal static class DashboardPageSender
         }
     }
 
-    /// <summary>Sends a rendered page.</summary>
     public static Task SendAsync(HttpContext context, int status, DashboardPage page)
     {
         SetSecurityHeaders(context.Response);
@@ -62,7 +57,6 @@ internal static class DashboardPageSender
         .Replace(" href=\"/", $" href=\"{scope}/", StringComparison.Ordinal)
         .Replace(" action=\"/", $" action=\"{scope}/", StringComparison.Ordinal);
 
-    /// <summary>Sets the security headers for every response to a browser.</summary>
     public static void SetSecurityHeaders(HttpResponse response)
     {
         response.Headers.ContentSecurityPolicy = ContentSecurityPolicy;

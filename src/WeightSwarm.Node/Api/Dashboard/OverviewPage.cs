@@ -32,7 +32,6 @@ internal sealed class OverviewPage(
         };
     }
 
-    /// <summary>Renders the page.</summary>
     internal static DashboardPage Render(OverviewPageData data, DashboardActionControls change)
     {
         var (node, models, now) = (data.Node, data.Models, data.Now);

@@ -16,7 +16,6 @@ internal sealed class TestRestoreRunner(RestoreHandler restoring, Clock clock) :
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
 
-    /// <summary>Whether a test restore is running.</summary>
     public bool IsRunning => !_running.IsCompleted;
 
     /// <summary>Starts a test restore of any model and returns once it is running.</summary>

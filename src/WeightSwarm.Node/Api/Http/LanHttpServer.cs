@@ -31,9 +31,7 @@ internal sealed partial class LanHttpServer(
 
     protected override void OnStarted() => LogListening(Port);
 
-    /// <summary>Whether a Host header can only refer to a machine on a local network.</summary>
-    /// <param name="host">The host, without its port.</param>
-    /// <param name="machine">This machine's host name.</param>
+    /// <summary>Whether a Host header, given without its port, can only refer to a local network machine.</summary>
     internal static bool IsLocalHostName(string host, string machine) =>
         host.Length > 0 && (IPAddress.TryParse(host, out _) || !host.Contains('.', StringComparison.Ordinal)
             || host.Equals(machine, StringComparison.OrdinalIgnoreCase)

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Api.Http;
 
-/// <summary>The definition of a metric. Immutable.</summary>
-/// <param name="Name">The Prometheus name; counters end with <c>_total</c>.</param>
-/// <param name="Unit">The unit of the value.</param>
-/// <param name="Meaning">A short description for the docs and the metric's help text.</param>
+/// <summary>
+/// Defines a Prometheus metric. Counter names end with <c>_total</c>. <c>Meaning</c> is a short description for the
+/// docs and the metric's help text.
+/// </summary>
 internal sealed record MetricDefinition(string Name, string Unit, string Meaning)
 {
     /// <summary>The label names, separated by ", "; empty if the metric has a single value.</summary>

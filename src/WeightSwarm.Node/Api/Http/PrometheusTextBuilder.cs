@@ -5,12 +5,9 @@ internal sealed class PrometheusTextBuilder
 {
     private readonly StringBuilder _text = new();
 
-    /// <summary>Adds a metric with a single value.</summary>
     public void Add(MetricDefinition metric, long value) => Add(metric, [([], value)]);
 
-    /// <summary>
-    /// Adds a metric with one value per set of label values. The label names come from the metric's definition.
-    /// </summary>
+    /// <summary>Adds a metric with one value per set of label values. Its definition names the labels.</summary>
     public void Add(MetricDefinition metric, IEnumerable<(string[] Labels, long Value)> values)
     {
         _text.Append(CultureInfo.InvariantCulture,

@@ -15,9 +15,7 @@ internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator
 {
     internal NodeKey? Founder { get; init; }
 
-    /// <summary>
-    /// Erases the network founder's key from memory, if loaded. The node's own key is disposed by the daemon.
-    /// </summary>
+    /// <summary>Erases the founder's key from memory, if loaded. The daemon disposes the node's own key.</summary>
     public void Dispose() => Founder?.Dispose();
 }
 
@@ -28,9 +26,7 @@ internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator
 internal sealed class CatalogueKeySelector(
     NetworkService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
 {
-    /// <summary>
-    /// Returns the key that may sign a catalogue entry for the named model, or null if this node has none.
-    /// </summary>
+    /// <summary>Returns the key that may sign the named model's catalogue entry; null if this node has none.</summary>
     public async Task<CatalogueSigningKey?> FindForModelAsync(string model, CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;
@@ -44,8 +40,7 @@ internal sealed class CatalogueKeySelector(
     internal CatalogueSigningKey AsCurator(NetworkId id, Curator curator) =>
         new(new RecordSigner(own, id, store.Sequence), curator);
 
-    /// <summary>Loads the founder's key.</summary>
-    /// <exception cref="ControlException">This node does not have it.</exception>
+    /// <summary>Loads the founder's key. Throws <see cref="ControlException"/> if this node does not have it.</summary>
     public CatalogueSigningKey LoadFounder()
     {
         if (network.Network is not { } id) throw SwarmInbox.NoNetwork();

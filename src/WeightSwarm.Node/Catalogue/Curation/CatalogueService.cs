@@ -9,9 +9,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>
-/// Signs and publishes catalogue entries and the network's charter (its rules). Every write is durable on return.
-/// </summary>
+/// <summary>Signs and publishes catalogue entries and the charter. Every write is durable on return.</summary>
 internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inbox, Clock clock) : IDisposable
 {
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
@@ -37,10 +35,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
         CatalogueSigningKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
         ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
 
-    /// <summary>Applies a change to the network's charter (its rules), then signs and publishes it.</summary>
-    /// <param name="founder">The founder's key.</param>
-    /// <param name="change">Computes the new charter from the current one. It must not block.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
+    /// <summary>Changes, signs and publishes the charter. <paramref name="change"/> must not block.</summary>
     public Task ChangeCharterAsync(
         CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
@@ -124,9 +119,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
         inbox.QueryNetworkAsync<IReadOnlyList<NodeId>>(
             core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
-    /// <summary>
-    /// Checks that a model fits in what is left of the curator's budget, the total size it may catalogue.
-    /// </summary>
+    /// <summary>Checks that a model fits in the rest of the curator's budget (the total size it may list).</summary>
     /// <exception cref="ControlException">The entry would exceed the budget.</exception>
     public async Task CheckBudgetAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation)
     {
@@ -141,9 +134,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
             "for a larger budget, or withdraw a model");
     }
 
-    /// <summary>
-    /// Creates the error reported when this node has no key that is authorised to add the model to the catalogue.
-    /// </summary>
+    /// <summary>Creates the error for when this node has no key authorised to catalogue the model.</summary>
     public static ControlException CreateNoCuratorError(string model) => new(
         ControlExit.Refused, "no-curator",
         $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");

@@ -8,10 +8,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// How many of a removed curator's catalogue entries the founder took over, and how many were dropped.
+/// How many of a removed curator's catalogue entries the founder took over, and how many were dropped. The existing
+/// replicas of dropped entries stay where they are.
 /// </summary>
-/// <param name="TakenOver">Number of entries that the founder took over.</param>
-/// <param name="Dropped">Number of entries that were dropped. Their existing replicas stay where they are.</param>
 internal readonly record struct CuratorHandoverResult(int TakenOver, int Dropped);
 
 /// <summary>

@@ -7,9 +7,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>
-/// Manages the owner's rules for which models this node refuses to store, and publishes every change to the network.
-/// </summary>
+/// <summary>Manages the owner's rules for which models this node declines, and publishes every change.</summary>
 internal sealed class DeclineRuleService(NodeStore store, NetworkService network, Clock clock)
 {
     private static readonly string[] _hazards =
@@ -47,9 +45,7 @@ internal sealed class DeclineRuleService(NodeStore store, NetworkService network
         }
     }
 
-    /// <summary>
-    /// Removes the decline rule with the given number, so that the models it matched may be stored again.
-    /// </summary>
+    /// <summary>Removes a decline rule, so that the models it matched may be stored again.</summary>
     /// <exception cref="ControlException">No rule has that number.</exception>
     public void Accept(int number)
     {

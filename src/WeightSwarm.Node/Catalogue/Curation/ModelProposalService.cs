@@ -9,9 +9,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>
-/// Handles proposals: a node without a curator's key proposes a model, and a curator accepts or rejects it.
-/// </summary>
+/// <summary>Handles proposals: a node that is not a curator proposes a model, and a curator decides on it.</summary>
 internal sealed class ModelProposalService(
     CatalogueKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
     SwarmInbox inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
@@ -23,9 +21,8 @@ internal sealed class ModelProposalService(
         cancellation);
 
     /// <summary>
-    /// Checks that this node is below its limit of pending proposals. Called before a model is downloaded or read.
+    /// Throws if this node has its maximum number of pending proposals. Called before a model is downloaded or read.
     /// </summary>
-    /// <exception cref="ControlException">This node has the maximum number of open proposals.</exception>
     public async Task CheckProposalLimitAsync(CancellationToken cancellation)
     {
         var open = await inbox.QueryNetworkAsync(

@@ -4,10 +4,10 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>The result of comparing a model's local files with its Git commit.</summary>
-/// <param name="Files">Number of files that match the commit.</param>
-/// <param name="Bytes">Total size of those files.</param>
-/// <param name="Fault">Names the first file that differs from the commit; empty if none does.</param>
+/// <summary>
+/// The result of comparing a model's local files with its Git commit: the number and total size of the matching files.
+/// <c>Fault</c> names the first file that differs, and is empty if none does.
+/// </summary>
 internal sealed record CommitComparisonResult(int Files, long Bytes, string Fault);
 
 /// <summary>
@@ -16,11 +16,11 @@ internal sealed record CommitComparisonResult(int Files, long Bytes, string Faul
 /// </summary>
 internal static class CommitFileCheck
 {
-    /// <summary>Compares the model's locally stored files with the commit, stopping at the first mismatch.</summary>
-    /// <param name="chain">The commit, resolved to each file.</param>
-    /// <param name="getPath">Returns the path of a complete local file, or null.</param>
-    /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
-    /// <param name="cancellation">Checked between files.</param>
+    /// <summary>
+    /// Compares the model's local files with the commit, stopping at the first mismatch. <paramref name="getPath"/>
+    /// returns the path of a complete local file, or null. <paramref name="isHashed"/> means that the files have just
+    /// been verified against the manifest's SHA-256.
+    /// </summary>
     public static CommitComparisonResult Run(
         VerifiedCommit chain, Func<ManifestFile, string?> getPath, bool isHashed, CancellationToken cancellation)
     {

@@ -9,22 +9,14 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <param name="Note">A message for the owner, or empty.</param>
 internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
 {
-    /// <summary>
-    /// Creates the result for a proof that could not be made for a reason other than a file mismatch.
-    /// </summary>
+    /// <summary>Creates the result for a proof that failed for a reason other than a file mismatch.</summary>
     public static CommitProofCreationResult None(string reason) => new(null, $"no proof kept: {reason}");
 
     /// <summary>
     /// Stores a commit proof if the local data shows that every file of the model belongs to the Git commit.
+    /// <paramref name="getPath"/> returns the path of a complete local file, or null. <paramref name="isHashed"/> means
+    /// that the files have just been verified against the manifest's SHA-256.
     /// </summary>
-    /// <param name="proof">The gathered git objects.</param>
-    /// <param name="revision">The model's revision.</param>
-    /// <param name="manifest">The model's manifest.</param>
-    /// <param name="getPath">Returns the path of a complete local file, or null.</param>
-    /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
-    /// <param name="store">The store for the proof.</param>
-    /// <param name="cancellation">Checked between files.</param>
-    /// <exception cref="IOException">A disk operation failed.</exception>
     public static CommitProofCreationResult VerifyAndStore(
         GitCommitProof proof, string revision, Manifest manifest, Func<ManifestFile, string?> getPath, bool isHashed,
         ContentAddressedStore store, CancellationToken cancellation)

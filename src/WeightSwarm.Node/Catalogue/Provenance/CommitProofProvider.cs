@@ -6,11 +6,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>
-/// A commit proof whose hash chain has been verified, from the Git commit through its trees to every file.
-/// </summary>
-/// <param name="Proof">The git objects.</param>
-/// <param name="Chain">The files that they resolve to.</param>
+/// <summary>A commit proof whose hash chain is verified, from the Git commit through its trees to each file.</summary>
 internal sealed record VerifiedCommitProof(GitCommitProof Proof, VerifiedCommit Chain);
 
 /// <summary>The result of checking a model's commit proof and comparing its files with it.</summary>
@@ -32,12 +28,10 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     // Keyed by proof and entry, because a proof that is invalid for one model may be valid for another.
     private readonly ConcurrentDictionary<(Hash256 Proof, Hash256 Model, string Revision), string> _rejected = new();
 
-    /// <summary>Obtains and verifies a model's commit proof, and compares the local files with it.</summary>
-    /// <param name="content">The model.</param>
-    /// <param name="holders">Nodes that should have the proof.</param>
-    /// <param name="getPath">Returns the path of a complete local file, or null.</param>
-    /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
-    /// <param name="cancellation">Cancels the operation.</param>
+    /// <summary>
+    /// Obtains and verifies a model's commit proof, and compares the local files with it as in
+    /// <see cref="CommitFileCheck.Run"/>. <paramref name="holders"/> are the nodes that should have the proof.
+    /// </summary>
     public async Task<CommitProofResult> VerifyAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath, bool isHashed,
         CancellationToken cancellation)
@@ -57,9 +51,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
             : new CommitProofResult(null, nothing, "no reachable node has its commit proof at the moment");
     }
 
-    /// <summary>
-    /// Obtains a commit proof from this node or a peer and verifies it. Returns null if no valid one is available.
-    /// </summary>
+    /// <summary>Obtains and verifies a commit proof from this node or a peer; null if none is valid.</summary>
     public async Task<VerifiedCommitProof?> GetAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {

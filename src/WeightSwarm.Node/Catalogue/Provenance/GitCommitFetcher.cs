@@ -26,7 +26,6 @@ internal sealed class GitCommitFetcher(Clock clock)
     /// <param name="stallTimeout">The fetch fails if the server sends nothing for this long.</param>
     /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
-    /// <exception cref="IOException">A disk operation failed.</exception>
     public async Task<GitCommitProof> FetchAsync(
         GitRemote remote, string commit, IReadOnlyList<string> paths, string folder, TimeSpan stallTimeout,
         CancellationToken cancellation)
@@ -42,13 +41,8 @@ internal sealed class GitCommitFetcher(Clock clock)
         return await Task.Run(() => Gather(repository, commit, paths, followsLinks: false), cancellation);
     }
 
-    /// <summary>Reads one commit from a clone, ignoring the clone's configuration.</summary>
-    /// <param name="objects">The clone's objects folder.</param>
-    /// <param name="commit">40 hexadecimal digits.</param>
-    /// <param name="paths">The model's files.</param>
-    /// <param name="cancellation">Cancels the operation.</param>
+    /// <summary>Reads a commit (40 hex digits) from a clone's objects folder, ignoring its configuration.</summary>
     /// <exception cref="GitException">The commit cannot be read.</exception>
-    /// <exception cref="IOException">A disk operation failed.</exception>
     public async Task<GitCommitProof> ReadAsync(
         string objects, string commit, IReadOnlyList<string> paths, CancellationToken cancellation)
     {

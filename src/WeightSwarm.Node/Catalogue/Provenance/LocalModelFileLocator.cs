@@ -6,9 +6,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <summary>Locates the files of a model that this node holds completely.</summary>
 internal static class LocalModelFileLocator
 {
-    /// <summary>
-    /// Returns a function that gives a file's local path, or null if the file is missing or incomplete.
-    /// </summary>
+    /// <summary>Returns a function that gives a file's local path, or null if it is missing or incomplete.</summary>
     public static Func<ManifestFile, string?> CreatePathResolver(IHeldModelSource held, Hash256 model)
     {
         var paths = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -3,7 +3,6 @@ using System.Diagnostics;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>A git command failed.</summary>
 internal sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>Whether the failure is permanent, so that a retry would fail too.</summary>
@@ -12,7 +11,7 @@ internal sealed class GitException(string message, Exception? inner = null) : Ex
 
 /// <summary>
 /// An empty scratch repository in which git runs in isolation. No user, system or clone configuration applies: there
-/// are no hooks, filters or prompts, and only http and https are allowed.
+/// are no hooks, filters or prompts, and only http and https are allowed. Its folder is deleted on disposal.
 /// </summary>
 internal sealed class ScratchGitRepository : IDisposable
 {
@@ -21,9 +20,6 @@ internal sealed class ScratchGitRepository : IDisposable
     private readonly string _folder;
     private readonly TimeProvider _time;
 
-    /// <param name="folder">The folder to create. It is deleted on disposal.</param>
-    /// <param name="time">The clock.</param>
-    /// <exception cref="IOException">A disk operation failed.</exception>
     public ScratchGitRepository(string folder, TimeProvider time)
     {
         (_folder, _time) = (folder, time);
@@ -33,9 +29,7 @@ internal sealed class ScratchGitRepository : IDisposable
         File.WriteAllText(Path.Combine(folder, "HEAD"), "ref: refs/heads/main\n");
     }
 
-    /// <summary>
-    /// Path of an additional Git object directory to read from, such as that of the user's clone; empty if none.
-    /// </summary>
+    /// <summary>An additional Git object directory to read, such as that of the user's clone; empty if none.</summary>
     public string Objects { get; init; } = "";
 
     /// <summary>Starts git. The caller must read its output.</summary>
@@ -67,12 +61,10 @@ internal sealed class ScratchGitRepository : IDisposable
         }
     }
 
-    /// <summary>Runs git to completion.</summary>
-    /// <param name="arguments">See <see cref="Start"/>.</param>
-    /// <param name="settings">See <see cref="Start"/>.</param>
-    /// <param name="timeout">Git is killed after this time.</param>
-    /// <param name="maxBytes">Maximum size of the repository.</param>
-    /// <param name="cancellation">Kills git when cancelled.</param>
+    /// <summary>
+    /// Runs git to completion; see <see cref="Start"/>. Git is killed on timeout or cancellation.
+    /// <paramref name="maxBytes"/> limits the size of the repository.
+    /// </summary>
     /// <exception cref="GitException">Git failed, timed out or exceeded the size limit.</exception>
     public async Task RunAsync(
         IEnumerable<string> arguments, IEnumerable<(string Name, string Value)> settings, TimeSpan timeout,

@@ -37,9 +37,10 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
         ];
     }
 
-    /// <summary>Finds a revision by name, where <c>main</c> is the newest. Returns null if there is no match.</summary>
-    /// <param name="revisions">The revisions of one model, newest first.</param>
-    /// <param name="name">A commit or commit prefix, a branch, or the catalogue's revision name.</param>
+    /// <summary>
+    /// Finds a revision by commit, commit prefix, branch or catalogue revision name; null if none matches. The
+    /// revisions must be ordered newest first, and <c>main</c> is the newest.
+    /// </summary>
     public static CataloguedRevision? Find(IReadOnlyList<CataloguedRevision> revisions, string name)
     {
         if (name is "main" or "HEAD" or "refs/heads/main") return revisions.Count > 0 ? revisions[0] : null;

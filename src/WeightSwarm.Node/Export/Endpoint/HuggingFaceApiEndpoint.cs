@@ -15,7 +15,6 @@ internal sealed class HuggingFaceApiEndpoint(ServedModelLibrary library, ModelFi
 
     private const int MaxListed = 1000;
 
-    /// <summary>Handles one request.</summary>
     public async Task HandleAsync(HttpContext context)
     {
         try

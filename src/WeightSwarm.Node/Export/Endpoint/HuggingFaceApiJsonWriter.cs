@@ -69,9 +69,7 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndObject();
     }
 
-    /// <summary>
-    /// Writes the JSON commit list of a revision. It has one commit, because a model's history is not kept.
-    /// </summary>
+    /// <summary>Writes a revision's JSON commit list. It has one commit, because no history is kept.</summary>
     public static void WriteCommits(Utf8JsonWriter json, CataloguedRevision revision)
     {
         json.WriteStartArray();

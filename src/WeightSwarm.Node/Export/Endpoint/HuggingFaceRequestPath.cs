@@ -1,11 +1,10 @@
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>A parsed Hugging Face URL.</summary>
-/// <param name="Operation">The operation, such as resolve, raw, revision, tree or refs; empty for the model
-/// itself.</param>
-/// <param name="Model">ORG/MODEL, or just MODEL; empty if the URL names none.</param>
-/// <param name="Revision">Empty if the URL names none.</param>
-/// <param name="Path">The '/'-separated path within the model; may be empty.</param>
+/// <summary>
+/// A parsed Hugging Face URL. <c>Operation</c> is resolve, raw, revision, tree, refs or similar, and is empty for the
+/// model itself. <c>Model</c> is ORG/MODEL or just MODEL, and <c>Path</c> is a '/'-separated path within it. Parts that
+/// the URL omits are empty.
+/// </summary>
 internal sealed record HuggingFaceRequestPath(string Operation, string Model, string Revision, string Path)
 {
     private static readonly string[] _fileOperations = ["resolve", "raw"];

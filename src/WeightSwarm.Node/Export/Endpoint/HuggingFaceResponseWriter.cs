@@ -46,7 +46,6 @@ internal static class HuggingFaceResponseWriter
         });
     }
 
-    /// <summary>Replaces the characters that are not allowed in a header.</summary>
     private static string ToHeaderValue(string text) =>
         string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'));
 }

@@ -4,9 +4,7 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>
-/// Serves a model's files over HTTP, with range support and the headers that Hugging Face clients rely on.
-/// </summary>
+/// <summary>Serves a model's files over HTTP, with ranges and the headers that Hugging Face clients rely on.</summary>
 internal sealed class ModelFileRequestHandler(VerifiedFileStreamer pieces)
 {
     /// <summary>Handles file downloads on Hugging Face's <c>resolve</c> and <c>raw</c> routes.</summary>

@@ -27,9 +27,7 @@ internal sealed record ServedModelFile(ModelContent Content, int Index, string G
     /// <summary>The content of the Git LFS pointer that represents this file in the repository.</summary>
     public byte[] Pointer => GitObject.CreateLfsPointer(File.Sha256, File.Bytes);
 
-    /// <summary>
-    /// Whether Hugging Face's <c>raw</c> route returns the Git LFS pointer instead of the file's content.
-    /// </summary>
+    /// <summary>Whether Hugging Face's <c>raw</c> route returns the Git LFS pointer instead of the content.</summary>
     public bool IsRawPointer => IsPointer && File.Bytes > MaxRawBytes;
 
     /// <summary>
@@ -43,7 +41,6 @@ internal sealed record ServedModelFile(ModelContent Content, int Index, string G
         return new ServedModelFile(content, index, GitObject.ComputeId("blob", pointer), IsPointer: true);
     }
 
-    /// <summary>Returns the piece that contains a byte offset.</summary>
     public int GetPieceAt(long offset) => Layout.FirstPiece + (int)(offset / Content.Metainfo.PieceLength);
 
     /// <summary>Returns a piece's offset in the file.</summary>

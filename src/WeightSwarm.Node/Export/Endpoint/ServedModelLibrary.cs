@@ -23,7 +23,6 @@ internal sealed class ServedModelLibrary(
     private readonly Lock _lock = new();
     private readonly LinkedList<ServedModelRevision> _cache = new();
 
-    /// <summary>Returns every catalogued model.</summary>
     internal Task<ImmutableArray<ModelView>> GetCatalogueAsync(CancellationToken cancellation) =>
         inbox.QueryAsync(core => core?.View?.Models ?? [], cancellation);
 

@@ -7,8 +7,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 internal sealed record ServedModelRevision(
     CataloguedRevision Revision, IReadOnlyDictionary<string, ServedModelFile> Files, bool IsComplete)
 {
-    /// <summary>Returns the file at a path.</summary>
-    /// <exception cref="ModelEndpointException">There is no such file.</exception>
+    /// <summary>Returns the file at a path, or throws <see cref="ModelEndpointException"/> if there is none.</summary>
     public ServedModelFile GetFile(string path) =>
         Files.GetValueOrDefault(path) ?? throw ModelEndpointException.FileNotFound(path, Revision.Commit);
 }

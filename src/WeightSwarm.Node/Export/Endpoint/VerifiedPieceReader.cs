@@ -35,9 +35,7 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
         return _current.Value.Bytes.AsMemory(0, (int)file.Content.Metainfo.GetPieceBytes(piece));
     }
 
-    /// <summary>
-    /// Returns the current buffer to the pool. Buffers of reads still in progress are left to the garbage collector.
-    /// </summary>
+    /// <summary>Returns the current buffer to the pool. Those of unfinished reads are garbage collected.</summary>
     public void Dispose() => ReturnCurrent();
 
     private void Fill(LocalReplica replica, int piece)

@@ -4,18 +4,15 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>The outcome of verifying a file.</summary>
 internal enum FileVerificationStatus
 {
     /// <summary>The SHA-256 matches the manifest.</summary>
     Intact,
     /// <summary>The size matches but the SHA-256 does not.</summary>
     Corrupt,
-    /// <summary>The file does not exist.</summary>
     Missing,
     /// <summary>The file exists but cannot be read.</summary>
     Unreadable,
-    /// <summary>The size differs from the manifest.</summary>
     WrongSize,
 }
 
@@ -28,11 +25,10 @@ internal sealed record FileVerificationResult(ManifestFile File, FileVerificatio
 /// <summary>Verifies a folder's files against the SHA-256 hashes in a manifest. Modifies nothing.</summary>
 internal static class ManifestFileVerifier
 {
-    /// <summary>Verifies files in parallel, and returns the verdicts in the same order.</summary>
-    /// <param name="folder">The folder that the paths are relative to.</param>
-    /// <param name="files">The expected files.</param>
-    /// <param name="progress">Called by one thread at a time, with a byte count that never decreases.</param>
-    /// <param name="cancellation">Checked after every megabyte.</param>
+    /// <summary>
+    /// Verifies files in parallel, and returns the results in the same order. Progress is reported by one thread at a
+    /// time and never decreases. Cancellation is checked after every megabyte.
+    /// </summary>
     public static async Task<ImmutableArray<FileVerificationResult>> VerifyAsync(
         string folder, ImmutableArray<ManifestFile> files, IProgress<FileHashProgress>? progress = null,
         CancellationToken cancellation = default)

@@ -41,9 +41,7 @@ internal sealed record RestoreJob(
 internal sealed record RestoreOutcome(
     int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Created)
 {
-    /// <summary>
-    /// The result of checking the files against the model's Git commit; null if the model has no commit proof.
-    /// </summary>
+    /// <summary>The result of checking the files against their Git commit; null if there is no commit proof.</summary>
     public CommitProofResult? Proof { get; init; }
 }
 
@@ -141,9 +139,7 @@ internal sealed class ModelRestorer(
             isHashed: true, cancellation);
     }
 
-    /// <summary>
-    /// Gets the model's metadata, retrying for a while because a freshly started daemon has no peer sessions yet.
-    /// </summary>
+    /// <summary>Gets the model's metadata, with retries because a freshly started daemon has no peers yet.</summary>
     private async Task<ModelContent> LocateAsync(
         Entry entry, Action<RestoreProgress> report, CancellationToken cancellation)
     {
@@ -228,9 +224,7 @@ internal sealed class ModelRestorer(
     private ITorrentEngine CreateEngine() =>
         engines.Create(TorrentEngineHost.CreateOptions(options, port: 0));
 
-    /// <summary>
-    /// Lists the peers to download from, including this daemon itself, which serves its own data over loopback.
-    /// </summary>
+    /// <summary>Lists the peers to download from, including this daemon, which serves its data over loopback.</summary>
     private async Task<RestoreSources> GetSourcesAsync(
         RestoreFileSelection selection, ITorrentEngine fetcher, CancellationToken cancellation)
     {

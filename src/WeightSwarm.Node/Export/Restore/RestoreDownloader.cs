@@ -5,9 +5,10 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>The peers from which a restore can download, and whether it also needs the model's original URL.</summary>
-/// <param name="Peers">BitTorrent addresses.</param>
-/// <param name="NeedsOrigin">Whether some slices have so few online holders that the origin should be used too.</param>
+/// <summary>
+/// The BitTorrent peers from which a restore can download. <c>NeedsOrigin</c> is set if some slices have so few online
+/// holders that the model's original URL should be used too.
+/// </summary>
 internal sealed record RestoreSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
 
 /// <summary>
@@ -29,12 +30,9 @@ internal sealed class RestoreDownloader(
 
     private enum RoundEnd { Done, Stalled, LiftBans }
 
-    /// <summary>
-    /// Connects this download to the model's origin (the URL it came from); null if the origin must not be used.
-    /// </summary>
+    /// <summary>Connects this download to the URL that the model came from; null if that must not be used.</summary>
     public OriginWebSeedAttachment? Origin { get; init; }
 
-    /// <summary>Whether the network is private.</summary>
     public bool IsPrivate { get; init; }
 
     /// <summary>Payload bytes received, including data that was discarded.</summary>
@@ -62,9 +60,7 @@ internal sealed class RestoreDownloader(
         return end == RoundEnd.Done;
     }
 
-    /// <summary>
-    /// Runs one download attempt, from adding the torrent to the BitTorrent engine until removing it.
-    /// </summary>
+    /// <summary>Runs one download attempt, from adding the torrent to the engine until removing it.</summary>
     private async Task<RoundEnd> RunRoundAsync(
         TorrentPoller poller, Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
         CancellationToken cancellation)

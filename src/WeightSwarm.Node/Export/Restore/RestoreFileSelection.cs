@@ -6,16 +6,13 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// The files of a model to restore. Files start on piece boundaries, so each piece belongs to one file.
+/// The files of a model to restore, as ascending indexes into the manifest and the .torrent. Files start on piece
+/// boundaries, so each piece belongs to one file.
 /// </summary>
-/// <param name="Content">The model.</param>
-/// <param name="Indexes">File indexes in the manifest and the .torrent, ascending.</param>
 internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<int> Indexes)
 {
-    /// <summary>The selected files.</summary>
     public ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
 
-    /// <summary>Total size of the selected files.</summary>
     public long Bytes => Files.Sum(f => f.Bytes);
 
     /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
@@ -33,7 +30,6 @@ internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray
             $"`weightswarm show {ShellText.Quote(content.Entry.Model)}` lists its files");
     }
 
-    /// <summary>Returns the selection without the given files.</summary>
     public RestoreFileSelection Except(IReadOnlySet<int> indexes) =>
         new(Content, Indexes.RemoveAll(indexes.Contains));
 
@@ -42,9 +38,7 @@ internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray
         .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces))
         .Select(Content.Entry.GetSliceIndex).Distinct();
 
-    /// <summary>
-    /// Returns the BitTorrent download priority of each piece: 1 if it belongs to a selected file, otherwise 0.
-    /// </summary>
+    /// <summary>Returns each piece's download priority: 1 if it belongs to a selected file, otherwise 0.</summary>
     public byte[] GetPriorities()
     {
         var priorities = new byte[Content.Metainfo.Pieces];

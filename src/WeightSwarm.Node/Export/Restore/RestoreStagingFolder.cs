@@ -22,7 +22,6 @@ internal sealed class RestoreStagingFolder : IDisposable
     private RestoreStagingFolder(Entry entry, string target, bool createdTarget, FileStream lockFile) =>
         (_entry, _target, _createdTarget, _lock) = (entry, target, createdTarget, lockFile);
 
-    /// <summary>The path of the staging folder.</summary>
     public string Folder => GetFolder(_entry, _target);
 
     /// <summary>The subfolder into which the BitTorrent engine writes the downloaded files.</summary>
@@ -30,7 +29,6 @@ internal sealed class RestoreStagingFolder : IDisposable
 
     private string PiecesPath => Path.Combine(Folder, "pieces");
 
-    /// <summary>Returns the path of a model's staging folder inside the restore's target folder.</summary>
     public static string GetFolder(Entry entry, string target) =>
         Path.Combine(target, $".weightswarm-{entry.ModelId.ToString()[..16]}");
 
@@ -76,7 +74,6 @@ internal sealed class RestoreStagingFolder : IDisposable
         FileOwner.ShareWithGroup(folder);
     }
 
-    /// <summary>Returns the disk space allocated to the staged files.</summary>
     public long GetAllocatedBytes() => Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
         .Sum(f => FileMetadata.Read(f)?.AllocatedBytes ?? 0);
 

@@ -3,14 +3,11 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>The outcome of moving restored files from the staging folder to the target folder.</summary>
 internal enum RestoreMoveStatus
 {
     /// <summary>Every file is in the target folder under its final name, and flushed to disk.</summary>
     Complete,
-    /// <summary>
-    /// A destination path already exists, or a file is where a folder is needed. Nothing was changed.
-    /// </summary>
+    /// <summary>A destination already exists, or a file is where a folder is needed. Nothing was changed.</summary>
     Collision,
     /// <summary>A staged file is missing, has the wrong size or is not a regular file. Nothing was changed.</summary>
     NotStaged,

@@ -8,9 +8,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>
-/// Runs test restores, one at a time: restores a model into a temporary folder, deletes it, and records the result.
-/// </summary>
+/// <summary>Runs test restores one at a time, each in a temporary folder, and records their results.</summary>
 internal sealed class TestRestoreService(
     ModelRestorer restorer, StateFolder state, TestRestoreStore drills, IVolumeInspector volumes, Clock clock)
     : IHostedService, IDisposable

@@ -3,18 +3,16 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Export.ToolCaches;
 
 /// <summary>
-/// The files to create in another tool's cache so that it finds a model. Paths are relative to the cache folder.
+/// The files to create in another tool's cache so that it finds a model by <c>Name</c>. Paths are relative to the cache
+/// folder. The metadata files (<c>Texts</c>) are written once the model's files are in place.
 /// </summary>
-/// <param name="Files">The model's files.</param>
-/// <param name="Texts">Metadata files, written once the model's files are in place.</param>
-/// <param name="Name">The tool's name for the model.</param>
 public sealed record ToolCacheLayout(
     ImmutableArray<ToolCacheFile> Files, ImmutableArray<ToolCacheMetadataFile> Texts, string Name);
 
-/// <summary>A model file in another tool's cache.</summary>
-/// <param name="Source">The file and its current location.</param>
-/// <param name="Path">The destination.</param>
-/// <param name="Link">The path of a symbolic link to create to it; empty for none.</param>
+/// <summary>
+/// A model file to place at <c>Path</c> in another tool's cache. <c>Link</c> is the path of a symbolic link to create
+/// to it; empty for none.
+/// </summary>
 public sealed record ToolCacheFile(LocatedFileInfo Source, string Path, string Link = "");
 
 /// <summary>A small metadata file that the tool reads to find the model's files.</summary>

@@ -53,9 +53,7 @@ internal static class FetchCancellationRule
         return null;
     }
 
-    /// <summary>
-    /// Returns this node's fetch claim on a slice as other nodes see it, or will once it is published.
-    /// </summary>
+    /// <summary>Returns this node's fetch claim on a slice as other nodes see it once it is published.</summary>
     public static SliceFetchClaim GetOwnClaim(PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
     {
         var claims = tally.Model.Claims;

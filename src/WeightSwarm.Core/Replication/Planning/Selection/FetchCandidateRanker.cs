@@ -59,18 +59,14 @@ internal sealed class FetchCandidateRanker
         }
     }
 
-    /// <summary>
-    /// Returns how many of the requested bytes a node with the given free space can be relied on to take.
-    /// </summary>
+    /// <summary>Returns how many of the requested bytes a node with this free space can be relied on to take.</summary>
     public static Int128 GetUsableBytes(long freeBytes, Int128 requested) =>
         Int128.Min(requested, (Int128)freeBytes * 3 / 4);
 
     /// <summary>This node's rendezvous hash score for the current group of slices.</summary>
     public ulong OwnScore { get; private set; }
 
-    /// <summary>
-    /// The hash of the epoch salt and the current placement group, from which node scores are computed.
-    /// </summary>
+    /// <summary>Hash of the epoch salt and the current placement group, used to compute node scores.</summary>
     public ulong OrderDigest { get; private set; }
 
     /// <summary>Selects a slice's placement group. Must be called before any query about the slice.</summary>
@@ -97,9 +93,7 @@ internal sealed class FetchCandidateRanker
         return count;
     }
 
-    /// <summary>
-    /// Counts the candidates like <see cref="Count"/>, without charging the slice to their free space.
-    /// </summary>
+    /// <summary>Like <see cref="Count"/>, but does not charge the slice to the candidates' free space.</summary>
     public FetchCandidateRank Peek(long bytes)
     {
         if (!_scored) ScoreAll();
@@ -143,9 +137,7 @@ internal sealed class FetchCandidateRanker
         }
     }
 
-    /// <summary>
-    /// Returns this node's pseudo-random extra delay before fetching a slice of the selected placement group.
-    /// </summary>
+    /// <summary>Returns this node's pseudo-random extra delay before fetching a slice of the selected group.</summary>
     public long GetJitterMs(int slice, long boundMs) => Rendezvous.GetJitterMs(OrderDigest, _ownDigest, slice, boundMs);
 
     /// <summary>Whether a node is eligible to fetch the slice, so that lower-ranked nodes wait for it.</summary>

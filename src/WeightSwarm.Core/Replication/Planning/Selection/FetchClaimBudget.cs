@@ -38,7 +38,6 @@ internal sealed class FetchClaimBudget
     /// <summary>Number of slices claimed but not yet fetched.</summary>
     public int Open => _open.Claims;
 
-    /// <summary>Counts an existing fetch claim against the budget.</summary>
     public void Add(long bytes, Urgency urgency)
     {
         _open = (_open.Claims + 1, _open.Bytes + bytes);

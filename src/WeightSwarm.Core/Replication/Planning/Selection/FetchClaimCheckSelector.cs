@@ -19,7 +19,6 @@ internal sealed class FetchClaimCheckSelector(PlannerNodeTable nodes, FetchCandi
 
     private readonly List<FetchClaimCheck> _found = [];
 
-    /// <summary>The fetch claims that this planner pass selected for a proof-of-progress challenge.</summary>
     public IReadOnlyList<FetchClaimCheck> Found => _found;
 
     /// <summary>

@@ -35,9 +35,7 @@ internal sealed class FetchSelector(
     private Int128 _reserved, _reservedInLevel;
     private bool _spaceIsScarce;
 
-    /// <summary>
-    /// The under-replicated slices that this node still waits to fetch, carried over to the next planner pass.
-    /// </summary>
+    /// <summary>Under-replicated slices that this node still waits to fetch, kept for the next planner pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState> StillWaiting { get; } = [];
 
     /// <summary>Returns one plan step per under-replicated slice, in order of repair priority.</summary>
@@ -87,9 +85,7 @@ internal sealed class FetchSelector(
         return WaitOrTake(deficit);
     }
 
-    /// <summary>
-    /// Returns the free space available for the slice. All slices of a model must be in the same donated folder.
-    /// </summary>
+    /// <summary>Returns the free space for the slice. All slices of a model must share one donated folder.</summary>
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
 

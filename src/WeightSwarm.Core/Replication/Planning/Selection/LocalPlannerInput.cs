@@ -3,7 +3,6 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>The local node's state, as input to the planner.</summary>
 internal sealed record LocalPlannerInput
 {
     /// <summary>
@@ -15,13 +14,10 @@ internal sealed record LocalPlannerInput
     /// </summary>
     public ImmutableSortedDictionary<Hash256, long> FreeBytesByModel { get; init; } =
         ImmutableSortedDictionary<Hash256, long>.Empty;
-    /// <summary>Total size of this node's donated space, in bytes.</summary>
     public required long DonatedBytes { get; init; }
     /// <summary>Slices that this node is fetching, by model id.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; init; }
-    /// <summary>
-    /// Slices that this node holds or has files of, by model id. The planner never fetches these again.
-    /// </summary>
+    /// <summary>Slices that this node holds or has files of, by model id. These are never fetched again.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Held { get; init; }
     /// <summary>
     /// Local health score as in SWIM Lifeguard, from 0 (healthy) to 8. At 3 and above no new slices are fetched.
@@ -40,7 +36,6 @@ internal sealed record LocalPlannerInput
     public bool Draining { get; init; }
     /// <summary>Whether transfers are paused, so that the node accepts no new slices.</summary>
     public bool IsPaused { get; init; }
-    /// <summary>The owner's rules for declining models.</summary>
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];

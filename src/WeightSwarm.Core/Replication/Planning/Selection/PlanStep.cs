@@ -20,14 +20,10 @@ public enum PlanAction
     Keep,
 }
 
-/// <summary>A decision about one slice, with its reason.</summary>
-/// <param name="Action">The planned action.</param>
-/// <param name="Model">The model id.</param>
-/// <param name="Slice">The slice index.</param>
-/// <param name="Urgency">The urgency of the deficit.</param>
-/// <param name="Bytes">The slice's size on disk.</param>
-/// <param name="Score">This node's rendezvous score for the slice.</param>
-/// <param name="DueInMs">For <see cref="PlanAction.Wait"/>, the time until this node would act; otherwise 0.</param>
-/// <param name="Reason">The explanation for users.</param>
+/// <summary>
+/// A decision about one slice of a model, with the reason to show to users. <c>Bytes</c> is the slice's size on disk
+/// and <c>Score</c> is this node's rendezvous score for it. <c>DueInMs</c> is the time until this node would act for
+/// <see cref="PlanAction.Wait"/>, and 0 otherwise.
+/// </summary>
 public sealed record PlanStep(
     PlanAction Action, Hash256 Model, int Slice, Urgency Urgency, long Bytes, ulong Score, long DueInMs, string Reason);

@@ -10,16 +10,13 @@ internal sealed record ReplicaDeficit
 {
     public required Entry Model { get; init; }
     public required int Slice { get; init; }
-    /// <summary>
-    /// Whether the model was added to the catalogue recently. Such models are replicated after older ones.
-    /// </summary>
+    /// <summary>Whether the model was catalogued recently. Such models are replicated after older ones.</summary>
     public bool IsAddition { get; init; }
     public required SliceReplicaTally Tally { get; init; }
     public required long Bytes { get; init; }
     /// <summary>This node's rendezvous hash score for the slice; lower is better.</summary>
     public required ulong Score { get; init; }
     public required FetchCandidateRank Candidates { get; init; }
-    /// <summary>This node's pseudo-random extra delay before fetching the slice.</summary>
     public required long JitterMs { get; init; }
     /// <summary>Why this node cannot take the slice regardless of free space, or null if it can.</summary>
     public required string? Obstacle { get; init; }

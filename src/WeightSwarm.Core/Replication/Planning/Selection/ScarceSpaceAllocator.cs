@@ -72,9 +72,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, FetchCandidat
         return own;
     }
 
-    /// <summary>
-    /// Returns a slice's urgency as if all running fetches had completed, so that it does not change as they do.
-    /// </summary>
+    /// <summary>Returns a slice's urgency as if all running fetches had finished, which keeps it stable.</summary>
     private static Urgency GetUrgency(SliceReplicaTally count) => count.Urgency == Urgency.U3
         ? Urgency.U3 : ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
 }

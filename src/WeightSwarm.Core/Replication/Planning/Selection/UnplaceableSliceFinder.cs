@@ -23,9 +23,7 @@ public sealed class UnplaceableSliceFinder
         _nodes = _counter.Nodes;
     }
 
-    /// <summary>
-    /// Explains why the model's first unplaceable slice cannot get another replica; null if it has no such slice.
-    /// </summary>
+    /// <summary>Explains why the model's first unplaceable slice cannot be placed; null if there is none.</summary>
     public string? Explain(ModelView model)
     {
         for (var slice = 0; slice < model.Entry.Slices; slice++)

@@ -7,10 +7,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Markup;
 /// <param name="IsOwner">Whether the user is signed in.</param>
 internal readonly record struct DashboardActionControls(bool IsOwner)
 {
-    /// <summary>Renders a button without fields.</summary>
-    /// <param name="action">The last segment of the form's URL.</param>
-    /// <param name="label">The button's text.</param>
-    /// <param name="command">The equivalent command.</param>
+    /// <summary>Renders a button. <paramref name="action"/> is the last segment of the form's URL.</summary>
     public Html Button(string action, string label, string command) => Form(action, label, command, Html.None);
 
     /// <summary>Renders fields followed by a button.</summary>
@@ -20,7 +17,6 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
             <form method="post" action="/do/{action}">{fields}<button>{label}</button></form>
             """);
 
-    /// <summary>Renders a hidden form value.</summary>
     public static Html Hidden(string name, string value) =>
         Html.Of($"""<input type="hidden" name="{name}" value="{value}">""");
 

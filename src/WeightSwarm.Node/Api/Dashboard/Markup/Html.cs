@@ -10,7 +10,6 @@ internal sealed class Html
 
     private Html(string markup) => _markup = markup;
 
-    /// <summary>Empty markup.</summary>
     public static Html None { get; } = new("");
 
     public bool IsEmpty => _markup.Length == 0;
@@ -21,6 +20,5 @@ internal sealed class Html
     public static Html Each<T>(IEnumerable<T> items, Func<T, Html> part) =>
         new(string.Concat(items.Select(item => part(item)._markup)));
 
-    /// <summary>Returns the markup.</summary>
     public override string ToString() => _markup;
 }

@@ -11,7 +11,6 @@ internal static class ShellCommandMarkup
             ? RenderCode(part) : Html.Of($"{part}"));
     }
 
-    /// <summary>Renders a command on its own line.</summary>
     public static Html Line(string command) => Html.Of($"""<p class="command">{RenderCode(command)}</p>""");
 
     /// <summary>Renders a command with a copy button, which is visible only if the page's JavaScript runs.</summary>

@@ -16,8 +16,7 @@ internal sealed class CommitProofCache(ModelCommandHandler models, Clock clock)
 
     private readonly ConcurrentDictionary<string, (long Since, Task<ProofInfo> Proof)> _checks = new();
 
-    /// <summary>Returns the result, starting a check if necessary; null while the check is running.</summary>
-    /// <param name="model">The info-hash.</param>
+    /// <summary>Returns the result for an info-hash, starting a check if needed; null while it is running.</summary>
     public ProofInfo? GetOrStartCheck(string model)
     {
         if (_checks.TryGetValue(model, out var check) && clock.Time.GetElapsedTime(check.Since) < _lifetime)

@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Renders the history of a model's copy count.</summary>
+/// <summary>Renders the history of a model's copy count, from recorded counts ordered oldest first.</summary>
 internal static class CopyHistorySection
 {
     // In SVG units; the drawing is stretched to the page width.
@@ -15,10 +15,6 @@ internal static class CopyHistorySection
     /// </summary>
     private const long RowValidityMs = ReplicaCountHistoryStore.MonthMs + 24 * ReplicaCountHistoryStore.HourMs;
 
-    /// <param name="past">The recorded counts, oldest first.</param>
-    /// <param name="copies">The current number of copies.</param>
-    /// <param name="target">The target number of copies.</param>
-    /// <param name="now">The local time.</param>
     public static Html Render(
         IReadOnlyList<ReplicaCountHistoryEntry> past, int copies, int target, DateTimeOffset now) =>
         Html.Of($"""

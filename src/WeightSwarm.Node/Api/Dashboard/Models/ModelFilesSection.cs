@@ -3,12 +3,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Renders a model's file list.</summary>
 internal static class ModelFilesSection
 {
     private const int MaxShown = 300;
 
-    /// <param name="show">The result of <c>show</c>.</param>
     public static Html Render(ShowReply show) => Html.Of($"""
         <section class="card" aria-labelledby="files">
         <h2 id="files">Files</h2>

@@ -9,10 +9,6 @@ internal static class ModelHoldersSection
 {
     private const int MaxSeparateParts = 60, MaxNodes = 60;
 
-    /// <param name="why">The result of <c>why</c>.</param>
-    /// <param name="show">The result of <c>show</c>.</param>
-    /// <param name="places">All nodes that hold or are fetching the model.</param>
-    /// <param name="self">This node's id.</param>
     public static Html Render(WhyReply why, ShowReply show, IReadOnlyList<NodeLocationGroup> places, string self) =>
         Html.Of($"""
         <section class="card holders" aria-labelledby="holders">
@@ -54,9 +50,7 @@ internal static class ModelHoldersSection
         })}</ul></li>
         """);
 
-    /// <summary>
-    /// Describes how many slices a node holds, whether it is offline, and why its copy is not counted, if so.
-    /// </summary>
+    /// <summary>Describes a node's slice count, whether it is offline, and why its copy may not be counted.</summary>
     private static string DescribeHolder(SliceStateRow row, HolderInfo? holder, WhyReply why, string node)
     {
         var has = row.Held == row.Kinds.Length ? "all parts"
@@ -69,7 +63,6 @@ internal static class ModelHoldersSection
         return reason is null ? has : $"{has}; not counted: {reason}";
     }
 
-    /// <summary>Renders the row that totals all locations.</summary>
     private static Html RenderTotal(WhyReply why)
     {
         if (why.Slices.Count < 2) return Html.None;

@@ -5,13 +5,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Renders where a model was downloaded from and whether its files match the Git commit there.</summary>
+/// <summary>
+/// Renders where a model was downloaded from and whether its files match the Git commit there. The proof is null while
+/// it is being checked, and the origin is null if its state is unknown.
+/// </summary>
 internal static class ModelOriginSection
 {
-    /// <param name="show">The result of <c>show</c>.</param>
-    /// <param name="proof">The result of checking the commit proof; null while the check is running.</param>
-    /// <param name="origin">The model's state at its origin; null if unknown.</param>
-    /// <param name="now">The current time.</param>
     public static Html Render(ShowReply show, ProofInfo? proof, OriginInfo? origin, DateTimeOffset now) => Html.Of($"""
         <section class="card" aria-labelledby="origin">
         <h2 id="origin">Origin</h2>
@@ -32,7 +31,6 @@ internal static class ModelOriginSection
     public static Html RenderFact(string name, Html value) =>
         value.IsEmpty ? Html.None : Html.Of($"<div><dt>{name}</dt><dd>{value}</dd></div>");
 
-    /// <summary>Renders one row with a plain text value.</summary>
     public static Html RenderFact(string name, string text) =>
         RenderFact(name, text.Length == 0 ? Html.None : Html.Of($"<bdi>{text}</bdi>"));
 
@@ -49,9 +47,7 @@ internal static class ModelOriginSection
             """);
     }
 
-    /// <summary>
-    /// Renders a source address from a catalogue entry, as a link only if it is an http or https URL.
-    /// </summary>
+    /// <summary>Renders a catalogue entry's source address, as a link only if it is an http or https URL.</summary>
     private static Html RenderAddress(string text) =>
         text.Length == 0 ? Html.None
         : Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "https" or "http" ? Html.Of(

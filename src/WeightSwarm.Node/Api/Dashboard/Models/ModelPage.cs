@@ -14,12 +14,11 @@ internal sealed class ModelPage(
     ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, CommitProofCache proofs,
     NodeStore store, SwarmInbox inbox, DashboardAuthenticator pass, Clock clock) : IHttpRouteProvider
 {
-    /// <summary>The data for a model's page that must be read on the swarm event loop's thread.</summary>
-    /// <param name="Id">Info-hash.</param>
-    /// <param name="Name">ORG/MODEL.</param>
-    /// <param name="Handle">How commands refer to the model: its name if unique, otherwise an id prefix.</param>
-    /// <param name="Self">This node's id.</param>
-    /// <param name="Places">All nodes that hold or are fetching the model.</param>
+    /// <summary>
+    /// The data for a model's page that must be read on the swarm event loop's thread. <c>Handle</c> is how commands
+    /// refer to the model: its name (ORG/MODEL) if unique, otherwise a prefix of its info-hash. <c>Places</c> has all
+    /// nodes that hold or are fetching the model.
+    /// </summary>
     private sealed record ModelPageSnapshot(
         Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<NodeLocationGroup> Places);
 

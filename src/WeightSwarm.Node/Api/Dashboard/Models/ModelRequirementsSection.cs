@@ -8,7 +8,6 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Renders a model's properties and dependencies.</summary>
 internal static class ModelRequirementsSection
 {
-    /// <param name="show">The result of <c>show</c>.</param>
     public static Html Render(ShowReply show) => Html.Of($"""
         <section class="card" aria-labelledby="needs">
         <h2 id="needs">Requirements</h2>

@@ -4,11 +4,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Renders instructions for restoring a model as plain files.</summary>
+/// <summary>Renders instructions for restoring a model, given by name or id, as plain files.</summary>
 internal static class RestoreInstructionsSection
 {
-    /// <param name="show">The result of <c>show</c>.</param>
-    /// <param name="name">The name or id to pass to <c>restore</c>.</param>
     public static Html Render(ShowReply show, string name) => Html.Of($"""
         <section class="card restore" aria-labelledby="restore">
         <h2 id="restore">Restore</h2>

@@ -7,7 +7,6 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// "missing".</param>
 internal sealed record SliceStateRow(string[] Kinds)
 {
-    /// <summary>All slice states with their display labels.</summary>
     public static IReadOnlyList<(string Kind, string Words)> AllKinds { get; } =
     [
         ("here", "here"), ("checked", "audited"), ("unchecked", "unaudited"), ("coming", "downloading"),
@@ -24,9 +23,7 @@ internal sealed record SliceStateRow(string[] Kinds)
     public static SliceStateRow FromWhyReply(WhyReply why, string node, bool isHere) => new(
         [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 
-    /// <summary>
-    /// Groups adjacent slices in the same state. Up to <paramref name="maxSeparate"/> slices are left ungrouped.
-    /// </summary>
+    /// <summary>Groups adjacent slices by state. Up to <paramref name="maxSeparate"/> are left ungrouped.</summary>
     public List<SliceRun> GetRuns(int maxSeparate)
     {
         var runs = new List<SliceRun>();

@@ -7,9 +7,6 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders the dashboard section that shows how much this node has contributed to the network.</summary>
 internal static class ContributionSection
 {
-    /// <param name="node">The result of <c>status</c>.</param>
-    /// <param name="given">This node's total upload.</param>
-    /// <param name="now">The local time.</param>
     public static Html Render(StatusReply node, UploadTotal given, DateTimeOffset now)
     {
         var since = DateTimeOffset.FromUnixTimeMilliseconds(given.SinceMs).ToOffset(now.Offset);

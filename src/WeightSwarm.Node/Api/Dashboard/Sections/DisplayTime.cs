@@ -1,6 +1,5 @@
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Formats times for display.</summary>
 internal static class DisplayTime
 {
     /// <summary>Formats an age, such as "3 days ago" or "just now"; "never" for 0.</summary>

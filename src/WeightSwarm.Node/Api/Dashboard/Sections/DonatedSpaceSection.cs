@@ -7,8 +7,6 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders the donated folders, their usage and the controls for changing them.</summary>
 internal static class DonatedSpaceSection
 {
-    /// <param name="donations">All donated folders.</param>
-    /// <param name="change">The controls available to the user.</param>
     public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls change) =>
         Html.Of($"""
         <section class="card disks" aria-labelledby="disk">

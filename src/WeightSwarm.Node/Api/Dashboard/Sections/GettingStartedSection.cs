@@ -6,8 +6,6 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders the getting-started steps for a node without a network.</summary>
 internal static class GettingStartedSection
 {
-    /// <param name="donations">The folders that are already donated.</param>
-    /// <param name="change">The controls available to the user.</param>
     public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls change) =>
         Html.Of($"""
         <section class="begin" aria-label="Getting started">

@@ -21,9 +21,6 @@ internal static class HeldModelsSection
     /// <summary>Returns the sort order of a risk level, most severe first.</summary>
     public static int GetRiskOrder(string risk) => Array.IndexOf(_risks, risk);
 
-    /// <param name="models">The result of <c>health</c>.</param>
-    /// <param name="reads">The verification times of the models held here.</param>
-    /// <param name="now">The local time.</param>
     public static Html Render(HealthReply models, IEnumerable<ModelReadInfo> reads, DateTimeOffset now)
     {
         var held = reads.ToDictionary(read => read.InfoHashV2);

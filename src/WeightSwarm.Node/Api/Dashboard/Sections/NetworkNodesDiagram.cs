@@ -2,15 +2,11 @@ using WeightSwarm.Node.Api.Dashboard.Markup;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>
-/// Draws a network's nodes as a small honeycomb. Decorative: the adjacent text has the same information.
-/// </summary>
+/// <summary>Draws a network's nodes as a honeycomb. Decorative: the adjacent text has the same information.</summary>
 internal static class NetworkNodesDiagram
 {
     private const int MaxCells = 56, PerRow = 14;
 
-    /// <param name="online">Number of other nodes that are online.</param>
-    /// <param name="offline">Number of other nodes that are offline.</param>
     public static Html Render(int online, int offline)
     {
         var cells = Enumerable.Repeat("here", 1).Concat(Enumerable.Repeat("checked", online))

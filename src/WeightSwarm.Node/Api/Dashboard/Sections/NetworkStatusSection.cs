@@ -4,11 +4,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Renders the network's nodes, this node's reachability and the invite button.</summary>
+/// <summary>Renders the network's nodes, this node's reachability and the invite button. Requires a network.</summary>
 internal static class NetworkStatusSection
 {
-    /// <param name="node">The result of <c>status</c>, which must include a network.</param>
-    /// <param name="change">The controls available to the user.</param>
     public static Html Render(StatusReply node, DashboardActionControls change) => Html.Of($"""
         <section class="card network" aria-labelledby="network">
         <h2 id="network">Your network</h2>

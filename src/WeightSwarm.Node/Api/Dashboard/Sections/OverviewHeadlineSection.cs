@@ -19,10 +19,6 @@ internal static class OverviewHeadlineSection
         var (_, count) => $"{count} problems need attention",
     };
 
-    /// <param name="node">The result of <c>status</c>.</param>
-    /// <param name="models">The result of <c>health</c>.</param>
-    /// <param name="change">The controls available to the user.</param>
-    /// <param name="now">The local time.</param>
     public static Html Render(StatusReply node, HealthReply models, DashboardActionControls change, DateTimeOffset now)
     {
         var needs = GetActionItems(node);
@@ -46,9 +42,7 @@ internal static class OverviewHeadlineSection
             """);
     }
 
-    /// <summary>
-    /// Returns the problems that need attention, except "no network", which the getting-started section covers.
-    /// </summary>
+    /// <summary>Returns problems that need attention, except "no network", which has a section of its own.</summary>
     private static IReadOnlyList<IReadOnlyList<TroubleInfo>> GetActionItems(StatusReply node) =>
         ProblemGrouper.Group(node.Troubles.Where(diagnostic => diagnostic.Name != DiagnosticKinds.NoNetwork.Name));
 
@@ -60,7 +54,6 @@ internal static class OverviewHeadlineSection
             ? Html.None : Html.Of($" <small>{SentenceText.Capitalise(SentenceText.JoinFirst(briefs))}</small>");
     }
 
-    /// <summary>Describes what this node contributes.</summary>
     private static string DescribeContribution(StatusReply node)
     {
         if (node.Network is null) return "Help keep open models alive in three steps.";

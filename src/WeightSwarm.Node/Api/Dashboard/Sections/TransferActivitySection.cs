@@ -9,9 +9,6 @@ internal static class TransferActivitySection
     private const uint Hour = 3600;
     private const int MaxFetches = 4;
 
-    /// <param name="node">The result of <c>status</c>.</param>
-    /// <param name="change">The controls available to the user.</param>
-    /// <param name="now">The local time.</param>
     public static Html Render(StatusReply node, DashboardActionControls change, DateTimeOffset now)
     {
         var paused = node.Paused.FirstOrDefault();

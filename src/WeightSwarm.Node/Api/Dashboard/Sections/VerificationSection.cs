@@ -6,11 +6,6 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders the results of local verification and of the last test restore.</summary>
 internal static class VerificationSection
 {
-    /// <param name="models">The result of <c>health</c>.</param>
-    /// <param name="reads">The verification times of the models held here.</param>
-    /// <param name="isTestRunning">Whether a test restore is running.</param>
-    /// <param name="change">The controls available to the user.</param>
-    /// <param name="now">The local time.</param>
     public static Html Render(
         HealthReply models, IReadOnlyCollection<ModelReadInfo> reads, bool isTestRunning,
         DashboardActionControls change, DateTimeOffset now) => Html.Of($"""
