@@ -5,7 +5,9 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Tells the owner for how many models this node holds one of the last copies.</summary>
 public static class LastCopyNoticeFormatter
 {
-    /// <summary>Formats a sentence such as "Yours is the last copy of 2 of them."; empty if none is needed.</summary>
+    /// <summary>
+    /// Formats a sentence such as "Yours is the last copy of 2 of them."; empty if there are enough other copies.
+    /// </summary>
     public static string Format(StatusReply reply)
     {
         var (models, only, last) = (reply.ModelsHeld, reply.ModelsOnlyHere, reply.ModelsLastCopies);
