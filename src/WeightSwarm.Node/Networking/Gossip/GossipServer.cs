@@ -38,9 +38,7 @@ internal sealed class GossipServer(
         });
     }
 
-    /// <summary>
-    /// Configures Kestrel to suit gossip: a peer needs only one stream, and the flow-control window fits one frame.
-    /// </summary>
+    /// <summary>Sets Kestrel's limits: one stream per peer, and a flow-control window that fits one frame.</summary>
     private static void ConfigureLimits(KestrelServerLimits limits)
     {
         limits.KeepAliveTimeout = TimeSpan.FromSeconds(20);
@@ -72,9 +70,7 @@ internal sealed class GossipServer(
             if (gate.IsBanned(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.CloseAfterDelay();
         }
 
-        /// <summary>
-        /// Unmaps ::ffff:a.b.c.d, which a dual-stack socket reports for IPv4 peers and others cannot dial.
-        /// </summary>
+        /// <summary>Unmaps ::ffff:a.b.c.d, a dual-stack socket's form of IPv4, which others cannot dial.</summary>
         private static IPAddress UnmapIPv4(IPAddress? address) =>
             address is null ? IPAddress.None : address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }

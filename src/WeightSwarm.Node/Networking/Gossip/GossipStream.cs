@@ -38,14 +38,10 @@ internal sealed class GossipStream(
     public NodeId Peer => peer;
     public IPEndPoint Remote => remote;
 
-    /// <summary>
-    /// Whether both sides have sent their hello frame. Until then the peer may not be a member of the network.
-    /// </summary>
+    /// <summary>Whether both sides have sent their hello frame; until then the peer may be a non-member.</summary>
     public bool IsEstablished => _helloSent && _helloReceived && !_closing;
 
-    /// <summary>
-    /// Queues a frame. Ends the stream if the queue is full; has no effect once the stream has ended.
-    /// </summary>
+    /// <summary>Queues a frame. Ends the stream if the queue is full; does nothing once it has ended.</summary>
     public void Send(Frame frame)
     {
         var bytes = frame.CalculateSize();
@@ -58,9 +54,7 @@ internal sealed class GossipStream(
         End(TimeSpan.Zero);
     }
 
-    /// <summary>
-    /// Stops reading, sends the queued frames and a final frame with the reason, then ends the stream.
-    /// </summary>
+    /// <summary>Stops reading, sends the queued frames and then the reason, and ends the stream.</summary>
     public void Close(string reason)
     {
         _closing = true;

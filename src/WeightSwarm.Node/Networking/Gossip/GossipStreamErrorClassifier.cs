@@ -23,9 +23,7 @@ internal static class GossipStreamErrorClassifier
         "Unsupported grpc-encoding value",
     ];
 
-    /// <summary>
-    /// Whether a read or write exception is a normal way for a stream to end. Any other is a bug in this node.
-    /// </summary>
+    /// <summary>Whether an exception is a normal way for a stream to end. Any other is a bug in this node.</summary>
     public static bool IsStreamEnd(Exception error) =>
         // The server side throws InvalidOperationException for a call that the peer has already ended.
         error is RpcException or OperationCanceledException or IOException or InvalidDataException

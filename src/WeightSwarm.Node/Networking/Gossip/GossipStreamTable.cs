@@ -55,7 +55,6 @@ internal sealed partial class GossipStreamTable(
         if (_streams.TryGetValue(session, out var stream)) stream.Send(frame);
     }
 
-    /// <summary>Closes a stream and sends the peer the reason.</summary>
     public void Close(SessionId session, string reason)
     {
         if (!_streams.TryGetValue(session, out var stream)) return;
@@ -80,27 +79,19 @@ internal sealed partial class GossipStreamTable(
     /// <summary>Dials in the background and reports a failure to the core.</summary>
     public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
 
-    /// <summary>
-    /// Tests in the background whether a peer accepts connections, without sending frames, and reports the result to
-    /// the swarm core.
-    /// </summary>
+    /// <summary>Tests in the background whether a peer accepts connections, and reports to the swarm core.</summary>
     public void DialBack(CoreOutput.DialBack dialBack) => _ = DialBackAsync(dialBack);
 
     /// <summary>Returns the stream with this id; null once it has ended.</summary>
     internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
 
-    /// <summary>Reports a protocol violation by a stream's peer to the core.</summary>
     internal void ReportViolation(GossipStream stream, ProtocolViolation violation, string detail) =>
         inbox.Post(new CoreInput.ViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
 
-    /// <summary>
-    /// Sends a frame to a peer; returns 1 if sent, or 0 if the peer has no stream with a completed handshake.
-    /// </summary>
+    /// <summary>Sends a frame to a peer; returns 1 if sent, or 0 if the peer has no established stream.</summary>
     public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
 
-    /// <summary>
-    /// Sends a peer a frame built from its address; returns 1 if sent, or 0 if the peer has no established stream.
-    /// </summary>
+    /// <summary>Sends a peer a frame built from its address; returns 1, or 0 if it has no established stream.</summary>
     public int SendTo(NodeId peer, Func<IPEndPoint, Frame> frame)
     {
         var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();

@@ -103,9 +103,7 @@ internal sealed class NetworkService(
         return new NetworkInvite(network, [.. addresses.Distinct().Take(4)]);
     }
 
-    /// <summary>
-    /// Creates the error for a command that needs the network rules before this node has received them.
-    /// </summary>
+    /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
     public static ControlException NoCharter() => new(
         ControlExit.Refused, "no-charter",
         "this node has not received the network rules yet: see `weightswarm peers`, and try again once it has " +

@@ -6,9 +6,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <summary>Reads addresses from a node's record.</summary>
 internal static class PeerAddresses
 {
-    /// <summary>
-    /// Returns the gossip addresses at which a node can be dialled; empty if it is unknown or unreachable from here.
-    /// </summary>
+    /// <summary>Returns a node's dialable gossip addresses; empty if it is unknown or unreachable from here.</summary>
     public static IReadOnlyList<IPEndPoint> GetGossipAddresses(SwarmCore? core, NodeId node)
     {
         if (core is null || !core.Nodes.TryGetValue(node, out var record)) return [];

@@ -3,14 +3,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>
-/// Derives the node id from a peer's certificate. The TLS handshake proves that the peer has the key.
-/// </summary>
+/// <summary>Derives the node id from a peer's certificate. The TLS handshake proves that it has the key.</summary>
 internal static class PeerCertificateIdentity
 {
-    /// <summary>
-    /// Creates a policy that skips the trust store search, since a self-signed certificate has no issuer.
-    /// </summary>
+    /// <summary>Creates a policy that skips the trust store, since a self-signed certificate has no issuer.</summary>
     public static X509ChainPolicy CreateNoChainPolicy() => new()
     {
         TrustMode = X509ChainTrustMode.CustomRootTrust,

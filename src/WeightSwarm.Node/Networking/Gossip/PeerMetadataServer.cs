@@ -25,9 +25,7 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmInbox inbox)
     private readonly Lock _lock = new();
     private readonly List<(Hash256 Hash, byte[] Bytes)> _recent = [];
 
-    /// <summary>
-    /// Responds to a peer's request for a chunk. Reads on a pool thread, because each database read is hash-checked.
-    /// </summary>
+    /// <summary>Answers a peer's chunk request on a pool thread, because each database read is hash-checked.</summary>
     public void Serve(ContentGet get, Action<Frame> send)
     {
         if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
@@ -40,9 +38,7 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmInbox inbox)
         });
     }
 
-    /// <summary>
-    /// Passes a received chunk to the task waiting for it. Returns false, dropping the chunk, if there is none.
-    /// </summary>
+    /// <summary>Passes a chunk to the task waiting for it. Returns false, dropping it, if there is none.</summary>
     public bool TryDeliver(ContentPart part) =>
         Hash256.TryRead(part.Hash.Span, out var hash) &&
         _waiting.TryRemove((hash, (long)part.Offset), out var waiter) && waiter.TrySetResult(part);

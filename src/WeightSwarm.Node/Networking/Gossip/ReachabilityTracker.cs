@@ -7,9 +7,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <param name="ExternalTorrentPort">The router's port that is forwarded to BitTorrent; null if none.</param>
 internal sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
 {
-    /// <summary>
-    /// Number of torrents announced in the DHT (most models have two); 0 before the first announcement.
-    /// </summary>
+    /// <summary>Number of torrents announced in the DHT (most models have two); 0 until the first round.</summary>
     public int Announced { get; init; }
 
     /// <summary>Interval between announcements of a torrent, in milliseconds.</summary>
@@ -30,7 +28,6 @@ internal sealed class ReachabilityTracker
         }
     }
 
-    /// <summary>Records the result of a DHT lookup for other nodes.</summary>
     internal void SetDht(long nodes, int found)
     {
         lock (_lock) _state = _state with { DhtNodes = nodes, Found = found };

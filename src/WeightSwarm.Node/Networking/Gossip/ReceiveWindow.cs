@@ -17,7 +17,6 @@ internal sealed class ReceiveWindow(int bytes) : IDisposable
         Interlocked.Add(ref _waiting, frameBytes);
     }
 
-    /// <summary>Frees the window space of a frame that has been processed.</summary>
     public void Leave(int frameBytes)
     {
         Interlocked.Add(ref _waiting, -frameBytes);

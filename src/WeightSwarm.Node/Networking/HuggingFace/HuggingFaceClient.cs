@@ -23,11 +23,6 @@ internal sealed class HuggingFaceClient : IDisposable
     private readonly Func<Timings> _timings;
     private readonly Clock _clock;
 
-    /// <param name="target">The hub to contact, and the model to name in messages.</param>
-    /// <param name="token">The access token; empty for none.</param>
-    /// <param name="options">A loopback-only daemon connects only to loopback.</param>
-    /// <param name="timings">Returns the current timing profile.</param>
-    /// <param name="clock">The clock for timeouts and retries.</param>
     public HuggingFaceClient(
         HuggingFaceModelReference target, string token, DaemonOptions options, Func<Timings> timings, Clock clock)
         : this(target, token, GetAddressRule(target.Hub, options), timings, clock)
@@ -55,9 +50,7 @@ internal sealed class HuggingFaceClient : IDisposable
         return new OriginHttpClient(() => rule);
     }
 
-    /// <summary>
-    /// Resolves a model server's host name to its allowed IP addresses, for callers that connect on their own.
-    /// </summary>
+    /// <summary>Resolves a model server's host to its allowed addresses, for callers that connect directly.</summary>
     /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
     /// <exception cref="SocketException">The host name does not resolve.</exception>
     public static Task<IPAddress[]> ResolveAddressesAsync(
@@ -75,8 +68,6 @@ internal sealed class HuggingFaceClient : IDisposable
     public Task<(JsonDocument Json, Uri? Next)> GetJsonAsync(Uri url, CancellationToken cancellation) =>
         RequestAsync(url, HuggingFaceJsonParser.Parse, cancellation);
 
-    /// <summary>Downloads a small file.</summary>
-    /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
     public async Task<ReadOnlyMemory<byte>> GetBytesAsync(Uri url, CancellationToken cancellation) =>
         (await RequestAsync(url, body => body, cancellation)).Answer;
 

@@ -6,9 +6,7 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// <summary>Maps Hugging Face error responses to user-facing errors, based on the status and error headers.</summary>
 internal static class HuggingFaceErrors
 {
-    /// <summary>
-    /// Converts a response that rejects a request to a user-facing error with a remedy; null for other responses.
-    /// </summary>
+    /// <summary>Converts a rejection response to a user-facing error with a remedy; null for other responses.</summary>
     public static ControlException? FromResponse(
         HttpResponseMessage response, HuggingFaceModelReference target, bool hasToken)
     {
@@ -46,7 +44,6 @@ internal static class HuggingFaceErrors
                     $"{ShellText.Quote(target.Hub.ToString())}")
             + ", and add it again");
 
-    /// <summary>Creates the error for a model that Hugging Face has taken down.</summary>
     public static ControlException Disabled(HuggingFaceModelReference target) => new(
         ControlExit.Refused, "disabled", $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded");
 

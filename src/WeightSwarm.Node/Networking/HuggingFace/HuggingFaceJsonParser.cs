@@ -29,9 +29,7 @@ internal static class HuggingFaceJsonParser
         return JsonDocument.Parse(body);
     }
 
-    /// <summary>
-    /// Reads a model's description from the API response. The file list is left empty and is read separately.
-    /// </summary>
+    /// <summary>Reads a model's description, leaving the file list empty: it is read separately.</summary>
     /// <exception cref="ControlException">The description is malformed, or the model is private, disabled or
     /// gated.</exception>
     public static HuggingFaceModel ReadModel(JsonElement root, HuggingFaceModelReference target, bool hasToken)
@@ -90,9 +88,7 @@ internal static class HuggingFaceJsonParser
         entry.TryGetProperty("size", out var size) && size.ValueKind == JsonValueKind.Number
             && size.TryGetInt64(out var bytes) ? bytes : -1;
 
-    /// <summary>
-    /// Reads the licences from the model card, falling back to the tags, which exist even without a card.
-    /// </summary>
+    /// <summary>Reads the licences from the model card, or else from the tags, which exist without a card.</summary>
     private static ImmutableArray<string> ReadLicences(JsonElement card, JsonElement root)
     {
         const string Tag = "license:";

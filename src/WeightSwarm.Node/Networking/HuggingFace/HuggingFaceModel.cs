@@ -26,6 +26,5 @@ internal sealed record HuggingFaceModel(
     [JsonIgnore]
     public ModelCard? Card { get; init; }
 
-    /// <summary>Total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 }

@@ -3,9 +3,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>
-/// The model that the user asked for and the server to get it from, determined without any network request.
-/// </summary>
+/// <summary>The requested model and the server to get it from, determined without any network request.</summary>
 /// <param name="Hub">The hub to contact.</param>
 /// <param name="Model">ORG/MODEL, or just MODEL for old repositories, as the user wrote it.</param>
 /// <param name="Revision">A branch, tag or commit; empty for the main branch.</param>
@@ -67,9 +65,7 @@ internal sealed record HuggingFaceModelReference(Hub Hub, string Model, string R
         : throw ControlException.Usage(
             "two-revisions", $"{Model}@{Revision} conflicts with --revision {revision}: specify only one revision");
 
-    /// <summary>
-    /// Returns the access token if this server is trusted and is reached over HTTPS or loopback; otherwise empty.
-    /// </summary>
+    /// <summary>Returns the token if this server is trusted and uses HTTPS or loopback; otherwise empty.</summary>
     public string FilterToken(string token) =>
         IsTrusted && (Hub.Root.Scheme == Uri.UriSchemeHttps || IsLoopback(Hub)) ? token : "";
 

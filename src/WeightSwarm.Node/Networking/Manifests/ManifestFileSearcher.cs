@@ -7,9 +7,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
-/// <summary>The result of searching manifests for files.</summary>
-/// <param name="Models">Matching models, each with its matching files.</param>
-/// <param name="Unread">Number of models whose manifest no node supplied in time.</param>
+/// <summary>The matching models and files, and the number of manifests that no node supplied in time.</summary>
 internal sealed record ManifestSearchResult(
     ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> Models, int Unread);
 

@@ -6,14 +6,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>The metadata a node needs before it can hold or restore a model, already checked for consistency.</summary>
-/// <param name="Entry">The catalogue entry.</param>
-/// <param name="Manifest">Every file's path, size, SHA-256 and pieces root.</param>
-/// <param name="Metainfo">The parsed .torrent.</param>
 internal sealed record ModelContent(Entry Entry, Manifest Manifest, Metainfo Metainfo);
 
-/// <summary>
-/// Gets a catalogue entry's manifest and .torrent, locally or from peers, and checks that all three agree.
-/// </summary>
+/// <summary>Gets a catalogue entry's manifest and .torrent, locally or from peers, and cross-checks them.</summary>
 internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
 {
     private const long MaxManifestBytes = 64L << 20;
@@ -29,9 +24,7 @@ internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
         return Check(entry, manifestBytes, torrentBytes);
     }
 
-    /// <summary>
-    /// Reads a model's manifest and .torrent from local storage only; returns null and the reason on failure.
-    /// </summary>
+    /// <summary>Reads a model's manifest and .torrent locally only; returns null and the reason on failure.</summary>
     internal static (ModelContent? Content, string Problem) Read(ContentAddressedStore store, Entry entry) =>
         store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
             ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");

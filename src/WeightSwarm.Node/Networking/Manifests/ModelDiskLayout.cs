@@ -52,9 +52,7 @@ internal sealed class ModelDiskLayout
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);
 
-    /// <summary>
-    /// Durably records the slice size at which a save folder's files are split, unless already recorded.
-    /// </summary>
+    /// <summary>Durably records the slice size at which a save folder's files are split, if not yet recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public static void PinCut(string saveFolder, int pieces)
     {
@@ -74,7 +72,6 @@ internal sealed class ModelDiskLayout
         [.. metainfo.Files.SelectMany(file => CreatePerSlice(file, metainfo.PieceLength, entry))],
         entry.PiecesPerSlice);
 
-    /// <summary>Returns the file that contains a piece.</summary>
     public ModelDiskFile GetFile(int piece)
     {
         var (low, high) = (0, _withPieces.Length - 1);
@@ -87,7 +84,6 @@ internal sealed class ModelDiskLayout
         return _withPieces[low];
     }
 
-    /// <summary>Returns the files that contain a range of pieces.</summary>
     public IEnumerable<ModelDiskFile> GetFiles(int firstPiece, int count) => _withPieces
         .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
 

@@ -18,12 +18,7 @@ internal enum ModelListingState
     WithdrawnByFounder,
 }
 
-/// <summary>
-/// A model's status in the current network (catalogued, proposed, withdrawn) and its catalogue entry.
-/// </summary>
-/// <param name="State">The model's status.</param>
-/// <param name="Entry">The network's entry; null for <see cref="ModelListingState.Local"/>.</param>
-/// <param name="IsPrivate">Whether the network's torrents are private.</param>
+/// <summary>A model's status in the network, its entry (null if local) and whether torrents are private.</summary>
 internal readonly record struct ModelListing(ModelListingState State, Entry? Entry, bool IsPrivate)
 {
     /// <summary>

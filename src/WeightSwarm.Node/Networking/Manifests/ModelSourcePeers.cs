@@ -9,9 +9,7 @@ internal static class ModelSourcePeers
 {
     private const int EnoughHolders = 2;
 
-    /// <summary>
-    /// Returns the BitTorrent addresses of other online nodes that hold or are fetching part of the model.
-    /// </summary>
+    /// <summary>Returns the BitTorrent addresses of other online nodes holding or fetching part of the model.</summary>
     public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmCore? core, Hash256 model) =>
         [.. GetSourceNodes(core, model).SelectMany(node => PeerAddresses.GetTorrentAddresses(core, node))];
 

@@ -9,9 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
-/// <summary>
-/// Asks holders behind NAT, over their gossip stream to this node, to open the BitTorrent connection themselves.
-/// </summary>
+/// <summary>Asks holders behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
 internal sealed class NatConnectBackRequester(SwarmInbox inbox, GossipStreamTable sessions, Clock clock)
 {
     // Stays far below a peer's rate limit, however many models are being fetched.

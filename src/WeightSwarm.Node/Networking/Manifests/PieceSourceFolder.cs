@@ -4,13 +4,9 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>A local folder that may contain torrent pieces of a model, with the layout of its files.</summary>
-/// <param name="Root">The folder that the files' paths start from.</param>
-/// <param name="Files">The layout of the files.</param>
 internal sealed record PieceSourceFolder(string Root, ModelDiskLayout Files)
 {
-    /// <summary>
-    /// Reads a piece into a buffer of exactly its size; false if it is absent, damaged or unreadable.
-    /// </summary>
+    /// <summary>Reads a piece into a buffer of exactly its size; false if absent, damaged or unreadable.</summary>
     public bool TryRead(Metainfo metainfo, int piece, Span<byte> bytes)
     {
         var file = Files.GetFile(piece);

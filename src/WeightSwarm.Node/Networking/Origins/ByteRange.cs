@@ -1,13 +1,10 @@
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>An inclusive range of bytes in a file (RFC 9110 section 14).</summary>
-/// <param name="First">Zero-based offset of the first byte.</param>
-/// <param name="Last">Offset of the last byte; at least <paramref name="First"/>.</param>
+/// <summary>An inclusive, non-empty range of zero-based byte offsets in a file (RFC 9110 section 14).</summary>
 internal readonly record struct ByteRange(long First, long Last)
 {
     private const string Unit = "bytes=";
 
-    /// <summary>Length in bytes.</summary>
     public long Length => Last - First + 1;
 
     /// <summary>

@@ -7,9 +7,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>A warning to the node's owner about a download origin (the URL that a model came from).</summary>
-/// <param name="Origin">The origin's URL.</param>
-/// <param name="Text">A sentence without a full stop.</param>
+/// <summary>A warning to the owner about a model's download URL. The text is a sentence with no full stop.</summary>
 internal sealed record DownloadOriginWarning(string Origin, string Text);
 
 /// <summary>
@@ -28,7 +26,6 @@ internal sealed class DownloadOriginTracker : IDisposable
     private readonly Clock _clock;
     private volatile Timings _timings = Timings.Real;
 
-    /// <summary>Creates an empty tracker.</summary>
     public DownloadOriginTracker(DaemonOptions options, Clock clock, ILogger<DownloadOriginTracker> log)
     {
         (_options, _clock) = (options, clock);
@@ -99,9 +96,7 @@ internal sealed class DownloadOriginTracker : IDisposable
         return "available: used as a source while too few holders are online; never counts as a copy";
     }
 
-    /// <summary>
-    /// Creates the secret token for a model's web seed URL; null if the model has no valid download origin.
-    /// </summary>
+    /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>
     internal string? IssueToken(ModelContent content)
     {
         if (content.Entry.Origin.Length == 0 || Origin.Parse(content.Entry.Origin, out _) is not { } origin)

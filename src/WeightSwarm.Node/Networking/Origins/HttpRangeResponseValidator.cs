@@ -13,15 +13,7 @@ internal static class HttpRangeResponseValidator
 
     private const long MinPartBytes = 64 << 10;
 
-    /// <summary>
-    /// Checks that a response holds the requested byte range, a prefix of it or the whole file; returns the error if
-    /// not.
-    /// </summary>
-    /// <param name="response">The response, with its body still unread.</param>
-    /// <param name="range">The requested range.</param>
-    /// <param name="path">The file's path.</param>
-    /// <param name="fileBytes">The file's expected size.</param>
-    /// <param name="now">The current time, for interpreting dates in headers.</param>
+    /// <summary>Returns an error unless the still unread response is the range, its prefix or the whole file.</summary>
     public static OriginRequestError? Validate(
         HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
     {
@@ -43,12 +35,10 @@ internal static class HttpRangeResponseValidator
         response.StatusCode == HttpStatusCode.OK ? range.Last : response.Content.Headers.ContentRange!.To!.Value;
 
     /// <summary>
-    /// Decides whether a server that delivered only part of a range has failed; null if not. Some servers cap the
-    /// response size, openly or by disconnecting, which is tolerated unless each request yields very little.
+    /// Decides whether a server that delivered only part of a range has failed; null if not. <paramref name="error"/>
+    /// is null if the response ended normally. Some servers cap the response size, openly or by disconnecting, which is
+    /// tolerated unless each request yields very little.
     /// </summary>
-    /// <param name="error">The problem that ended the response; null if it ended normally.</param>
-    /// <param name="receivedBytes">Number of bytes of the range received.</param>
-    /// <param name="isComplete">Whether the whole requested range was received.</param>
     public static OriginRequestError? CheckPartialDelivery(
         OriginRequestError? error, long receivedBytes, bool isComplete)
     {
@@ -59,7 +49,6 @@ internal static class HttpRangeResponseValidator
             : error;
     }
 
-    /// <summary>Converts an unsuccessful HTTP status to a request error.</summary>
     public static OriginRequestError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
     {
         var status = (int)response.StatusCode;

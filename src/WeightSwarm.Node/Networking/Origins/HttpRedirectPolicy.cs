@@ -8,7 +8,6 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// </summary>
 internal static class HttpRedirectPolicy
 {
-    /// <summary>Maximum number of redirects per request.</summary>
     public const int MaxHops = 5;
 
     private const int MaxUrlLength = 8192, MaxHostLength = 254;

@@ -31,9 +31,7 @@ internal sealed class OriginCircuitBreaker
         lock (_lock) return Math.Max(0, _untilMs - nowMs);
     }
 
-    /// <summary>
-    /// Records a successful request. Ignored during a backoff, since the request predates the failure.
-    /// </summary>
+    /// <summary>Records a success. Ignored during a backoff, since the request predates the failure.</summary>
     public void RecordSuccess(long nowMs)
     {
         lock (_lock)
@@ -41,11 +39,10 @@ internal sealed class OriginCircuitBreaker
                 (_faults, _untilMs, _diagnostic) = (0, 0, null);
     }
 
-    /// <summary>Records a failure and starts a backoff.</summary>
-    /// <param name="error">The problem.</param>
-    /// <param name="timings">The timing profile.</param>
-    /// <param name="nowMs">Monotonic time.</param>
-    /// <param name="jitterPerMille">0 to 999, so that nodes that failed together do not retry together.</param>
+    /// <summary>
+    /// Records a failure at a monotonic time and starts a backoff. The jitter, 0 to 999, keeps nodes that failed
+    /// together from retrying together.
+    /// </summary>
     public void RecordFailure(OriginRequestError error, Timings timings, long nowMs, int jitterPerMille)
     {
         lock (_lock)
@@ -59,7 +56,6 @@ internal sealed class OriginCircuitBreaker
         }
     }
 
-    /// <summary>Computes the backoff in milliseconds.</summary>
     public static long ComputeBackoffMs(OriginRequestError error, int faultsBefore, Timings timings)
     {
         var (first, max) = error.Fault switch

@@ -4,11 +4,9 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// The URLs of a model's files at its download origin, with their latest redirect targets. Thread-safe.
+/// The URLs of a model's files at its download origin, with their latest redirect targets. Thread-safe. The token
+/// (empty for none) is sent only to the origin's own server.
 /// </summary>
-/// <param name="origin">The location of the files.</param>
-/// <param name="fileAt">Returns a file's path and size in bytes by index.</param>
-/// <param name="token">Sent only to the origin's own server, never to other redirect targets; empty for none.</param>
 internal sealed class OriginFileUrls(Origin origin, Func<int, (string Path, long Bytes)> fileAt, string token = "")
 {
     private readonly ConcurrentDictionary<int, (Uri Target, long UntilMs)> _targets = new();
@@ -19,9 +17,7 @@ internal sealed class OriginFileUrls(Origin origin, Func<int, (string Path, long
     /// <summary>Returns a file's URL at the download origin, before any redirect.</summary>
     public Uri GetOriginUrl(int file) => origin.GetFileUrl(fileAt(file).Path);
 
-    /// <summary>
-    /// Returns a file's cached redirect target if there is one, otherwise its URL at the download origin.
-    /// </summary>
+    /// <summary>Returns a file's cached redirect target, or else its URL at the download origin.</summary>
     public Uri GetCurrentUrl(int file, long nowMs) =>
         _targets.TryGetValue(file, out var known) && nowMs < known.UntilMs ? known.Target : GetOriginUrl(file);
 
@@ -31,8 +27,6 @@ internal sealed class OriginFileUrls(Origin origin, Func<int, (string Path, long
 
     public void ForgetTarget(int file) => _targets.TryRemove(file, out _);
 
-    /// <summary>
-    /// Returns the access token to send to a URL; empty unless the URL is on the download origin's server.
-    /// </summary>
+    /// <summary>Returns the access token for a URL; empty unless it is on the download origin's server.</summary>
     public string GetToken(Uri url) => url.GetLeftPart(UriPartial.Authority) == origin.Server ? token : "";
 }

@@ -37,11 +37,10 @@ internal sealed class OriginHttpClient : IDisposable
         });
     }
 
-    /// <summary>Sends a GET request and returns as soon as the response headers arrive.</summary>
-    /// <param name="url">The URL to request.</param>
-    /// <param name="range">The range to request; null for the whole resource.</param>
-    /// <param name="token">The bearer token to send; empty for none.</param>
-    /// <param name="cancellation">Cancels the request.</param>
+    /// <summary>
+    /// Sends a GET request and returns as soon as the response headers arrive. A null range requests the whole
+    /// resource, and an empty bearer token is not sent.
+    /// </summary>
     /// <exception cref="HttpRequestException">No response was received.</exception>
     /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
     public async Task<HttpResponseMessage> GetAsync(

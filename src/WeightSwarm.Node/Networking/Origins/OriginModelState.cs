@@ -18,7 +18,6 @@ internal sealed class OriginModelState(ModelContent content, Origin origin, Orig
 
     public OriginServerState Server => server;
 
-    /// <summary>The URLs of the model's files at its download origin.</summary>
     public OriginFileUrls Files { get; } = new(origin, file =>
     {
         var known = content.Metainfo.Files[file];
@@ -43,9 +42,7 @@ internal sealed class OriginModelState(ModelContent content, Origin origin, Orig
         return _files.GetValueOrDefault(path, -1);
     }
 
-    /// <summary>
-    /// Returns the piece verifier that an earlier request left at this file offset, or creates a new one.
-    /// </summary>
+    /// <summary>Returns the piece verifier that an earlier request left at this file offset, or a new one.</summary>
     public StreamingPieceVerifier TakeVerifier(int file, long offset)
     {
         lock (_verifiers)

@@ -84,7 +84,6 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
         }
     }
 
-    /// <summary>Sends the request, and returns either the response or the error.</summary>
     public async Task<(OriginRangeResponse? Response, OriginRequestError? Error)> OpenAsync(
         OriginFileUrls files, int file, ByteRange range, Timings timings, CancellationToken cancellation)
     {

@@ -77,9 +77,7 @@ internal sealed partial class OriginRangeRelay(OriginHttpClient client, Func<Tim
         LogDiagnostic(model.Name, model.Origin, error.Detail, health.GetRemainingBackoffMs(now));
     }
 
-    /// <summary>
-    /// Suspends a download origin that sent a corrupt piece. The torrent engine rejects the piece itself.
-    /// </summary>
+    /// <summary>Suspends a download origin that sent a corrupt piece. The torrent engine rejects the piece.</summary>
     private bool OnBadPiece(OriginModelState model, int piece)
     {
         var error = new OriginRequestError(OriginRequestFault.WrongBytes, $"piece {piece} failed its hash check");

@@ -3,13 +3,11 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// <summary>The reason an HTTP request to a model's download origin failed.</summary>
 internal enum OriginRequestFault
 {
-    /// <summary>The request succeeded.</summary>
     None,
     /// <summary>HTTP 429: too many requests.</summary>
     Busy,
     /// <summary>HTTP 5xx, or a failed or dropped connection.</summary>
     Failing,
-    /// <summary>No data arrived within the timeout.</summary>
     Stalled,
     /// <summary>HTTP 401 or 403 from the download origin, or from a URL that it has just redirected to.</summary>
     Refused,
@@ -23,10 +21,10 @@ internal enum OriginRequestFault
     WrongBytes,
 }
 
-/// <summary>A failed HTTP request to a model's download origin.</summary>
-/// <param name="Fault">The kind of failure.</param>
-/// <param name="Detail">A description for users.</param>
-/// <param name="RetryAfterMs">The delay requested by Retry-After or a similar header; 0 if none.</param>
+/// <summary>
+/// A failed HTTP request to a model's download origin, with a description for users and the delay requested by
+/// Retry-After or a similar header (0 if none).
+/// </summary>
 internal sealed record OriginRequestError(OriginRequestFault Fault, string Detail, long RetryAfterMs = 0)
 {
     /// <summary>Whether the problem affects the whole server rather than only this model.</summary>

@@ -4,12 +4,9 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// Checks piece hashes as a file's bytes stream past. The engine verifies every piece anyway, but does not report which
-/// source sent bad data. Pieces whose first byte was not seen are skipped.
+/// Checks piece hashes as a file's bytes stream past, starting at a file offset. The engine verifies every piece
+/// anyway, but does not report which source sent bad data. Pieces whose first byte was not seen are skipped.
 /// </summary>
-/// <param name="metainfo">The model's hybrid torrent.</param>
-/// <param name="file">The file being read.</param>
-/// <param name="offset">Offset in the file of the first byte.</param>
 internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFile file, long offset) : IDisposable
 {
     private static readonly byte[] _zeros = new byte[64 << 10];
@@ -23,7 +20,6 @@ internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFile fil
     /// <summary>The first piece that had a wrong hash; null if none.</summary>
     public int? BadPiece { get; private set; }
 
-    /// <summary>Processes the next bytes of the file.</summary>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)

@@ -65,9 +65,7 @@ internal sealed class WebSeedProxyServer(DownloadOriginTracker origins) : Isolat
         }
     }
 
-    /// <summary>
-    /// Resolves the model and file from the raw request target, so an escaped slash is not a separator.
-    /// </summary>
+    /// <summary>Finds the model and file from the raw request target, so an escaped slash is not a separator.</summary>
     private (OriginModelState Model, int File)? FindFile(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;

@@ -2,9 +2,7 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>Pauses work while the machine runs on battery or UPS power.</summary>
-/// <param name="folder">/sys/class/power_supply, or a folder with the same layout.</param>
-/// <param name="settings">Specifies whether the owner allows work on battery.</param>
+/// <summary>Pauses work while the machine runs on battery or UPS power, unless the owner allows it.</summary>
 internal sealed class BatteryPauseSource(string folder, LiveSettings settings) : IPauseSource
 {
     /// <summary>The folder in which the kernel lists power supplies.</summary>
@@ -16,10 +14,7 @@ internal sealed class BatteryPauseSource(string folder, LiveSettings settings) :
             $"plug it in, or set `{SettingTable.WorkOnBattery.Key} = true` in [{SettingTable.WorkOnBattery.Section}] " +
             "of the configuration");
 
-    /// <summary>
-    /// Whether the machine is running on battery. Batteries of peripherals, such as a mouse, are ignored.
-    /// </summary>
-    /// <param name="folder">Contains one folder per power supply.</param>
+    /// <summary>Whether the machine is running on battery, ignoring peripherals such as a mouse.</summary>
     public static bool IsOnBattery(string folder)
     {
         var isDischarging = false;

@@ -42,8 +42,6 @@ internal sealed class NetworkManagerMeteredDetector : IMeteredConnectionDetector
         }
     }
 
-    /// <summary>
-    /// Parses busctl's output: "u 1" is metered, and "u 3" is probably metered, such as a phone's hotspot.
-    /// </summary>
+    /// <summary>Parses busctl's output: "u 1" is metered, and "u 3" probably metered (e.g. a phone hotspot).</summary>
     public static bool IsMetered(string output) => output.Trim() is "u 1" or "u 3";
 }

@@ -12,7 +12,6 @@ internal sealed class WorkPauseGate : IDisposable
     private TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _pauseSource = new();
 
-    /// <summary>Creates the gate and checks the pause conditions for the first time.</summary>
     public WorkPauseGate(IEnumerable<IPauseSource> sources)
     {
         _sources = [.. sources];
@@ -23,7 +22,6 @@ internal sealed class WorkPauseGate : IDisposable
     /// <summary>All current reasons to pause; empty if work may proceed.</summary>
     public IReadOnlyList<PauseReason> Reasons => _reasons;
 
-    /// <summary>Whether work is paused.</summary>
     public bool IsPaused => _reasons.Length > 0;
 
     /// <summary>A token that is cancelled when a pause starts, and is already cancelled during one.</summary>

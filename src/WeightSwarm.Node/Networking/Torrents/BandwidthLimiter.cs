@@ -22,7 +22,6 @@ internal sealed class BandwidthLimiter : IDisposable
     private readonly List<LimitedEngine> _members;
     private RateLimitSchedule? _commanded;
 
-    /// <summary>Creates the limiter for the daemon's torrent engine; other engines can be added later.</summary>
     public BandwidthLimiter(TorrentEngineHost host, NodeStore store, LiveSettings settings, Clock clock)
     {
         (_store, _settings, _clock) = (store, settings, clock);
@@ -61,9 +60,7 @@ internal sealed class BandwidthLimiter : IDisposable
         return ApplyAsync(cancellation);
     }
 
-    /// <summary>
-    /// Makes a torrent engine share the rate limits with the others, until the result is disposed of.
-    /// </summary>
+    /// <summary>Makes a torrent engine share the rate limits with the others until the result is disposed of.</summary>
     public async Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation)
     {
         var member = new LimitedEngine(engine);
@@ -73,9 +70,7 @@ internal sealed class BandwidthLimiter : IDisposable
         return new Membership(this, member);
     }
 
-    /// <summary>
-    /// Applies the current rate limits, dividing them among the torrent engines if there are several.
-    /// </summary>
+    /// <summary>Applies the current rate limits, dividing them among the torrent engines.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
         await _applyLock.WaitAsync(cancellation);
@@ -102,9 +97,7 @@ internal sealed class BandwidthLimiter : IDisposable
         }
     }
 
-    /// <summary>
-    /// Waits until the rate limits need re-evaluating: at most a second if several engines share them.
-    /// </summary>
+    /// <summary>Waits until the rate limits need re-evaluating: at most a second if engines share them.</summary>
     internal async Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
     {
         var wait = maxWait;

@@ -12,10 +12,7 @@ internal static class RateLimitAllocator
     /// </summary>
     private const int MinShareDivisor = 100;
 
-    /// <summary>
-    /// Computes each engine's share of a rate limit. The shares sum to at most <paramref name="limit"/>, and each is at
-    /// least 1.
-    /// </summary>
+    /// <summary>Computes each engine's share of a rate limit: each at least 1, in total at most the limit.</summary>
     /// <param name="limit">Bytes per second; 0 is unlimited, which makes every share unlimited.</param>
     /// <param name="rates">Each engine's rate in the last interval, in bytes per second.</param>
     /// <param name="shares">The shares in the last interval; an engine close to its share may want more.</param>

@@ -12,7 +12,6 @@ internal interface ITorrentEngineFactory
     ITorrentEngine Create(TorrentEngineOptions options);
 }
 
-/// <summary>Creates libtorrent engines.</summary>
 internal sealed class LibtorrentEngineFactory : ITorrentEngineFactory
 {
     public ITorrentEngine Create(TorrentEngineOptions options) => LibtorrentEngine.Create(options);
@@ -61,10 +60,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         UsesInternet = !IPAddress.IsLoopback(listen.Address),
     };
 
-    /// <summary>
-    /// Removes a torrent and returns whether the engine released its files in time. An unresponsive disk keeps them
-    /// open.
-    /// </summary>
+    /// <summary>Removes a torrent; false if its files were not released in time, as on an unresponsive disk.</summary>
     public async Task<bool> RemoveAsync(string key, TimeSpan timeout, CancellationToken cancellation)
     {
         try

@@ -4,7 +4,10 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Polls the progress of the only download in a temporary torrent engine, and consumes its events.</summary>
+/// <summary>
+/// Polls the progress of the only download in a temporary torrent engine, and consumes its events. The file in a fatal
+/// torrent error is empty if it is not known.
+/// </summary>
 internal sealed class TorrentPoller
 {
     private static readonly TimeSpan _eventTimeout = TimeSpan.FromSeconds(3);
@@ -15,10 +18,6 @@ internal sealed class TorrentPoller
     private readonly Func<TorrentFileError, Exception> _createError;
     private readonly Task _reading;
 
-    /// <param name="engine">The temporary engine.</param>
-    /// <param name="clock">Drives the polling.</param>
-    /// <param name="createError">Converts the error that stops the torrent. Its file is empty if not known.</param>
-    /// <param name="onPieceFailed">Called when a piece fails its hash check.</param>
     public TorrentPoller(
         ITorrentEngine engine, Clock clock, Func<TorrentFileError, Exception> createError, Action? onPieceFailed = null)
     {

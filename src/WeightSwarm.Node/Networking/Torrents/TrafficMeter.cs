@@ -3,9 +3,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Transfer rates of model data.</summary>
-/// <param name="Up">Upload rate in bytes per second.</param>
-/// <param name="Down">Download rate in bytes per second.</param>
+/// <summary>Upload and download rates of model data, in bytes per second.</summary>
 internal readonly record struct TrafficRates(long Up, long Down);
 
 /// <summary>Measures current transfer rates and this node's total upload. Thread-safe.</summary>
@@ -21,7 +19,6 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Cloc
 
     private sealed record Reading(long Up, long Down, long Ms);
 
-    /// <summary>Returns the current transfer rates.</summary>
     public async Task<TrafficRates> GetRatesAsync(CancellationToken cancellation)
     {
         await _rateLock.WaitAsync(cancellation);

@@ -3,9 +3,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Reads files that may be damaged, huge, or replaced by a pipe or a device.</summary>
 internal static class BoundedFileReader
 {
-    /// <summary>
-    /// Reads a regular file. Returns null if it is missing, unreadable, too large or not a regular file.
-    /// </summary>
+    /// <summary>Reads a regular file; null if it is missing, unreadable, too large or not a regular file.</summary>
     public static byte[]? TryRead(string path, long maxBytes)
     {
         try

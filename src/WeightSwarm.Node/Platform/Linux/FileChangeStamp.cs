@@ -13,13 +13,10 @@ namespace WeightSwarm.Node.Platform.Linux;
 public readonly record struct FileChangeStamp(
     long Bytes, long ModifiedNs, long ChangedNs, ulong Inode, ulong Device, FileKind Kind)
 {
-    /// <summary>
-    /// Reads a file's change-detection metadata, following symbolic links; null if missing or inaccessible.
-    /// </summary>
+    /// <summary>Reads a file's stamp, following symbolic links; null if it is missing or inaccessible.</summary>
     public static FileChangeStamp? Read(string path) => LinuxFiles.Stat(path, followLinks: true, out _);
 
     /// <summary>Reads the change-detection metadata of an open file.</summary>
-    /// <exception cref="IOException">The metadata cannot be read.</exception>
     public static FileChangeStamp Read(SafeFileHandle file) => LinuxFiles.Stat(file);
 
     /// <summary>

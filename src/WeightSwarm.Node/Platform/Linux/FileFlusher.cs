@@ -4,7 +4,6 @@ namespace WeightSwarm.Node.Platform.Linux;
 internal static class FileFlusher
 {
     /// <summary>Blocks until the file's contents are on disk.</summary>
-    /// <exception cref="IOException">The file cannot be opened or flushed.</exception>
     public static void FlushFile(string path)
     {
         // Opened for reading, because an exported file is read-only.
@@ -14,7 +13,6 @@ internal static class FileFlusher
     }
 
     /// <summary>Blocks until the folder's entries are on disk.</summary>
-    /// <exception cref="IOException">The folder cannot be opened or flushed.</exception>
     public static void FlushFolder(string path)
     {
         var error = LinuxFiles.FlushFolder(path);

@@ -13,13 +13,11 @@ public static class FileOwner
     public static uint CurrentUserId => Libc.EffectiveUser();
 
     /// <summary>Returns the id of the user who owns a path. Symbolic links are not followed.</summary>
-    /// <exception cref="IOException">The owner cannot be read.</exception>
     public static uint GetUserId(string path) =>
         Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var stat) == 0
             ? stat.User : throw CreateException(path);
 
     /// <summary>Returns the id of the user who owns an open file.</summary>
-    /// <exception cref="IOException">The owner cannot be read.</exception>
     public static uint GetUserId(SafeHandle file) =>
         Libc.Statx(Libc.CurrentFolder, LinuxFiles.GetProcPath(file), 0, BasicStats, out var stat) == 0
             ? stat.User : throw CreateException(LinuxFiles.GetProcPath(file));

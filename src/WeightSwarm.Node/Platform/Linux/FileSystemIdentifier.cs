@@ -23,15 +23,12 @@ internal static class FileSystemIdentifier
             : GetId(mount, File.ReadLines(Mounts)) ?? device;
     }
 
-    /// <summary>Returns advice for a disk that is mounted read-only, with commands in backticks.</summary>
-    /// <param name="path">An absolute path on the disk.</param>
+    /// <summary>Returns advice, with commands in backticks, for an absolute path on a read-only disk.</summary>
     public static string FormatRemountHint(string path) =>
         "remount the disk read-write with `sudo mount -o remount,rw $(findmnt -no TARGET -T " +
         $"{ShellText.Quote(path)})`; if that fails, the disk has errors: see `sudo dmesg`";
 
-    /// <summary>Returns the file system id for a mount id, or null if the mount is not listed.</summary>
-    /// <param name="mount">See statx(2), stx_mnt_id.</param>
-    /// <param name="mounts">Lines as in proc_pid_mountinfo(5).</param>
+    /// <summary>Finds the file system id of a statx(2) mount id in proc_pid_mountinfo(5) lines, or null.</summary>
     internal static ulong? GetId(ulong mount, IEnumerable<string> mounts)
     {
         var start = FormattableString.Invariant($"{mount} ");

@@ -2,10 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>
-/// Sets and clears write protection on donated model files that <c>export</c> has hard-linked into another program's
-/// folder.
-/// </summary>
+/// <summary>Write-protects donated files that <c>export</c> has hard-linked into another program's folder.</summary>
 public static class FileWriteProtection
 {
     private const UnixFileMode AnyWrite = UnixFileMode.UserWrite | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;

@@ -2,9 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>
-/// Linux file calls that .NET does not expose. See statx(2), renameat2(2), fsync(2), posix_fadvise(2), fcntl(2).
-/// </summary>
+/// <summary>Linux file calls that .NET does not expose: statx, renameat2, fsync, posix_fadvise and fcntl.</summary>
 internal static class LinuxFiles
 {
     public const int NotFound = 2, NoAccess = 13, Exists = 17, OtherVolume = 18, NotAFolder = 20, Invalid = 22;
@@ -29,7 +27,6 @@ internal static class LinuxFiles
     }
 
     /// <summary>Calls statx(2) on an open file.</summary>
-    /// <exception cref="IOException">The call failed.</exception>
     public static FileChangeStamp Stat(SafeHandle file)
     {
         var held = false;
@@ -89,9 +86,7 @@ internal static class LinuxFiles
         return error is Invalid or NotSupported ? 0 : error;
     }
 
-    /// <summary>
-    /// Syncs a folder. Returns 0 or the error number; 0 on FUSE and network file systems that do not support it.
-    /// </summary>
+    /// <summary>Syncs a folder. Returns 0 or the error number; 0 if unsupported (FUSE, network file systems).</summary>
     public static int FlushFolder(string path)
     {
         var fd = Libc.Open(path, LinuxOpenFlags.Current.Folder | LinuxOpenFlags.CloseOnExec, 0);
@@ -132,7 +127,6 @@ internal static class LinuxFiles
         return false;
     }
 
-    /// <summary>Returns the system's message for an error number.</summary>
     public static string Describe(int error) => Marshal.GetPInvokeErrorMessage(error);
 
     private static FileChangeStamp ToStamp(in StatxResult s) => new(

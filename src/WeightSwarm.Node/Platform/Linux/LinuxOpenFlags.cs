@@ -11,7 +11,6 @@ internal sealed record LinuxOpenFlags(int Direct, int Folder, int NoFollow)
     /// <summary>O_CLOEXEC, O_NONBLOCK and O_PATH, which are the same on both architectures.</summary>
     public const int CloseOnExec = 0x80000, NonBlocking = 0x800, PathOnly = 0x200000;
 
-    /// <summary>The flags for this machine's architecture.</summary>
     public static LinuxOpenFlags Current { get; } = ForArchitecture(RuntimeInformation.ProcessArchitecture);
 
     public static LinuxOpenFlags ForArchitecture(Architecture architecture) =>

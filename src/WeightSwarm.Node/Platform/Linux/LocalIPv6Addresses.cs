@@ -8,9 +8,7 @@ internal static class LocalIPv6Addresses
     // Scopes and flags from linux/if_addr.h. IFA_F_TEMPORARY marks privacy addresses, which change daily.
     private const int GlobalScope = 0, Temporary = 0x01, DadFailed = 0x08, Deprecated = 0x20, Tentative = 0x40;
 
-    /// <summary>
-    /// Returns the usable global-scope addresses, including private ones, with stable addresses first.
-    /// </summary>
+    /// <summary>Returns the usable global-scope addresses, including private ones; stable ones come first.</summary>
     public static IReadOnlyList<IPAddress> Read()
     {
         try

@@ -32,7 +32,6 @@ internal static class Posix
     }
 
     /// <summary>Returns the size of a path's volume and the space available to this process, in bytes.</summary>
-    /// <exception cref="IOException">The call failed.</exception>
     internal static (long Total, long Free) GetSpace(string path)
     {
         if (Libc.Statvfs(path, out var space) != 0) throw CreateException("statvfs", path);

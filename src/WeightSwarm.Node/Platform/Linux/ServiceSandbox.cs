@@ -9,9 +9,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// </summary>
 public sealed class ServiceSandbox
 {
-    /// <summary>
-    /// Name of the subfolder created for the system service inside a folder that belongs to another user.
-    /// </summary>
+    /// <summary>Name of the subfolder created for the system service inside another user's folder.</summary>
     public const string Subfolder = "weightswarm";
 
     private const int CanRead = 4, CanWrite = 2, NoAccess = 13; // R_OK, W_OK, EACCES
@@ -22,9 +20,7 @@ public sealed class ServiceSandbox
     private readonly bool _isService;
     private readonly (string Point, string Type)[] _mounts;
 
-    /// <summary>Creates a description of the systemd sandbox from the text of a mount table.</summary>
-    /// <param name="mounts">Text of /proc/self/mountinfo.</param>
-    /// <param name="stateDirectory">$STATE_DIRECTORY, which systemd sets for a service with a state folder.</param>
+    /// <summary>Takes the text of /proc/self/mountinfo and systemd's $STATE_DIRECTORY, if it is set.</summary>
     internal ServiceSandbox(string mounts, string? stateDirectory)
     {
         _isService = !string.IsNullOrEmpty(stateDirectory);
@@ -39,8 +35,7 @@ public sealed class ServiceSandbox
     /// <summary>Reads the current sandbox state of this process.</summary>
     public static ServiceSandbox Detect() => new(File.ReadAllText("/proc/self/mountinfo"), StateDirectory);
 
-    /// <summary>Explains why a path is unreadable and how to fix it. Null if the sandbox is not the cause.</summary>
-    /// <param name="path">Absolute.</param>
+    /// <summary>Explains why an absolute path is unreadable, with a fix; null if not due to the sandbox.</summary>
     public string? ExplainNotReadable(string path)
     {
         if (IsHidden(path))
@@ -65,19 +60,15 @@ public sealed class ServiceSandbox
             "a folder it can write to and prints its path";
     }
 
-    /// <summary>
-    /// Explains why a folder is unsuitable for permanent data and how to fix it. Null if it is suitable.
-    /// </summary>
-    /// <param name="path">Absolute.</param>
+    /// <summary>Explains why an absolute path is unfit for permanent data, with a fix; null if it is fit.</summary>
     public string? ExplainNotPersistent(string path) => _isService && _temporary.Any(folder => IsWithin(path, folder))
         ? $"'{path}' is temporary and the system deletes its contents: choose another folder"
         : null;
 
     /// <summary>
-    /// Returns the service's own subfolder of a path if the path is not writable and that subfolder exists; otherwise
-    /// the path itself.
+    /// Returns the service's own subfolder of an absolute path if the path is not writable and that subfolder exists;
+    /// otherwise the path itself.
     /// </summary>
-    /// <param name="path">Absolute.</param>
     public static string ResolveServiceFolder(string path)
     {
         var own = Path.Combine(path, Subfolder);

@@ -24,7 +24,6 @@ internal static class SparseFiles
             : Marshal.GetLastPInvokeError() == NoMoreData ? long.MaxValue : offset;
 
     /// <summary>The offset of a file's first hole, or null. Compression alone does not count.</summary>
-    /// <exception cref="IOException">The file cannot be opened.</exception>
     public static long? FindHole(string path)
     {
         if (FileMetadata.Read(path) is not { Kind: FileKind.File } facts || facts.AllocatedBytes >= facts.Bytes)

@@ -33,9 +33,7 @@ public sealed class SymlinkSafeFolder : IDisposable
     /// <summary>Opens the file system's root folder, <c>/</c>.</summary>
     public static SymlinkSafeFolder OpenRoot() => new(OpenHandle("/", out _)!, "/", linkOwner: null);
 
-    /// <summary>
-    /// Returns a path to a file in this folder that stays valid if the folder is renamed or replaced.
-    /// </summary>
+    /// <summary>Returns a path to a file in this folder that stays valid if the folder is moved or replaced.</summary>
     public string GetEntryPath(string name) => $"{LinuxFiles.GetProcPath(_handle)}/{name}";
 
     /// <summary>Runs synchronous work on a file in this folder, with the permissions of the folder's user.</summary>

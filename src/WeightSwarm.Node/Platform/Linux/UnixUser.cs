@@ -3,9 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>A Unix user with its groups.</summary>
-/// <param name="Id">The user id.</param>
-/// <param name="Groups">The group ids, the primary group first; at least one.</param>
+/// <summary>A Unix user id with its group ids: at least one, the primary group first.</summary>
 internal sealed record UnixUser(uint Id, ImmutableArray<uint> Groups)
 {
     private const uint NobodyId = 65534;
@@ -16,7 +14,6 @@ internal sealed record UnixUser(uint Id, ImmutableArray<uint> Groups)
 
     private static readonly Lock _accounts = new();
 
-    /// <summary>The unprivileged Unix user "nobody".</summary>
     public static UnixUser Nobody { get; } = new(NobodyId, [NobodyId]);
 
     /// <summary>Looks up a user's groups. An id without an account gets the group of <see cref="Nobody"/>.</summary>
@@ -36,11 +33,9 @@ internal sealed record UnixUser(uint Id, ImmutableArray<uint> Groups)
     }
 
     /// <summary>Whether the mode and POSIX ACL of a file let this user read it. Its folders are not checked.</summary>
-    /// <exception cref="IOException">The file system returned an error.</exception>
     public bool CanRead(string realPath) => HasPermission(realPath, Read);
 
     /// <summary>Whether this user may traverse a folder. Parent folders are not checked.</summary>
-    /// <exception cref="IOException">The file system returned an error.</exception>
     public bool CanSearch(string realFolder) => HasPermission(realFolder, Search);
 
     private bool HasPermission(string path, int permission)

@@ -18,9 +18,7 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
     /// <summary>The loop's name in messages.</summary>
     protected virtual string Name => GetType().Name;
 
-    /// <summary>
-    /// Runs the loop. When <paramref name="stopping"/> is cancelled, returns or throws OperationCanceledException.
-    /// </summary>
+    /// <summary>Runs the loop. On cancellation, returns or throws OperationCanceledException.</summary>
     protected abstract Task ExecuteAsync(CancellationToken stopping);
 
     public Task StartAsync(CancellationToken cancellationToken)
@@ -42,7 +40,6 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Releases the loop's resources.</summary>
     protected virtual void Dispose(bool disposing)
     {
         // A loop registered under two service types is disposed twice.

@@ -19,10 +19,7 @@ public enum ControlExit
     NoSpace = 8,
 }
 
-/// <summary>An expected command failure, with a CLI exit code, an error code and a message for the user.</summary>
-/// <param name="exit">The CLI's exit code.</param>
-/// <param name="code">A stable error code for scripts.</param>
-/// <param name="message">The human-readable message.</param>
+/// <summary>An expected command failure, with an exit code, a stable error code for scripts and a message.</summary>
 public sealed class ControlException(ControlExit exit, string code, string message) : Exception(message)
 {
     /// <summary>The CLI's exit code.</summary>

@@ -14,9 +14,7 @@ public sealed record DaemonOptions
     /// <summary>The default of <see cref="HttpPort"/>.</summary>
     public const int DefaultHttpPort = 6892;
 
-    /// <summary>
-    /// Absolute path of the state folder, which contains the node's key, database and control socket.
-    /// </summary>
+    /// <summary>Absolute path of the folder that contains the node's key, database and control socket.</summary>
     public required string StateFolder { get; init; }
 
     /// <summary>
@@ -37,9 +35,7 @@ public sealed record DaemonOptions
     /// <summary>TCP port of the local HTTP server, on 127.0.0.1 only; 0 picks a free port.</summary>
     public int HttpPort { get; init; } = DefaultHttpPort;
 
-    /// <summary>
-    /// TCP port that serves models to other machines on the LAN; null disables it, 0 picks a free port.
-    /// </summary>
+    /// <summary>TCP port that serves models to the LAN; null disables it, 0 picks a free port.</summary>
     public int? LanPort { get; init; }
 
     /// <summary>The address that sockets bind to; :: covers all IPv4 and IPv6 addresses.</summary>
@@ -63,8 +59,6 @@ public sealed record DaemonOptions
     /// <summary>DHT bootstrap nodes as HOST:PORT. If empty, the well-known mainline DHT nodes are used.</summary>
     public IReadOnlyList<string> DhtNodes { get; init; } = [];
 
-    /// <summary>
-    /// Whether the owner allows download origins that resolve to this machine or to private addresses.
-    /// </summary>
+    /// <summary>Whether the owner allows download origins that resolve to this machine or private addresses.</summary>
     public bool LocalOrigins { get; init; }
 }

@@ -1,8 +1,6 @@
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>
-/// A setup problem that prevents the daemon from starting. The message says what is wrong, where, and how to fix it.
-/// </summary>
+/// <summary>A setup problem that stops the daemon starting. The message gives the cause, place and fix.</summary>
 public sealed class DaemonSetupException : Exception
 {
     /// <summary>Creates the exception with a message for the machine's owner.</summary>

@@ -7,10 +7,9 @@ namespace WeightSwarm.Node.Platform.Runtime;
 internal static class GrpcHostingExtensions
 {
     /// <summary>
-    /// Adds gRPC with compression disabled, because a small compressed message could expand without limit.
+    /// Adds gRPC with compression disabled, because a small compressed message could expand without limit. The size
+    /// limit covers all of the listener's services; a message that declares a larger size is rejected unread.
     /// </summary>
-    /// <param name="services">The services of one listener. The limit applies to all of them.</param>
-    /// <param name="maxMessageBytes">A message that declares a larger size is rejected before it is read.</param>
     public static void AddPlainGrpc(this IServiceCollection services, int maxMessageBytes)
     {
         services.AddGrpc(options => options.MaxReceiveMessageSize = maxMessageBytes);

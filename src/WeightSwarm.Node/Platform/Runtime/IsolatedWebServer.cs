@@ -20,7 +20,6 @@ internal abstract class IsolatedWebServer(string name) : IHostedService, IAsyncD
     /// <summary>The bound TCP port; 0 before the server starts and for a Unix socket.</summary>
     public int Port { get; private set; }
 
-    /// <summary>Configures the endpoints to listen on.</summary>
     protected abstract void Listen(KestrelServerOptions kestrel);
 
     /// <summary>Registers services that are private to this listener.</summary>
@@ -33,7 +32,6 @@ internal abstract class IsolatedWebServer(string name) : IHostedService, IAsyncD
     {
     }
 
-    /// <summary>Maps the routes.</summary>
     protected abstract void Map(WebApplication app);
 
     /// <summary>Called once the server is listening.</summary>

@@ -14,9 +14,7 @@ namespace WeightSwarm.Node.State.Durability;
 /// <param name="maxCopies">Maximum replica count, at least 1. No replicas are added beyond it.</param>
 internal sealed class BirthDeathChain(double lifetimeDays, Func<int, double> repairDays, int maxCopies)
 {
-    /// <summary>Returns the probability that all replicas are lost within the given number of days.</summary>
-    /// <param name="copies">The current replica count, from 0 to the maximum.</param>
-    /// <param name="days">Not negative.</param>
+    /// <summary>Returns the probability that all replicas (0 to the maximum) are lost within 0 or more days.</summary>
     public double ComputeLossWithin(int copies, double days) => ComputeLossWithin(days)[copies];
 
     /// <summary>Returns the loss probability for each initial replica count.</summary>

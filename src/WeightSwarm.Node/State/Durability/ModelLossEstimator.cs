@@ -18,10 +18,7 @@ internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lif
     private readonly UnplaceableSliceFinder _unwanted = new(view, now);
     private readonly SortedDictionary<(int Target, int MaxCopies, bool Repairs), double[]> _solved = [];
 
-    /// <summary>
-    /// Returns the probability, from 0 to 1, that a model is lost within a year; 1 if any slice has a replica count of
-    /// zero.
-    /// </summary>
+    /// <summary>Returns the probability (0 to 1) of losing a model in a year; 1 if a slice has no replica.</summary>
     public double Compute(ModelView model)
     {
         var target = model.GetTarget(view.Policy);

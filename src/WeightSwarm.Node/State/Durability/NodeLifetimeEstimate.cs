@@ -7,7 +7,6 @@ namespace WeightSwarm.Node.State.Durability;
 /// <param name="Days">Days since the first observation.</param>
 internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double NodeDays, double Days)
 {
-    /// <summary>No observations.</summary>
     public static NodeLifetimeObservations Empty { get; } = new(0, 0, 0, 0);
 }
 
@@ -34,9 +33,7 @@ internal sealed record NodeLifetimeEstimate(double Days, bool IsMeasured, NodeLi
         return new NodeLifetimeEstimate(Math.Min(days, MaxDays), isMeasured, record);
     }
 
-    /// <summary>
-    /// Formats the estimate: "a node stays 312 days on average (measured from 40 nodes over 200 days, …)".
-    /// </summary>
+    /// <summary>Formats the estimate: "a node stays 312 days on average (measured from 40 nodes …)".</summary>
     public string Describe() => IsMeasured
         ? FormatInvariant(
             $"a node stays {Days:0} days on average (measured from {Record.Nodes} nodes over {Record.Days:0} days, ")

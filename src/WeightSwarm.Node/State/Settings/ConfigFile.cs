@@ -33,7 +33,6 @@ internal sealed class ConfigFile
     /// <summary>Every repeated TOML section header (<c>[[section]]</c>) in the file, in order.</summary>
     public IReadOnlyList<(string Name, int Item, int Line)> Items => _items;
 
-    /// <summary>Errors in reading the file or parsing its lines.</summary>
     public IReadOnlyList<SettingError> Faults => _faults;
 
     /// <summary>Reads a file as UTF-8, unless a byte-order mark specifies another encoding.</summary>

@@ -33,8 +33,7 @@ public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, IL
         if (AtStartup.HasFile) LogFile(AtStartup.Input.File);
     }
 
-    /// <summary>Reloads all settings and logs the result.</summary>
-    /// <returns>Whether the reload succeeded.</returns>
+    /// <summary>Reloads all settings, logs the result and returns whether it succeeded.</summary>
     public bool Reload()
     {
         lock (_lock)

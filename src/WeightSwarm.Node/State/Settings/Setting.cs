@@ -1,10 +1,9 @@
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>The definition and documentation of one setting. Immutable.</summary>
-/// <param name="Name">The name in the file: section, dot, key.</param>
-/// <param name="Kind">The type of value.</param>
-/// <param name="Default">The default value as it would be written; empty if there is none.</param>
-/// <param name="Description">The description for the help, the sample file and the documentation.</param>
+/// <summary>
+/// The definition and documentation of one setting. Immutable. The name has the form <c>section.key</c>. The default is
+/// given as it would be written, and is empty if there is none.
+/// </summary>
 public sealed record Setting(string Name, SettingValueType Kind, string Default, string Description)
 {
     /// <summary>The environment variable that sets this setting; empty if there is none.</summary>

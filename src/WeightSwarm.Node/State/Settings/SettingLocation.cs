@@ -24,18 +24,15 @@ public readonly record struct SettingLocation(SettingSource Source, string Name,
     /// <summary>The location of a default value.</summary>
     public static SettingLocation Default { get; } = new(SettingSource.Default, "default");
 
-    /// <summary>
-    /// Formats the location: "/etc/weightswarm/weightswarm.toml:3", "WEIGHTSWARM_LISTEN", "--listen" or "default".
-    /// </summary>
+    /// <summary>Formats the location as FILE:LINE, a variable or option name, or "default".</summary>
     public override string ToString() =>
         Line == 0 ? Name : string.Create(CultureInfo.InvariantCulture, $"{Name}:{Line}");
 }
 
-/// <summary>An error in one setting's value or in one line of the configuration file.</summary>
-/// <param name="Place">The error's location.</param>
-/// <param name="Setting">The setting's name; empty if unknown.</param>
-/// <param name="Value">The text as written; may be empty.</param>
-/// <param name="Problem">The error message, including the remedy.</param>
+/// <summary>
+/// An error in one setting's value or in one line of the configuration file. The setting's name is empty if unknown,
+/// the value is as written and may be empty, and the message includes the remedy.
+/// </summary>
 public sealed record SettingError(SettingLocation Place, string Setting, string Value, string Problem)
 {
     /// <summary>Formats the error as one line.</summary>

@@ -12,9 +12,7 @@ namespace WeightSwarm.Node.State.Settings;
 /// <param name="Read">Parses a value; returns null if the text is invalid.</param>
 public sealed record SettingValueType(string Name, string Placeholder, string Remedy, Func<string, object?> Read)
 {
-    /// <summary>
-    /// Minimum rate in bytes per second. Below it a 16 KiB block takes seconds, and peers disconnect.
-    /// </summary>
+    /// <summary>Minimum rate in bytes per second. Below it a 16 KiB block takes seconds and peers disconnect.</summary>
     public const int MinRate = 10_000;
 
     /// <summary>The setting type for an <see cref="IPAddress"/>.</summary>
@@ -96,10 +94,7 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
             : Uri.CheckHostName(host) is UriHostNameType.Dns or UriHostNameType.IPv4;
     }
 
-    /// <summary>
-    /// The accepted log level names. A separate class, so that commands that do not log avoid loading the logging
-    /// library.
-    /// </summary>
+    /// <summary>The log level names; separate, so that commands that do not log skip loading the log library.</summary>
     private static class LogLevelNames
     {
         public static ImmutableDictionary<string, LogLevel> Known { get; } = Enum.GetValues<LogLevel>()

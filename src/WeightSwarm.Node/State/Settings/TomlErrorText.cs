@@ -10,9 +10,7 @@ internal static partial class TomlErrorText
 
     private const string Quotes = "\"'“”„‟‘’‚«»`";
 
-    /// <summary>Describes the error in a line and how to fix it.</summary>
-    /// <param name="line">The line as it appears in the file.</param>
-    /// <param name="message">The parser's error message.</param>
+    /// <summary>Describes the error in a raw line of the file and how to fix it, given the parser's message.</summary>
     public static string Explain(string line, string message)
     {
         if (line.Contains(ReplacementChar, StringComparison.Ordinal))

@@ -21,7 +21,6 @@ internal sealed class AuditResultStore
 
     internal AuditResultStore(Database database) => _database = database;
 
-    /// <summary>Loads the audit state of every replica.</summary>
     public IReadOnlyList<KeyValuePair<CopyKey, ReplicaAuditHistory>> Load() => _database.Read(session => session.Query(
         "SELECT holder, model, slice, passed_ms, failed_ms, fault, denied_ms, denied_start_ms, restart_ms, " +
         "leaves_since, passes, fails, unclear, offline FROM audit_copy ORDER BY holder, model, slice",

@@ -1,11 +1,9 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A disk space donation as the configuration file defined it. Any difference from the donation's current state was
-/// made through the CLI.
+/// A donation's id and quota as the configuration file defined them. Any difference from the donation's current state
+/// was made through the CLI.
 /// </summary>
-/// <param name="Id">The donation's id.</param>
-/// <param name="Bytes">The donation's quota.</param>
 internal sealed record ConfiguredDonation(Guid Id, long Bytes);
 
 /// <summary>Records the disk space donations that were created from the configuration file. Thread-safe.</summary>
@@ -17,10 +15,7 @@ internal sealed class ConfiguredDonationStore
 
     internal ConfiguredDonationStore(Database database) => _database = database;
 
-    /// <summary>
-    /// Returns the donation that the configuration created for a folder, or null if there is none yet.
-    /// </summary>
-    /// <param name="path">The path as written in the configuration.</param>
+    /// <summary>Returns the donation created for a path as written in the configuration; null if none yet.</summary>
     public ConfiguredDonation? Get(string path) =>
         _database.Read(session => session.GetMetaText(Prefix + path))?.Split(' ') is { } parts
             ? new ConfiguredDonation(Guid.Parse(parts[0]), long.Parse(parts[1], CultureInfo.InvariantCulture)) : null;

@@ -7,7 +7,6 @@ internal enum ContentReadOutcome
 {
     /// <summary>The content is present and matches its hash.</summary>
     Found,
-    /// <summary>The content is not stored.</summary>
     Absent,
     /// <summary>The content did not match its hash. The file was quarantined and is now absent.</summary>
     Quarantined,
@@ -15,10 +14,7 @@ internal enum ContentReadOutcome
     Unreadable,
 }
 
-/// <summary>The outcome of reading a manifest or .torrent file by its hash, with the bytes if it was found.</summary>
-/// <param name="Outcome">The kind of result.</param>
-/// <param name="Bytes">The content if found, otherwise null.</param>
-/// <param name="Detail">An error description for the log; empty if there was no error.</param>
+/// <summary>The result of reading by hash: the bytes (null unless found) and an error for the log, if any.</summary>
 internal sealed record ContentReadResult(ContentReadOutcome Outcome, byte[]? Bytes, string Detail);
 
 /// <summary>

@@ -25,10 +25,7 @@ internal static class CorruptDatabaseRecovery
     internal static bool IsLost(string path) =>
         File.Exists(path + CopySuffix) && (!File.Exists(path) || new FileInfo(path).Length == 0);
 
-    /// <summary>Replaces the corrupt database at <paramref name="path"/> with a healthy one.</summary>
-    /// <param name="path">The corrupt database.</param>
-    /// <param name="damage">The detected corruption.</param>
-    /// <param name="nowMs">Unix milliseconds.</param>
+    /// <summary>Replaces the corrupt database with a healthy one. The time is in Unix milliseconds.</summary>
     /// <exception cref="DatabaseCorruptException">The corrupt file cannot be set aside.</exception>
     internal static void Run(string path, DatabaseCorruptException damage, long nowMs)
     {
@@ -54,16 +51,12 @@ internal static class CorruptDatabaseRecovery
         }
     }
 
-    /// <summary>
-    /// Returns the details of the last recovery from corruption; null if there was none or it was cleared.
-    /// </summary>
+    /// <summary>Returns the details of the last recovery; null if there was none or it was cleared.</summary>
     internal static DatabaseRecoveryInfo? Read(Database database) =>
         database.Read(session => session.GetMetaText(RescueKey)) is { } json
             ? JsonSerializer.Deserialize(json, DatabaseRecoveryJsonContext.Default.DatabaseRecoveryInfo) : null;
 
-    /// <summary>
-    /// Clears the record of the last database recovery and deletes the corrupt files that were set aside.
-    /// </summary>
+    /// <summary>Clears the record of the last recovery and deletes the corrupt files that were set aside.</summary>
     internal static void Clear(Database database)
     {
         database.Write(session => session.SetMeta(RescueKey, null));

@@ -65,9 +65,7 @@ internal sealed class Database : IDisposable
     internal int Write(string sql, params (string Name, object? Value)[] values) =>
         Write(session => session.Execute(sql, values));
 
-    /// <summary>
-    /// Registers a callback that runs during a write for each inserted, updated or deleted row, with its table name.
-    /// </summary>
+    /// <summary>Registers a callback that gets the table name of each changed row, during the write.</summary>
     internal void SetChangeCallback(Action<string, SqliteRowChange> changed)
     {
         lock (_lock)

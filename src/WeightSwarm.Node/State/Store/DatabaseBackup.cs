@@ -7,9 +7,7 @@ internal static class DatabaseBackup
 {
     private const long SpareBytes = 64 << 20;
 
-    /// <summary>
-    /// Writes a new backup beside the old one, and replaces the old one only if the new one is intact.
-    /// </summary>
+    /// <summary>Writes a new backup beside the old one, which it replaces only if the new one is intact.</summary>
     /// <exception cref="DatabaseCorruptException">The database itself is corrupt.</exception>
     /// <exception cref="NodeStoreException">There is not enough free space, or the write failed.</exception>
     internal static void Save(Database database, CancellationToken cancellation)

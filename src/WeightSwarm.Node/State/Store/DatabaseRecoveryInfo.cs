@@ -10,6 +10,5 @@ namespace WeightSwarm.Node.State.Store;
 /// salvaged from the corrupt file.</param>
 internal sealed record DatabaseRecoveryInfo(long AtMs, string Detail, string Aside, long? CopyMs);
 
-/// <summary>Serialises the details of a recovery from corruption, for storage in the database.</summary>
 [JsonSerializable(typeof(DatabaseRecoveryInfo))]
 internal sealed partial class DatabaseRecoveryJsonContext : JsonSerializerContext;

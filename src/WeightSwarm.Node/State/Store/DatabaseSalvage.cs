@@ -13,9 +13,7 @@ internal static class DatabaseSalvage
         "membership", "invite_peer", "sequence", "label", "limit_rule", "decline_rule", "donation", "record", "peer",
     ];
 
-    /// <summary>Copies the intact rows and skips the rest.</summary>
-    /// <param name="damaged">The corrupt file, which is not modified.</param>
-    /// <param name="database">The new, empty database.</param>
+    /// <summary>Copies the intact rows into a new, empty database, without modifying the corrupt file.</summary>
     internal static void Salvage(string damaged, Database database)
     {
         if (!File.Exists(damaged) || new FileInfo(damaged).Length == 0) return;

@@ -3,15 +3,10 @@ using Microsoft.Data.Sqlite;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>
-/// Creates and migrates the schema. A new file runs Schema.sql; an older one runs the migrations above its
-/// user_version.
-/// </summary>
+/// <summary>Creates the schema from Schema.sql, or runs the migrations above the file's user_version.</summary>
 internal static class DatabaseSchema
 {
-    /// <summary>
-    /// The SQLite application id ("WSwm"), which distinguishes the file from other programs' databases.
-    /// </summary>
+    /// <summary>The SQLite application id ("WSwm"), which tells the file from other programs' databases.</summary>
     internal const int ApplicationId = 0x5753776D;
 
     private static readonly SortedDictionary<int, string> _migrations = ReadMigrations();
@@ -19,9 +14,10 @@ internal static class DatabaseSchema
     /// <summary>The schema version that this program writes.</summary>
     internal static int LatestVersion { get; } = _migrations.Keys.Max();
 
-    /// <summary>Initialises a new file or migrates an older one, in one transaction.</summary>
-    /// <param name="connection">An open connection with no active transaction.</param>
-    /// <param name="version">The file's user_version; 0 for a new file.</param>
+    /// <summary>
+    /// Initialises a new file (version 0) or migrates an older one, in one transaction. The connection must be open and
+    /// have no active transaction.
+    /// </summary>
     internal static void Apply(SqliteConnection connection, int version)
     {
         if (version == LatestVersion) return;

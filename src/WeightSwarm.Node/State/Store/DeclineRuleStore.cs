@@ -2,10 +2,10 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A stored rule that specifies models which the node's owner refuses to host.</summary>
-/// <param name="Number">The number that the owner refers to it by; stable for as long as the rule exists.</param>
-/// <param name="Rule">The criteria for declining a model.</param>
-/// <param name="SinceMs">Creation time, Unix milliseconds.</param>
+/// <summary>
+/// A stored rule for models that the node's owner refuses to host. The owner refers to it by its number, which is
+/// stable while the rule exists. The creation time is in Unix milliseconds.
+/// </summary>
 internal sealed record StoredDeclineRule(int Number, ModelDeclineRule Rule, long SinceMs);
 
 /// <summary>Stores the rules that specify which models the node's owner refuses to host. Thread-safe.</summary>

@@ -49,9 +49,7 @@ internal sealed class DeletionDeadlineClock
         }
     }
 
-    /// <summary>
-    /// Saves and returns this clock's time, as the start of a new deadline. Call outside a transaction.
-    /// </summary>
+    /// <summary>Saves and returns the current time, as a new deadline's start. Call outside a transaction.</summary>
     /// <exception cref="NodeStoreException">The reading cannot be saved.</exception>
     public long StartTimer()
     {
@@ -75,9 +73,7 @@ internal sealed class DeletionDeadlineClock
         }
     }
 
-    /// <summary>
-    /// Catches up with the wall clock if peers agree that it is correct, and periodically saves the time.
-    /// </summary>
+    /// <summary>Catches up with the wall clock if peers confirm it, and periodically saves the time.</summary>
     /// <param name="confirmedUnixMs">The wall clock reading that peers agree with; null if they do not.</param>
     /// <exception cref="NodeStoreException">The reading cannot be saved.</exception>
     public void Update(long? confirmedUnixMs)

@@ -53,9 +53,7 @@ internal sealed class DonationStore
         "ON CONFLICT (donation) DO UPDATE SET number = excluded.number",
         ("$id", SqliteColumnCodec.ToBlob(id)), ("$number", number));
 
-    /// <summary>
-    /// Deletes an empty donation. Returns false and changes nothing if it still contains a local model.
-    /// </summary>
+    /// <summary>Deletes an empty donation. Returns false, changing nothing, if it still holds a local model.</summary>
     public bool Delete(Guid id) => _database.Write(session =>
     {
         var inUse = session.Scalar(

@@ -7,13 +7,10 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Country">The country as upper-case ISO 3166-1 alpha-2; empty if unspecified.</param>
 internal sealed record FailureDomainLabels(string Operator, string Site, uint Asn, string Country)
 {
-    /// <summary>No labels.</summary>
     public static FailureDomainLabels None { get; } = new("", "", 0, "");
 }
 
-/// <summary>
-/// Stores the node's failure domain labels (operator, site, autonomous system, country). Thread-safe.
-/// </summary>
+/// <summary>Stores the node's failure domain labels. Thread-safe.</summary>
 internal sealed class FailureDomainLabelStore
 {
     private readonly Database _database;

@@ -25,9 +25,7 @@ internal sealed class GossipRecordStore
 
     internal GossipRecordStore(Database database) => _database = database;
 
-    /// <summary>
-    /// Writes gossip records in one transaction. A later record replaces an earlier one with the same key.
-    /// </summary>
+    /// <summary>Writes records in one transaction. A later record replaces an earlier one with the same key.</summary>
     public void Upsert(IEnumerable<StoredRecord> records) => _database.Write(session =>
     {
         Upsert(session, records);

@@ -6,9 +6,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Padded">Whether the last v1 piece of each file is padded with zeros.</param>
 internal sealed record ImportHashCacheKey(string Torrent, long PieceLength, bool Padded);
 
-/// <summary>
-/// The cached hashes of one file from an unfinished <c>add</c> command. Valid only while the file is unchanged.
-/// </summary>
+/// <summary>One file's cached hashes from an unfinished <c>add</c>; valid only while it is unchanged.</summary>
 /// <param name="Path">Absolute.</param>
 /// <param name="Bytes">Size.</param>
 /// <param name="ModifiedNs">Modification time, Unix nanoseconds.</param>
@@ -28,7 +26,6 @@ internal sealed record CachedFileHashes(
 /// </summary>
 internal sealed class ImportHashCache
 {
-    /// <summary>How long cached file hashes are kept.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromDays(7);
 
     private const string KeyCondition = "torrent = $torrent AND piece_length = $length AND padded = $padded";

@@ -2,10 +2,7 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A peer that this node has connected to before, with its address and the time of last contact.</summary>
-/// <param name="Node">The node's id.</param>
-/// <param name="EndPoint">Its last known gossip address.</param>
-/// <param name="LastSuccessMs">The time of the last session with it, Unix milliseconds.</param>
+/// <summary>A peer's last known gossip address and the time of its last session, in Unix milliseconds.</summary>
 internal sealed record KnownPeer(NodeId Node, IPEndPoint EndPoint, long LastSuccessMs);
 
 /// <summary>
@@ -33,9 +30,7 @@ internal sealed class KnownPeerStore
         return true;
     });
 
-    /// <summary>
-    /// Updates the last contact time of peers whose addresses are unchanged. Unknown peers are ignored.
-    /// </summary>
+    /// <summary>Updates the last contact time of peers with unchanged addresses. Ignores unknown peers.</summary>
     public void MarkSeen(IEnumerable<NodeId> nodes, long unixMs) => _database.Write(session =>
     {
         session.ExecuteEach(

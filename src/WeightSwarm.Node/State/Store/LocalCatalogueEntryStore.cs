@@ -26,9 +26,7 @@ internal sealed class LocalCatalogueEntryStore
     /// <summary>Lists the locally stored catalogue entries, ordered by model id.</summary>
     public IReadOnlyList<Entry> List() => [.. Snapshot.Values.OrderBy(entry => entry.ModelId)];
 
-    /// <summary>
-    /// Durably stores a catalogue entry. Does not replace an existing entry that has a different slice size.
-    /// </summary>
+    /// <summary>Durably stores a catalogue entry, unless the existing one has a different slice size.</summary>
     public void Save(Entry entry)
     {
         lock (_lock)
@@ -75,9 +73,7 @@ internal sealed class LocalCatalogueEntryStore
     internal static bool HaveSameSlices(Entry left, Entry right) =>
         left.PiecesPerSlice == right.PiecesPerSlice && left.Pieces == right.Pieces;
 
-    /// <summary>
-    /// Compares two catalogue entries by value; record equality would compare their arrays by reference.
-    /// </summary>
+    /// <summary>Compares two entries by value; record equality would compare their arrays by reference.</summary>
     internal static bool AreEqual(Entry? left, Entry? right) => ReferenceEquals(left, right)
         || left is not null && right is not null && RecordBodies.MapEntry(left).Equals(RecordBodies.MapEntry(right));
 
