@@ -27,15 +27,12 @@ internal sealed class SliceReleaseSelector(NodeId self, ReplicationState replica
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
     private Policy? _policy;
 
-    /// <summary>
-    /// Whether any slice is selected for deletion, or will be once it has had surplus replicas for long enough.
-    /// </summary>
+    /// <summary>Whether any slice is selected for deletion, or will be after being surplus for long enough.</summary>
     public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0;
 
     /// <summary>All slices selected for deletion, by model and slice number.</summary>
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceReleaseCandidate> All => _candidates;
 
-    /// <summary>Returns the deletion candidate for a slice; null if the slice is not selected.</summary>
     public SliceReleaseCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
 
     /// <summary>Returns the slices whose space the owner wants back, by model.</summary>

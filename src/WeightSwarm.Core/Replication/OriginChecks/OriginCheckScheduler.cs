@@ -5,12 +5,10 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
-/// <summary>A task to check that a model's origin URL is still available, or to republish the last result.</summary>
-/// <param name="Model">The model.</param>
-/// <param name="Place">The model's origin.</param>
-/// <param name="Own">This node's last reported finding, or null.</param>
-/// <param name="IsCheck">True to check the origin; false to republish the last finding before its lease
-/// expires.</param>
+/// <summary>
+/// A task to check that a model's origin URL is still available or, unless <c>IsCheck</c>, to republish the last
+/// finding before its lease expires. <c>Own</c> is this node's last reported finding, or null.
+/// </summary>
 public sealed record OriginCheckTask(
     ModelView Model, DownloadOriginLocation Place, DownloadOriginCheckResult? Own, bool IsCheck);
 

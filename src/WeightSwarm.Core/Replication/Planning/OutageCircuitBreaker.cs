@@ -4,9 +4,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Planning;
 
-/// <summary>
-/// The state of the circuit breaker and the reason for it, which is empty while the breaker is closed.
-/// </summary>
+/// <summary>The circuit breaker's state and the reason for it, which is empty while the breaker is closed.</summary>
 internal sealed record OutageBreakerState(bool Open, string Reason);
 
 /// <summary>
@@ -47,13 +45,10 @@ internal sealed class OutageCircuitBreaker(Timings timings)
         n.Id == view.Self || !n.IsOnProbation(now) && n.GetAbsentMs(now) <= view.Policy.Timings.RecentMs);
 
     /// <summary>
-    /// Updates the circuit breaker with the current node counts and returns its state. Call it about once per planner
-    /// pass.
+    /// Updates the circuit breaker and returns its state. Call it about once per planner pass. <paramref name="seen"/>
+    /// comes from <see cref="CountRecentlySeen"/> and includes this node. Of the nodes that it monitors (monitoring is
+    /// mutual), <paramref name="reached"/> are currently reachable.
     /// </summary>
-    /// <param name="seen">Recently seen nodes, including this one, from <see cref="CountRecentlySeen"/>.</param>
-    /// <param name="reached">Number of monitored nodes that are currently reachable.</param>
-    /// <param name="monitored">Number of nodes that this node monitors. Monitoring is mutual.</param>
-    /// <param name="now">The current time.</param>
     public OutageBreakerState Observe(int seen, int reached, int monitored, Instant now)
     {
         UpdateAverage(seen, now.MonotonicMs);

@@ -4,15 +4,10 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning;
 
-/// <summary>Consecutive slices of one model for which the planner chose the same action, urgency and reason.</summary>
-/// <param name="Action">The planned action.</param>
-/// <param name="Model">The model id.</param>
-/// <param name="First">The first slice.</param>
-/// <param name="Last">The last slice, inclusive.</param>
-/// <param name="Urgency">The urgency class.</param>
-/// <param name="Bytes">Total size of the slices on disk.</param>
-/// <param name="DueInMs">The shortest wait among them.</param>
-/// <param name="Reason">The explanation for users.</param>
+/// <summary>
+/// Consecutive slices of one model, <c>First</c> to <c>Last</c> inclusive, for which the planner chose the same action,
+/// urgency and reason. <c>Bytes</c> is their total size on disk, and <c>DueInMs</c> their shortest wait.
+/// </summary>
 public sealed record PlannedSliceRange(
     PlanAction Action, Hash256 Model, int First, int Last, Urgency Urgency, long Bytes, long DueInMs, string Reason);
 

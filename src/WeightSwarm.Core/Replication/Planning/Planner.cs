@@ -19,14 +19,10 @@ internal sealed class Planner
 {
     private SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState> _firstSeen = [];
 
-    /// <summary>
-    /// Number of under-replicated slices that this node was waiting its turn to fetch in the last pass.
-    /// </summary>
+    /// <summary>Number of slices that this node was waiting its turn to fetch in the last pass.</summary>
     public int Waiting => _firstSeen.Count;
 
-    /// <summary>
-    /// Runs one planner pass. <paramref name="now"/> must use the same clock as the view's offline times.
-    /// </summary>
+    /// <summary>Runs one pass. <paramref name="now"/> must use the same clock as the view's offline times.</summary>
     public Plan Plan(SwarmView view, LocalPlannerInput own, Instant now) =>
         new PlannerPass(view, own, now).Run(ref _firstSeen);
 }

@@ -71,9 +71,7 @@ internal sealed class PlannerPass
         }
     }
 
-    /// <summary>
-    /// Whether this node trusts its view of the network enough to ask others to prove their fetch progress.
-    /// </summary>
+    /// <summary>Whether this node trusts its view enough to ask others to prove their fetch progress.</summary>
     private bool CanChallengeClaims =>
         !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalHealth.DegradedScore;
 

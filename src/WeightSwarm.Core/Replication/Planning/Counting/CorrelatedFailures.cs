@@ -12,9 +12,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// </summary>
 internal static class CorrelatedFailures
 {
-    /// <summary>
-    /// Minimum number of nodes in a correlated failure, high enough that one household does not trigger it.
-    /// </summary>
+    /// <summary>Minimum nodes in a correlated failure; high enough that one household does not trigger it.</summary>
     public const int MinNodes = 5;
 
     /// <summary>A correlated failure affects at least one in this many of the nodes that were present.</summary>

@@ -19,7 +19,6 @@ internal sealed class DeclinedModelIndex
         _matches = _nodesWithRules.Length == 0 ? [] : new ModelDeclineRule?[nodes.Length];
     }
 
-    /// <summary>Returns the rule by which a node declines a model, or null.</summary>
     public ModelDeclineRule? FindRule(int node, Entry model)
     {
         if (_nodesWithRules.Length == 0) return null;

@@ -32,8 +32,7 @@ public enum Risk
 public sealed record ModelHealth(
     Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget, Risk Risk);
 
-/// <summary>The health of every model in a view.</summary>
-/// <param name="Models">The models, in view order.</param>
+/// <summary>The health of every model in a view, in view order.</summary>
 public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
 {
     /// <summary>Returns the name of a risk level, as read by users and programs.</summary>

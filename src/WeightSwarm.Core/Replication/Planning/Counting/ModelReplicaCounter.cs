@@ -77,17 +77,13 @@ internal sealed class ModelReplicaCounter
     /// <summary>Limit on replicas and fetch claims of new or distrusted nodes for the last counted slice.</summary>
     public int ProbationMax => _probation.GetMax();
 
-    /// <summary>
-    /// Whether each holder's replica of the last counted slice counts, in the order of <see cref="ModelView.Holders"/>.
-    /// </summary>
+    /// <summary>Whether each replica of the last counted slice counts, in the order of the model's holders.</summary>
     public ReadOnlySpan<ReplicaCountStatus> Statuses => _statuses;
 
     /// <summary>Each holder's position in the node index, or -1.</summary>
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
-    /// <summary>
-    /// The valid fetch claims on the last counted slice, best first, each with the index of the claiming node.
-    /// </summary>
+    /// <summary>The valid fetch claims on the last counted slice, best first, each with its node's index.</summary>
     public IReadOnlyList<(SliceFetchClaim Claim, int Node)> ValidClaims => _valid;
 
     /// <summary>
@@ -188,9 +184,7 @@ internal sealed class ModelReplicaCounter
     private NodePresence GetPresence(int holder) =>
         _nodeIndexes[holder] < 0 ? NodePresence.Lost : _nodes.Presences[_nodeIndexes[holder]];
 
-    /// <summary>
-    /// Classifies a replica by how long its node or its volume has been unavailable, whichever is longer.
-    /// </summary>
+    /// <summary>Classifies a replica by the longer of its node's and its volume's time unavailable.</summary>
     public NodePresence GetPresence(int holder, int slice)
     {
         var node = GetPresence(holder);
@@ -211,9 +205,7 @@ internal sealed class ModelReplicaCounter
         return awayMs < -_nodes.Timings.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
     }
 
-    /// <summary>
-    /// Whether the holder's owner wants the slice's space back. The replica counts, but needs a replacement.
-    /// </summary>
+    /// <summary>Whether the owner wants the slice's space back. The replica counts, but needs a replacement.</summary>
     private bool IsLeaving(int holder, int slice) =>
         _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);
@@ -289,9 +281,7 @@ internal sealed class ModelReplicaCounter
         _valid.RemoveAll(_doesNotFit);
     }
 
-    /// <summary>
-    /// Only the best fetch claim in each failure domain counts, because a second replica there would not.
-    /// </summary>
+    /// <summary>Only the best fetch claim per failure domain counts, as a second replica there would not.</summary>
     private bool DoesNotFit((SliceFetchClaim Claim, int Node) claim)
     {
         if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;

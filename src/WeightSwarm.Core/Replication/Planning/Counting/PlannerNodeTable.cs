@@ -83,9 +83,7 @@ internal sealed class PlannerNodeTable
     public int[][] Domains { get; }
     public ulong[] Digests { get; }
     public ulong[] Weights { get; }
-    /// <summary>
-    /// Bytes that each node offers for new slices; -1 if it is absent, draining or accepts nothing new.
-    /// </summary>
+    /// <summary>Bytes each node offers for new slices; -1 if it is absent, draining or accepts nothing new.</summary>
     public long[] FreeBytes { get; }
 
     public DeclinedModelIndex Declines { get; }
@@ -93,23 +91,18 @@ internal sealed class PlannerNodeTable
     /// <summary>Whether each node has been known for only a short time.</summary>
     public bool[] Young { get; }
 
-    /// <summary>
-    /// Whether each node is new or discredited by audits. Only a limited number of such replicas count.
-    /// </summary>
+    /// <summary>Whether each node is new or discredited by audits, which limits how many such replicas count.</summary>
     public bool[] OnProbation { get; }
 
     /// <summary>Whether each node went offline in a correlated failure and still counts as recently seen.</summary>
     public bool[] InCorrelatedFailure { get; }
 
-    /// <summary>Whether some nodes subscribe to only certain shards (buckets) of the catalogue.</summary>
     public bool IsSharded { get; private set; }
 
     /// <summary>Returns the catalogue shard (bucket) of a model, or none if the catalogue is not sharded.</summary>
     public int GetBucket(Entry model) => IsSharded ? Bucket.Compute(model.ModelId, View.BucketBits) : Bucket.None;
 
-    /// <summary>
-    /// Whether a node subscribes to a catalogue shard (bucket). It stores no models from other shards.
-    /// </summary>
+    /// <summary>Whether a node subscribes to a catalogue shard. It stores no models from other shards.</summary>
     public bool FollowsBucket(int node, int bucket) =>
         bucket == Bucket.None || Nodes[node].Buckets.IsEmpty || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
 
@@ -120,7 +113,7 @@ internal sealed class PlannerNodeTable
     public string GetDomainName(int domain) => _domainNames[domain];
 
     /// <summary>
-    /// Replica counts by autonomous system and country; null if no node reports a location or it is unused.
+    /// Replica counts by autonomous system and country; null if unused or no node reports a location.
     /// </summary>
     public LocationReplicaCounts? Locations { get; }
 
@@ -154,9 +147,7 @@ internal sealed class PlannerNodeTable
         Locations?.Add(node);
     }
 
-    /// <summary>
-    /// Returns a failure domain of the node that contains a counted replica, and its holder; -1 if none.
-    /// </summary>
+    /// <summary>Returns a failure domain of the node that has a counted replica, and its holder; -1 if none.</summary>
     public int FindCountedConflict(int node, out int by) => FindConflict(node, _counted, _countedBy, out by);
 
     /// <summary>

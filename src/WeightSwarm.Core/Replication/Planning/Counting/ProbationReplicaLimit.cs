@@ -34,14 +34,10 @@ internal sealed class ProbationReplicaLimit(PlannerNodeTable nodes, ModelView mo
     /// <summary>Records a replica on an established node (one not on probation) that intends to keep it.</summary>
     public void AddEstablished() => _established++;
 
-    /// <summary>
-    /// Records a replica or fetch claim of a node on probation, whether or not it was within the limit.
-    /// </summary>
+    /// <summary>Records a replica or fetch claim of a node on probation, even if it exceeds the limit.</summary>
     public void Add() => _counted++;
 
-    /// <summary>
-    /// Counts the nodes not on probation that are keeping a replica or could store one, up to a maximum.
-    /// </summary>
+    /// <summary>Counts the nodes not on probation that keep a replica or could store one, up to a maximum.</summary>
     private int CountEstablished(int max)
     {
         var found = Math.Min(max, _established);

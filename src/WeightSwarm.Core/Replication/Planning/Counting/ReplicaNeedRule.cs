@@ -48,7 +48,6 @@ internal static class ReplicaNeedRule
     private static bool HasTooFewOnline(ReplicaCounts c) =>
         c.Online < Math.Min(2, c.Target) && c.Reliable <= 2;
 
-    /// <summary>Returns how urgent it is to repair a slice that has too few replicas.</summary>
     public static Urgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
@@ -62,12 +61,9 @@ internal static class ReplicaNeedRule
 
     /// <summary>
     /// Returns a slice's repair urgency: none if no replica is needed, and U3 (lowest) instead of U2 if enough replicas
-    /// exist but some share a failure domain.
+    /// exist but some share a failure domain. <paramref name="physical"/> counts the staying replicas within the grace
+    /// period, including those that share a failure domain.
     /// </summary>
-    /// <param name="counts">The replica counts.</param>
-    /// <param name="need">The result of <see cref="ComputeNeed"/>.</param>
-    /// <param name="physical">Staying replicas within the grace period, including those that share a failure
-    /// domain.</param>
     public static Urgency GetUrgency(ReplicaCounts counts, int need, int physical)
     {
         if (need == 0) return Urgency.None;

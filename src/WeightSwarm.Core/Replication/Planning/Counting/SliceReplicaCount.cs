@@ -3,11 +3,10 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>Whether a replica counts towards the replication target, and why.</summary>
-/// <param name="Node">The holder or claimant.</param>
-/// <param name="Counted">Whether it counts as durable.</param>
-/// <param name="Online">Whether it counts as online.</param>
-/// <param name="Reason">The explanation for users.</param>
+/// <summary>
+/// Whether the replica of a holder or claimant counts towards the replication target (as durable) and as online, with
+/// an explanation for users.
+/// </summary>
 public sealed record ReplicaCountVerdict(NodeId Node, bool Counted, bool Online, string Reason);
 
 /// <summary>The result of counting the replicas of one slice.</summary>

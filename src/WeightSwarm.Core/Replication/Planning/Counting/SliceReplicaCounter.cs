@@ -19,9 +19,7 @@ public sealed class SliceReplicaCounter
     /// <summary>Creates a replica counter for a snapshot of the network.</summary>
     public SliceReplicaCounter(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
 
-    /// <summary>
-    /// Counts the replicas of one slice, without the per-node explanations in <see cref="SliceReplicaCount.Copies"/>.
-    /// </summary>
+    /// <summary>Counts the replicas of one slice, without the per-node explanations.</summary>
     public SliceReplicaCount Count(ModelView model, int slice) =>
         ToCount(GetModelTally(model).Count(slice, withOwnClaim: true), []);
 

@@ -27,9 +27,7 @@ public sealed class NextCopyEstimator(SwarmView view, Instant now)
 {
     private readonly SliceReplicaCounter _counter = new(view, now);
 
-    /// <summary>
-    /// Estimates a model's next replica. Returns null if the model has enough replicas or none to copy from.
-    /// </summary>
+    /// <summary>Estimates a model's next replica; null if it has enough replicas or none to copy from.</summary>
     public NextCopyEstimate? Estimate(ModelView model)
     {
         var counts = Enumerable.Range(0, model.Entry.Slices).Select(slice => _counter.Count(model, slice)).ToList();

@@ -41,7 +41,6 @@ internal sealed class RepairForecast
         // Treat the local node like any other: it may be absent, and it may be a source.
         new RepairForecast(view with { Self = default }, now).Run();
 
-    /// <summary>A slice that needs more replicas.</summary>
     private sealed class SliceNeed(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
     {
         public ModelReplicaCounter Tally => tally;
@@ -55,7 +54,6 @@ internal sealed class RepairForecast
         public List<int> Placed { get; } = [];
     }
 
-    /// <summary>Running totals for one model.</summary>
     private sealed class ModelTotals(ModelView model, int slices)
     {
         public ModelView Model => model;

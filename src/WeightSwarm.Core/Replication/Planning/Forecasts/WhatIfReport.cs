@@ -5,19 +5,16 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>The effect of a scenario on one model: its current state, the median trial and the worst trial.</summary>
-/// <param name="Now">Current number of durable replicas of its worst slice.</param>
-/// <param name="Median">The median forecast over all trials.</param>
-/// <param name="Worst">The worst forecast over all trials.</param>
+/// <summary>
+/// The effect of a scenario on one model: the current number of durable replicas of its worst slice, and the median and
+/// worst forecasts over all trials.
+/// </summary>
 public sealed record ModelWhatIfResult(int Now, ModelForecast Median, ModelForecast Worst);
 
-/// <summary>Totals over all models for one trial of a what-if scenario. Risk levels are those before repair.</summary>
-/// <param name="Thin">Number of thin models.</param>
-/// <param name="Endangered">Number of endangered models.</param>
-/// <param name="Critical">Number of critical models.</param>
-/// <param name="Lost">Number of lost models.</param>
-/// <param name="BytesToCopy">Bytes that will be copied.</param>
-/// <param name="BytesUnplaced">Bytes of needed replicas that no node can take.</param>
+/// <summary>
+/// Totals for one trial of a what-if scenario: the number of models at each risk level before repair, the bytes that
+/// will be copied, and the bytes of needed replicas that no node can take.
+/// </summary>
 public sealed record WhatIfTrialTotals(
     int Thin, int Endangered, int Critical, int Lost, long BytesToCopy, long BytesUnplaced)
     : IComparable<WhatIfTrialTotals>
@@ -33,12 +30,10 @@ public sealed record WhatIfTrialTotals(
         models.Sum(m => m.BytesToCopy), models.Sum(m => m.BytesUnplaced));
 }
 
-/// <summary>The result of evaluating a <see cref="WhatIfScenario"/>.</summary>
-/// <param name="Models">The models, in view order.</param>
-/// <param name="Draws">Number of trials; 1 if the scenario involves no randomness.</param>
-/// <param name="NodesGone">Number of nodes removed in each trial.</param>
-/// <param name="Median">The median trial.</param>
-/// <param name="Worst">The worst trial.</param>
+/// <summary>
+/// The result of a <see cref="WhatIfScenario"/>, with models in view order. <c>Draws</c> is the number of trials (1 if
+/// the scenario involves no randomness), each of which removes <c>NodesGone</c> nodes.
+/// </summary>
 public sealed record WhatIfReport(
     ImmutableArray<ModelWhatIfResult> Models, int Draws, int NodesGone, WhatIfTrialTotals Median,
     WhatIfTrialTotals Worst)

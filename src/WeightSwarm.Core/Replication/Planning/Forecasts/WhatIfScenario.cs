@@ -18,13 +18,10 @@ public abstract record WhatIfScenario
     /// <summary>A percentage of the nodes, chosen at random, fail permanently at the same time.</summary>
     public sealed record Lose(int Percent) : WhatIfScenario;
 
-    /// <summary>
-    /// A scenario in which the network's default replica count changes. Models with their own target keep it.
-    /// </summary>
+    /// <summary>The network's default replica count changes. Models with their own target keep it.</summary>
     public sealed record Copies(int Wanted) : WhatIfScenario;
 
-    /// <summary>A node leaves permanently without handing over its replicas.</summary>
-    /// <param name="Node">The node id, or a prefix of it.</param>
+    /// <summary>A node, given by id or id prefix, leaves permanently without handing over its replicas.</summary>
     public sealed record Leave(string Node) : WhatIfScenario;
 
     /// <summary>Parses a scenario. Returns null unless it matches one of <see cref="Forms"/>.</summary>

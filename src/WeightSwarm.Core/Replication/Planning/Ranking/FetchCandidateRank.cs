@@ -1,14 +1,12 @@
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
-/// <summary>This node's rank among the nodes that could store a slice, and the number of other such nodes.</summary>
-/// <param name="Rank">Number of candidates that rank before this node.</param>
-/// <param name="Others">Number of other nodes that could take the slice.</param>
-/// <param name="Full">Number of other nodes that could take it if they had the space.</param>
+/// <summary>
+/// This node's rank (the number of candidates before it) among the nodes that could store a slice. <c>Others</c> counts
+/// the other such nodes, and <c>Full</c> those that could store it if they had the space.
+/// </summary>
 internal readonly record struct FetchCandidateRank(int Rank, int Others, int Full)
 {
-    /// <summary>
-    /// One planner pass for other nodes to notice the missing replica, and one for their fetch claims to arrive.
-    /// </summary>
+    /// <summary>One pass for other nodes to notice the missing replica, and one for their claims to arrive.</summary>
     public const int PassesToBeSeen = 2;
 
     /// <summary>The limit on replicas per provider or country that lowers this node's rank, or null.</summary>

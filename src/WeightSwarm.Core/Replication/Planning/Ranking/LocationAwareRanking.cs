@@ -35,9 +35,7 @@ internal sealed class LocationAwareRanking(
         }
     }
 
-    /// <summary>
-    /// Returns the count with this node's rank filled in, and any per-location replica limit that lowers it.
-    /// </summary>
+    /// <summary>Returns the count with this node's rank and any per-location replica limit that lowers it.</summary>
     public FetchCandidateRank RankSelf(FetchCandidateRank count)
     {
         var waiting = CollectEligible();

@@ -2,18 +2,13 @@ using WeightSwarm.Core.Cluster.Views;
 
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
-/// <summary>
-/// The per-location replica limits that a new replica on a node would exceed. Lower values are preferred.
-/// </summary>
+/// <summary>The location limits that a new replica on a node would exceed. Lower values are preferred.</summary>
 internal enum LocationCrowding : byte
 {
     /// <summary>No limit would be exceeded, or the node's location is unknown.</summary>
     None,
-    /// <summary>The limit on replicas per country would be exceeded.</summary>
     Country,
-    /// <summary>The limit on replicas per autonomous system would be exceeded.</summary>
     AutonomousSystem,
-    /// <summary>Both the country limit and the autonomous system limit would be exceeded.</summary>
     Both,
 }
 
@@ -66,12 +61,9 @@ internal sealed class LocationReplicaCounts
     public static LocationReplicaCounts? FromNodes(NodeView[] nodes) =>
         Array.Exists(nodes, n => n.Asn > 0 || n.Country.Length > 0) ? new LocationReplicaCounts(nodes) : null;
 
-    /// <summary>Formats an autonomous system number as "AS3320".</summary>
     public static string FormatAsn(uint asn) => string.Create(CultureInfo.InvariantCulture, $"AS{asn}");
 
-    /// <summary>
-    /// Returns the preferred maximum number of replicas in one autonomous system, for a replica target.
-    /// </summary>
+    /// <summary>Returns the preferred maximum number of replicas in one autonomous system.</summary>
     public static int GetAsLimit(int target) => (target + 1) / 2;
 
     /// <summary>Returns the preferred maximum number of replicas in one country, for a replica target.</summary>
@@ -87,12 +79,9 @@ internal sealed class LocationReplicaCounts
     /// <summary>Counts a node's replica or fetch claim towards its autonomous system and country.</summary>
     public void Add(int node) => Change(node, 1);
 
-    /// <summary>Reverts <see cref="Add"/>.</summary>
     public void Remove(int node) => Change(node, -1);
 
-    /// <summary>
-    /// Returns the location limits that one more replica on a node would exceed. Index -1 means an unknown node.
-    /// </summary>
+    /// <summary>Returns the location limits that one more replica on a node (-1 if unknown) would exceed.</summary>
     public LocationCrowding GetCrowding(int node)
     {
         if (node < 0) return LocationCrowding.None;

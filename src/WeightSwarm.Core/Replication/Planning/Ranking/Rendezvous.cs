@@ -22,17 +22,13 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 /// </summary>
 public static class Rendezvous
 {
-    /// <summary>
-    /// Number of consecutive slices that share one ranking. A model needs all its slices, so they stay together.
-    /// </summary>
+    /// <summary>Number of consecutive slices with one ranking; they stay together as a model needs them all.</summary>
     public const int SlicesPerGroup = 8;
 
     /// <summary>Group size for models larger than <see cref="LargeModelBytes"/>.</summary>
     public const int SlicesPerLargeGroup = 32;
 
-    /// <summary>
-    /// Size above which a model uses larger placement groups (runs of slices placed together): 500 GiB.
-    /// </summary>
+    /// <summary>Size above which a model uses larger groups of slices that are placed together: 500 GiB.</summary>
     public const long LargeModelBytes = 500L << 30;
 
     private const int ScoreShift = 16;
@@ -40,12 +36,9 @@ public static class Rendezvous
     private const ulong JitterSeed = 0x6A69_7474_6572_2D31;
 
     /// <summary>
-    /// Computes a node's rendezvous score for a group of slices that are placed together. Lower is better.
+    /// Computes a node's score for a group of slices that are placed together, from the epoch's salt,
+    /// <see cref="GetGroupKey"/> and <see cref="GetWeight"/> (at least 1). Lower is better.
     /// </summary>
-    /// <param name="salt">The epoch's salt.</param>
-    /// <param name="groupKey">From <see cref="GetGroupKey"/>.</param>
-    /// <param name="node">The candidate.</param>
-    /// <param name="weight">From <see cref="GetWeight"/>; at least 1.</param>
     public static ulong ComputeScore(Hash256 salt, Hash256 groupKey, NodeId node, ulong weight) =>
         ComputeScore(ComputeOrderDigest(salt, groupKey), ComputeNodeDigest(node), weight);
 
@@ -57,9 +50,7 @@ public static class Rendezvous
     public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
         SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
 
-    /// <summary>
-    /// Hashes the epoch salt and a placement group's key into a digest that is reused for all candidate nodes.
-    /// </summary>
+    /// <summary>Hashes the epoch salt and a placement group's key into a digest reused for all candidates.</summary>
     public static ulong ComputeOrderDigest(Hash256 salt, Hash256 groupKey) =>
         SplitMix64.Absorb(SplitMix64.Absorb(OrderSeed, salt), groupKey);
 
@@ -92,12 +83,10 @@ public static class Rendezvous
         return mebibytes > half ? Math.Max(power, half) : power;
     }
 
-    /// <summary>Counts the eligible candidates that rank before a node, in one pass without sorting.</summary>
-    /// <param name="ownScore">The node's score.</param>
-    /// <param name="ownIndex">The node's position in node id order, which breaks ties.</param>
-    /// <param name="scores">The candidates' scores.</param>
-    /// <param name="indexes">The position of each candidate in node id order.</param>
-    /// <param name="eligible">Whether each candidate is eligible.</param>
+    /// <summary>
+    /// Counts the eligible candidates that rank before a node, in one pass without sorting. The indexes are positions
+    /// in node id order, and break ties.
+    /// </summary>
     public static int GetRank(
         ulong ownScore, int ownIndex, ReadOnlySpan<ulong> scores, ReadOnlySpan<int> indexes,
         ReadOnlySpan<bool> eligible)
@@ -109,9 +98,7 @@ public static class Rendezvous
         return rank;
     }
 
-    /// <summary>
-    /// Returns a delay in [0, <paramref name="boundMs"/>) that varies by node and slice, but not by pass.
-    /// </summary>
+    /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that depends on node and slice, not pass.</summary>
     public static long GetJitterMs(ulong orderDigest, ulong nodeDigest, int slice, long boundMs)
     {
         if (boundMs <= 0) return 0;

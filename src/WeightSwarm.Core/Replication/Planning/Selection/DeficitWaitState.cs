@@ -3,18 +3,13 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// When this node first saw that a slice needs replicas, per urgency class, and its place in the line to fetch it. This
-/// is the planner's only state between passes. Times are monotonic milliseconds, or null if never seen.
+/// When this node first saw that a slice needs replicas, per urgency class (<c>U0</c> to <c>U3</c>), and its turn to
+/// fetch it in the last pass (<c>Slot</c>). Turns are counted from no earlier than <c>SlotsFromMs</c>, when the turn
+/// last moved forward. This is the planner's only state between passes. Times are monotonic milliseconds, or null if
+/// never seen.
 /// </summary>
-/// <param name="U0">When the deficit was first seen at U0.</param>
-/// <param name="U1">When it was first seen at U1.</param>
-/// <param name="U2">When it was first seen at U2.</param>
-/// <param name="U3">When it was first seen at U3.</param>
-/// <param name="Slot">This node's turn in the last pass.</param>
-/// <param name="SlotsFromMs">When the turn last moved forward. Turns are counted from no earlier than this.</param>
 internal readonly record struct DeficitWaitState(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
 {
-    /// <summary>The initial state.</summary>
     public static DeficitWaitState None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
 
     /// <summary>
@@ -43,13 +38,10 @@ internal readonly record struct DeficitWaitState(long? U0, long? U1, long? U2, l
     public int Copies { get; init; }
 
     /// <summary>
-    /// Returns a copy that records the slice's current urgency and this node's place in line. An earlier time for the
-    /// same urgency is kept.
+    /// Returns a copy that records the slice's current urgency and this node's place in line at a monotonic time. An
+    /// earlier time for the same urgency is kept. <paramref name="copies"/> is the number of replicas and claims if
+    /// space is scarce, otherwise 0.
     /// </summary>
-    /// <param name="urgency">The current class.</param>
-    /// <param name="slot">The current turn.</param>
-    /// <param name="copies">Number of replicas and claims if space is scarce, otherwise 0.</param>
-    /// <param name="nowMs">The monotonic time.</param>
     public DeficitWaitState WithObservation(Urgency urgency, int slot, int copies, long nowMs)
     {
         var isNew = Slot != int.MaxValue && (slot < Slot || copies > Copies);
