@@ -10,9 +10,7 @@ internal sealed class AnchorPeerTracker(GossipSessionTable sessions, Overlay ove
 {
     private List<RememberedPeer> _anchors = [];
 
-    /// <summary>
-    /// Requests that the anchor peers (those dialled first after a restart) be saved, if they have changed.
-    /// </summary>
+    /// <summary>Requests that the anchor peers, dialled first after a restart, be saved if they changed.</summary>
     public void Update()
     {
         Session? oldest = null, second = null;

@@ -29,7 +29,6 @@ internal sealed class Broadcast(
     {
         public long DueMs { get; set; } = dueMs;
         public List<SessionId> From { get; } = [];
-        /// <summary>The peer session from which the missing record was last requested.</summary>
         public SessionId? RequestedFrom { get; set; }
     }
 
@@ -69,7 +68,6 @@ internal sealed class Broadcast(
     /// <summary>Cancels any pending request for a record that has arrived, new or not.</summary>
     public void OnRecordArrived(Record record) => _missing.Remove(record.Id.Prefix);
 
-    /// <summary>Handles a peer's announcement of record ids.</summary>
     public ProtocolViolationReport? OnIHave(Session session, V1.IHave have, Instant now)
     {
         if (ProtocolViolationReport.CheckLength("list of announced ids", have.Ids.Count, MaxIds) is { } tooLong)
@@ -153,7 +151,6 @@ internal sealed class Broadcast(
                 MakeEager(session);
     }
 
-    /// <summary>Sends the batched announcements if they are due.</summary>
     public void SendAnnouncements(Instant now)
     {
         if (_announceDueMs > now.MonotonicMs) return;

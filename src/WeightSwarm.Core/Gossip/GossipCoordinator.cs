@@ -63,7 +63,6 @@ internal sealed class GossipCoordinator
     }
 
     public Handshake Handshake { get; }
-    /// <summary>Admission control, which holds the peer scores and bans.</summary>
     public PeerAdmissionControl Admission { get; }
     public PeerAddressDirectory Addresses { get; }
     public InboundReachabilityTracker Reachability { get; }
@@ -81,15 +80,12 @@ internal sealed class GossipCoordinator
     /// <summary>Whether an early reconciliation is scheduled with any peer.</summary>
     public bool HasEarlyReconciliation => Array.Exists(_sessions.All, static s => s.ReconcileState.RepeatScheduled);
 
-    /// <summary>
-    /// Monotonic time at which <see cref="UpdateBroadcast"/> is due; <see cref="long.MaxValue"/> for never.
-    /// </summary>
+    /// <summary>Monotonic time of the next broadcast work; <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextBroadcastMs => _broadcast.NextDueMs;
 
     /// <inheritdoc cref="GossipSchedule.GetNextDueMs"/>
     public long GetNextDueMs(Instant now, bool onlyPostponed = false) => _schedule.GetNextDueMs(now, onlyPostponed);
 
-    /// <summary>Handles a new incoming or outgoing stream.</summary>
     public void OnOpened(CoreInput.SessionOpened input, Instant now)
     {
         if (input.Outbound) Addresses.OnConnected(input.Remote, input.Peer);
@@ -103,7 +99,6 @@ internal sealed class GossipCoordinator
         Handshake.Start(_sessions.Add(input, now), input.PeerAcceptsProof);
     }
 
-    /// <summary>Handles a stream closed by either side.</summary>
     public void OnClosed(SessionId id)
     {
         if (_sessions.Find(id) is not { } session) return;
@@ -128,7 +123,6 @@ internal sealed class GossipCoordinator
         _broadcast.SendAnnouncements(now);
     }
 
-    /// <summary>Runs the periodic work that is due.</summary>
     public void Tick(Instant now)
     {
         var soon = _schedule.GetHorizon(now);
@@ -153,9 +147,9 @@ internal sealed class GossipCoordinator
     }
 
     /// <summary>
-    /// Reconciles the subscribed catalogue shards (buckets) and maintains links to their other subscribers.
+    /// Reconciles the subscribed catalogue shards (buckets) and maintains links to their other subscribers. Returns
+    /// whether links are still missing.
     /// </summary>
-    /// <returns>Whether links are still missing.</returns>
     public bool UpdateBuckets(Instant now)
     {
         if (!_records.IsSharded) return false;
@@ -387,9 +381,7 @@ internal sealed class GossipCoordinator
         return true;
     }
 
-    /// <summary>
-    /// Penalises an author that signed two records with one sequence number. The forwarder is not at fault.
-    /// </summary>
+    /// <summary>Penalises the author, not the forwarder, of two records signed with one sequence number.</summary>
     private void PenaliseAuthor(Record record, Instant now)
     {
         // A node does not ban itself because a clone uses its key.

@@ -7,16 +7,10 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>The dependencies of a node's gossip.</summary>
-/// <param name="Self">This node's id.</param>
-/// <param name="Records">The live records, to which received records are added.</param>
-/// <param name="Outbox">Collects frames to send and streams to open or close.</param>
-/// <param name="Random">Randomness for choices that need not be secret.</param>
-/// <param name="Secret">32 private random bytes.</param>
-/// <param name="Members">Membership queries.</param>
-/// <param name="Liveness">Records which nodes were heard from.</param>
-/// <param name="Clocks">Records the peers' clocks.</param>
-/// <param name="Timeout">The timeout for silent peers.</param>
+/// <summary>
+/// The dependencies of a node's gossip. <c>Secret</c> is 32 private random bytes; <c>Random</c> is for choices that
+/// need not be secret. <c>Timeout</c> applies to silent peers.
+/// </summary>
 internal sealed record GossipDependencies(
     NodeId Self, RecordSet Records, CoreOutbox Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
     IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, SilenceTimeout Timeout)

@@ -36,7 +36,6 @@ internal sealed class GossipSchedule(
     /// Returns the time up to which upcoming probes and reconciliations run together with one that is due now. This
     /// coalesces timers, so that a node wakes about once per probe period instead of once per stream.
     /// </summary>
-    /// <returns>The time up to which due work runs now.</returns>
     public Instant GetHorizon(Instant now)
     {
         foreach (var session in sessions.All)

@@ -20,15 +20,12 @@ internal sealed class GossipSessionTable
 
     public int Count => _inOrder.Count;
 
-    /// <summary>Number of streams closed since startup.</summary>
     public int ClosedCount { get; private set; }
 
     /// <summary>Number of active overlay links.</summary>
     public int Links => _links.Refresh(All).Active;
 
-    /// <summary>
-    /// Number of overlay links, pending or accepted, that this node has requested for its six neighbours.
-    /// </summary>
+    /// <summary>Number of links, pending or accepted, that this node has requested for its six neighbours.</summary>
     public int RequestedLinks => _links.Refresh(All).Requested;
 
     public Session? Find(SessionId id) => _byId.Find(id);
@@ -58,15 +55,13 @@ internal sealed class GossipSessionTable
         return session;
     }
 
-    /// <summary>Marks a stream as the established one for its peer.</summary>
     public void MarkEstablished(Session session)
     {
         session.IsEstablished = true;
         _established.GetOrAddRef(session.Peer) = session;
     }
 
-    /// <summary>Removes a stream.</summary>
-    /// <returns>Whether it was the established stream for its peer.</returns>
+    /// <summary>Removes a stream and returns whether it was the established stream for its peer.</summary>
     public bool Remove(Session session)
     {
         _inOrder.Remove(session.Id);

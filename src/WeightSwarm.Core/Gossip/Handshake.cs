@@ -21,7 +21,6 @@ internal sealed class Handshake(NodeId self, RecordSet records, CoreOutbox outbo
     /// <summary>The gossip port advertised to IPv6 peers, which is not affected by router port mapping.</summary>
     public int IPv6GossipPort { get; set; }
 
-    /// <summary>The program version sent in the hello message.</summary>
     public string Version { get; set; } = "";
 
     // An invite does not specify whether its network is private.

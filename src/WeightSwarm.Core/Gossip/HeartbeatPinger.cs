@@ -15,9 +15,7 @@ internal sealed class HeartbeatPinger(
 {
     private const long HelloTimeoutMs = 10_000;
 
-    /// <summary>
-    /// Sends the pings that are due by <paramref name="soon"/>, and returns the streams that have timed out.
-    /// </summary>
+    /// <summary>Sends the pings due by <paramref name="soon"/>, and returns the streams that have timed out.</summary>
     public IReadOnlyList<Session> Update(Instant now, Instant soon)
     {
         List<Session>? silent = null;
@@ -45,9 +43,7 @@ internal sealed class HeartbeatPinger(
         ? long.MinValue
         : Math.Max(session.Pings.LastMs, session.Pings.LastFromPeerMs) + records.Timings.ProbeMs;
 
-    /// <summary>
-    /// Returns the monotonic time at which a silent stream times out, which is sooner before the handshake.
-    /// </summary>
+    /// <summary>Returns the monotonic time at which a silent stream times out; sooner before the handshake.</summary>
     public long GetSilenceDeadlineMs(Session session) => session.LastHeardMs + GetTimeoutMs(session) + 1;
 
     public void OnPing(Session session, V1.Ping ping, Instant now)

@@ -2,7 +2,6 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>The membership queries that gossip needs.</summary>
 internal interface IMembershipQueries
 {
     /// <summary>The nodes that monitor this node's liveness. This node keeps a stream open to each.</summary>

@@ -6,7 +6,6 @@ namespace WeightSwarm.Core.Gossip;
 /// <summary>Finds streams that this node opened for reconciliation and no longer uses.</summary>
 internal sealed class IdleStreamFinder(GossipSessionTable sessions, RecordSet records, IMembershipQueries members)
 {
-    /// <summary>Returns the idle streams that should be closed.</summary>
     public IReadOnlyList<Session> Find(Instant now)
     {
         List<Session>? idle = null;

@@ -24,9 +24,7 @@ internal sealed class Overlay(
     /// <summary>Whether this node has fewer overlay links, pending or accepted, than it wants.</summary>
     public bool WantsAnyNeighbours => sessions.RequestedLinks < WantedNeighbours;
 
-    /// <summary>
-    /// Whether this node needs another neighbour: it has too few in total, or too few that it dialled itself.
-    /// </summary>
+    /// <summary>Whether this node has too few neighbours in total, or too few that it dialled itself.</summary>
     public bool WantsNeighbours => WantsAnyNeighbours || LacksOwnChoice;
 
     /// <summary>Whether too few links go to trusted peers that this node dialled itself.</summary>
@@ -68,14 +66,15 @@ internal sealed class Overlay(
         return due;
     }
 
-    /// <summary>Requests a link if another neighbour is needed.</summary>
     public void RequestIfWanted(Session session, Instant now)
     {
         if (!session.WeWantLink && WantsLinkTo(session)) RequestLink(session, now);
     }
 
-    /// <summary>Requests a link, unless one was requested recently or the peer's score is too low.</summary>
-    /// <returns>Whether the request was sent.</returns>
+    /// <summary>
+    /// Requests a link, unless one was requested recently or the peer's score is too low. Returns whether the request
+    /// was sent.
+    /// </summary>
     public bool RequestLink(Session session, Instant now)
     {
         if (!PeriodicSchedule.IsDue(session.LinkRequestedMs, Timings.ReconcileMs, now)) return false;

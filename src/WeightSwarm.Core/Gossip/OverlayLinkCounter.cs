@@ -8,16 +8,13 @@ internal sealed class OverlayLinkCounter
     /// <summary>Number of overlay links that both ends have agreed to.</summary>
     public int Active { get; private set; }
 
-    /// <summary>
-    /// Number of overlay links, pending or accepted, that this node has requested for its six neighbours.
-    /// </summary>
+    /// <summary>Number of links, pending or accepted, that this node has requested for its six neighbours.</summary>
     public int Requested { get; private set; }
 
     /// <summary>Invalidates the cached link counts after a stream closes.</summary>
     public void Invalidate() => _isStale = true;
 
-    /// <summary>Invalidates the cached link counts if one of a stream's link flags has changed.</summary>
-    /// <returns>The flag's new value.</returns>
+    /// <summary>Invalidates the cached counts if a stream's link flag changed, and returns its new value.</summary>
     public bool Track(bool before, bool after)
     {
         _isStale |= before != after;

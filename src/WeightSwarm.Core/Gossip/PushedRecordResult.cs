@@ -13,15 +13,11 @@ namespace WeightSwarm.Core.Gossip;
 internal readonly record struct PushedRecordResult(
     Record? Record, RecordAcceptance? Verdict, ProtocolViolationReport? Report = null, bool Equivocates = false)
 {
-    /// <summary>Whether the pushed record was new and has been added to the local record set.</summary>
     public bool IsNew => Verdict is RecordAcceptance.Accepted or RecordAcceptance.Equivocation;
 
-    /// <summary>Whether the pushed record was already in the local record set.</summary>
     public bool IsDuplicate => Verdict == RecordAcceptance.Duplicate;
 
-    /// <summary>
-    /// Decodes a pushed record and, if its author is within the rate limit, tries to add it to the record set.
-    /// </summary>
+    /// <summary>Decodes a pushed record and tries to store it, if its author is within the rate limit.</summary>
     public static PushedRecordResult Process(
         ReadOnlyMemory<byte> envelope, Session from, RecordSet records, PeerAdmissionControl admission, Instant now)
     {

@@ -17,9 +17,7 @@ internal sealed class Session(
 {
     public SessionId Id { get; } = id;
     public NodeId Peer { get; } = peer;
-    /// <summary>Whether this node opened the stream by dialling the peer.</summary>
     public bool Outbound { get; } = outbound;
-    /// <summary>The peer's address on this stream.</summary>
     public IPEndPoint Remote { get; } = remote;
 
     public long OpenedMs { get; } = now.MonotonicMs;
@@ -32,7 +30,6 @@ internal sealed class Session(
     /// <summary>The latest round-trip time in milliseconds; -1 if unknown.</summary>
     public long RttMs { get; set; } = -1;
 
-    /// <summary>Whether this node has sent its hello.</summary>
     public bool HelloSent { get; set; }
     /// <summary>Whether the peer has proven that it knows the private network's id.</summary>
     public bool ProofReceived { get; set; }
@@ -58,12 +55,9 @@ internal sealed class Session(
     /// </summary>
     public bool ForBucket { get; set => field = links.Track(field, value); }
 
-    /// <summary>The peer's rate limits.</summary>
     public SessionRateLimiter Budget { get; } = new();
     public StreamPingState Pings { get; } = new();
-    /// <summary>The link's broadcast state.</summary>
     public BroadcastLinkState Tree { get; } = new();
-    /// <summary>The reconciliation state for this peer.</summary>
     public PeerReconcileState ReconcileState { get; } = new();
     /// <summary>The lease renewals recently pushed on this stream; null for none.</summary>
     public SentLeaseRenewals? Renewals { get; set; }

@@ -84,9 +84,7 @@ public static partial class LicenceNameParser
         return ParseCompound(plain) ?? SuggestAlternatives(plain, key, strict);
     }
 
-    /// <summary>
-    /// Parses "MIT and Apache 2.0" or "Apache 2.0 with LLVM exception". Returns null if a part is ambiguous.
-    /// </summary>
+    /// <summary>Parses "MIT and Apache 2.0" or "Apache 2.0 with LLVM exception"; null if a part is ambiguous.</summary>
     private static LicenceParseResult? ParseCompound(string text)
     {
         if (text.AsSpan().ContainsAny('(', ')') || OperatorRegex().Match(text) is not { Success: true } operatorMatch)
@@ -102,11 +100,9 @@ public static partial class LicenceNameParser
     }
 
     /// <summary>
-    /// Parses a model card's licence. All listed Hugging Face identifiers apply together. For "other", the card's own
-    /// licence name is used.
+    /// Parses a model card's licence. All its "license" values (at least one) apply together. For "other",
+    /// <paramref name="name"/> is used, which is the card's "license_name" and may be empty.
     /// </summary>
-    /// <param name="licences">The card's "license" values; not empty.</param>
-    /// <param name="name">Its "license_name"; may be empty.</param>
     public static LicenceParseResult ParseCard(IReadOnlyList<string> licences, string name)
     {
         var isOther = licences is [var only] && (only.Equals("other", StringComparison.OrdinalIgnoreCase) ||
@@ -132,7 +128,6 @@ public static partial class LicenceNameParser
     private static string Parenthesise(string licence) =>
         licence.Contains(" OR ", StringComparison.Ordinal) ? $"({licence})" : licence;
 
-    /// <summary>Recognises the well-known URLs of licence texts.</summary>
     private static string? FindByUrl(string text)
     {
         if (!text.Contains("://", StringComparison.Ordinal)) return null;
@@ -167,9 +162,7 @@ public static partial class LicenceNameParser
             suggestions);
     }
 
-    /// <summary>
-    /// Normalises a name to a lookup key: "GPLv3" and "GNU General Public License v3.0" both become "gpl-3".
-    /// </summary>
+    /// <summary>Builds a lookup key: "GPLv3" and "GNU General Public License v3.0" both become "gpl-3".</summary>
     private static string NormaliseKey(string text)
     {
         text = text.Replace("++", " plus plus ", StringComparison.Ordinal).Trim();

@@ -5,16 +5,13 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>One file of a model.</summary>
-/// <param name="Path">Relative path with '/' separators; see <see cref="ModelPath"/>.</param>
-/// <param name="Bytes">The file's size.</param>
-/// <param name="Sha256">SHA-256 of the entire file.</param>
-/// <param name="PiecesRoot">BEP 52 root; zero for an empty file.</param>
+/// <summary>
+/// One file of a model. <c>Path</c> is relative, with '/' separators (see <see cref="ModelPath"/>). <c>PiecesRoot</c>
+/// is the file's BEP 52 root, or zero for an empty file.
+/// </summary>
 public sealed record ManifestFile(string Path, long Bytes, Hash256 Sha256, Hash256 PiecesRoot);
 
-/// <summary>The result of parsing a manifest.</summary>
-/// <param name="Manifest">The manifest, or null on failure.</param>
-/// <param name="Reason">Why it was rejected; empty on success.</param>
+/// <summary>A parsed manifest with an empty reason, or null with the reason it was rejected.</summary>
 public sealed record ManifestParseResult(Manifest? Manifest, string Reason);
 
 /// <summary>
@@ -40,9 +37,7 @@ public sealed class Manifest
     /// <summary>The files in torrent order.</summary>
     public ImmutableArray<ManifestFile> Files { get; }
 
-    /// <summary>
-    /// SHA-256 of the serialised manifest (<see cref="ToBytes"/>), as recorded in the catalogue entry.
-    /// </summary>
+    /// <summary>SHA-256 of <see cref="ToBytes"/>, as recorded in the catalogue entry.</summary>
     public Hash256 Hash { get; }
 
     /// <summary>Total size of all files.</summary>

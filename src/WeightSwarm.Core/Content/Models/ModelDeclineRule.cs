@@ -36,9 +36,7 @@ public sealed record ModelDeclineRule
     /// <summary>Whether no condition is set.</summary>
     public bool IsEmpty => Licence.Length == 0 && LargerThan == 0 && Name.Length == 0 && Hazard.Length == 0;
 
-    /// <summary>
-    /// Describes the conditions: "licence CC-BY-NC-* and larger than 10.0 GB". Empty if there are none.
-    /// </summary>
+    /// <summary>Describes any conditions that are set, as in "licence CC-BY-NC-* and larger than 10.0 GB".</summary>
     public string Describe()
     {
         var parts = new List<string>(4);

@@ -2,9 +2,7 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>
-/// The rules for which models a node refuses to store, precompiled for matching many models. Immutable.
-/// </summary>
+/// <summary>An immutable, precompiled set of the rules for which models a node refuses to store.</summary>
 public sealed class ModelDeclineRuleSet
 {
     private readonly FileGlob?[] _names;
@@ -53,7 +51,6 @@ public sealed class ModelDeclineRuleSet
 /// <summary>The model properties that decline rules test, computed once.</summary>
 public sealed class DeclineRuleInput
 {
-    /// <param name="model">The model.</param>
     public DeclineRuleInput(Entry model)
     {
         (Bytes, Name) = (model.Bytes, AsciiCase.ToLower(model.Model));

@@ -26,9 +26,7 @@ public static class ModelReferenceResolver
         return FilterByRevision(named, address.Revision);
     }
 
-    /// <summary>
-    /// Removes catalogue entries that have only some of a commit's files if another entry has all of them.
-    /// </summary>
+    /// <summary>Drops entries that have only some of a commit's files if another entry has all of them.</summary>
     public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
         entry.Extent != Extent.Commit
         && found.Any(complete => complete.Extent == Extent.Commit && complete.Model == entry.Model
@@ -50,9 +48,7 @@ public static class ModelReferenceResolver
             wanted, entries.Select(entry => entry.Model), name => ComputeDistance(name, wanted, hasSlash));
     }
 
-    /// <summary>
-    /// Formats a catalogue entry as NAME@REVISION with an abbreviated commit. The result is a valid search text.
-    /// </summary>
+    /// <summary>Formats an entry as NAME@REVISION with a shortened commit, which is valid search text.</summary>
     public static string FormatShortName(Entry entry) =>
         $"{entry.Model}@{(ModelName.IsCommit(entry.Revision) ? entry.Revision[..12] : entry.Revision)}";
 

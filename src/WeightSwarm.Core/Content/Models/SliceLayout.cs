@@ -20,9 +20,7 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
         return new SliceLayout(perSlice, ComputeSliceLeaves(metainfo, perSlice));
     }
 
-    /// <summary>
-    /// Whether a catalogue entry's slice sizes match the torrent's files, given its pieces per slice.
-    /// </summary>
+    /// <summary>Whether an entry's slice sizes match the torrent's files, given its pieces per slice.</summary>
     public static bool Fits(Metainfo metainfo, int piecesPerSlice, ImmutableArray<int> sliceLeaves) =>
         piecesPerSlice >= 1 && (metainfo.Pieces - 1L) / piecesPerSlice + 1 == sliceLeaves.Length
         && ComputeSliceLeaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);

@@ -3,17 +3,13 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// The range of one file's 16 KiB Merkle leaves that lies within a slice. Leaves are never split, since slices and
-/// files start on piece boundaries.
+/// The range of one file's 16 KiB Merkle leaves that lies within a slice. <c>File</c> is an index in torrent order, and
+/// <c>FirstLeaf</c> an index within that file. Leaves are never split, since slices and files start on piece
+/// boundaries.
 /// </summary>
-/// <param name="File">Index of the file in torrent order.</param>
-/// <param name="FirstLeaf">Index within the file of its first leaf in the slice.</param>
-/// <param name="Leaves">Number of the file's leaves in the slice.</param>
 public readonly record struct MerkleLeafRange(int File, long FirstLeaf, long Leaves);
 
-/// <summary>Identifies a 16 KiB Merkle leaf by its file and its index within that file.</summary>
-/// <param name="File">Index of the file in torrent order.</param>
-/// <param name="Leaf">Index of the leaf within the file.</param>
+/// <summary>Identifies a 16 KiB Merkle leaf by file index (in torrent order) and index within the file.</summary>
 public readonly record struct MerkleLeafPosition(int File, long Leaf);
 
 /// <summary>

@@ -28,9 +28,7 @@ public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
     /// <summary>Number of parts of the slice that are marked as downloaded.</summary>
     public int Count => _bits.Sum(b => BitOperations.PopCount(b));
 
-    /// <summary>
-    /// Returns the number of pieces that each bit covers, at least one, for a slice with the given piece count.
-    /// </summary>
+    /// <summary>Returns how many pieces each bit covers (at least one) in a slice with this piece count.</summary>
     public static int GetPiecesPerPart(int pieces) => (pieces - 1) / MaxParts + 1;
 
     /// <summary>Creates a map from a slice's piece flags. A part is set if all its pieces are.</summary>

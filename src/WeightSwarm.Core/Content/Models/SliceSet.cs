@@ -2,8 +2,7 @@ using System.Numerics;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>An immutable set of slice numbers of one model; on the wire a bitmap, least significant bit
-/// first.</summary>
+/// <summary>An immutable set of one model's slice numbers, sent as a bitmap, least significant bit first.</summary>
 public sealed class SliceSet : IEquatable<SliceSet>
 {
     private readonly byte[] _bits;

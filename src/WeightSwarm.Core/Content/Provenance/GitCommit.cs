@@ -1,17 +1,15 @@
 namespace WeightSwarm.Core.Content.Provenance;
 
-/// <summary>A commit's self-declared author or committer, with a timestamp.</summary>
-/// <param name="Name">The name and email address, as git writes them; may be empty.</param>
-/// <param name="UnixS">Unix time in seconds; 0 if absent.</param>
+/// <summary>
+/// A commit's self-declared author or committer. <c>Name</c> includes the email address, as git writes it, and may be
+/// empty. <c>UnixS</c> is Unix time in seconds, or 0 if absent.
+/// </summary>
 public sealed record GitPerson(string Name, long UnixS);
 
-/// <summary>An immutable, parsed git commit.</summary>
-/// <param name="Tree">Id of the root tree.</param>
-/// <param name="Parents">Number of parents; more than one for a merge.</param>
-/// <param name="Author">The author of the change.</param>
-/// <param name="Committer">The committer.</param>
-/// <param name="IsSigned">Whether it has a signature. The signature is not verified.</param>
-/// <param name="Title">The first line of its message; may be empty.</param>
+/// <summary>
+/// An immutable, parsed git commit. <c>Tree</c> is the root tree's id, <c>Parents</c> the number of parents and
+/// <c>Title</c> the first line of the message, possibly empty. A signature is detected but not verified.
+/// </summary>
 public sealed record GitCommit(
     string Tree, int Parents, GitPerson Author, GitPerson Committer, bool IsSigned, string Title)
 {

@@ -3,27 +3,23 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Content.Provenance;
 
-/// <summary>A model file matched to its entry in a commit.</summary>
-/// <param name="File">The manifest's file.</param>
-/// <param name="Id">The file's git object id in the commit.</param>
-/// <param name="IsPointer">Whether the commit holds an LFS pointer with the manifest's SHA-256 and size. Otherwise the
-/// id is a hash of the content, and can be checked only where the content is available.</param>
+/// <summary>
+/// A model file matched to its git object id in a commit. <c>IsPointer</c> means that the commit holds an LFS pointer
+/// with the manifest's SHA-256 and size. Otherwise the id is a hash of the content, and can be checked only where the
+/// content is available.
+/// </summary>
 public sealed record CommitFileMatch(ManifestFile File, string Id, bool IsPointer);
 
 /// <summary>
 /// A git commit that is proven to contain a model's files: every hash from the commit to the files was recomputed.
+/// <c>Id</c> has 40 hexadecimal digits, and <c>Files</c> lists all files in manifest order.
 /// </summary>
-/// <param name="Id">The commit's id, 40 hexadecimal digits.</param>
-/// <param name="Commit">The parsed commit.</param>
-/// <param name="Files">All files of the model, in the manifest's order.</param>
 public sealed record VerifiedCommit(string Id, GitCommit Commit, ImmutableArray<CommitFileMatch> Files);
 
 /// <summary>Verifies a commit proof, from the commit down to each file of a model.</summary>
 public static class GitCommitProofVerifier
 {
-    /// <summary>
-    /// Returns the commit hash in a revision name, without any '+' suffix for a file subset; null if there is none.
-    /// </summary>
+    /// <summary>Returns a revision name's commit hash without any file subset suffix ('+'), or null if none.</summary>
     public static string? GetCommitId(string revision)
     {
         var commit = revision.Split('+')[0];
@@ -31,11 +27,9 @@ public static class GitCommitProofVerifier
     }
 
     /// <summary>
-    /// Verifies that a model's files belong to a git commit. Returns the verified commit, or null and an error message.
+    /// Verifies an untrusted proof that a model's files belong to the git commit that its revision names. Returns the
+    /// verified commit, or null and an error message.
     /// </summary>
-    /// <param name="proof">The untrusted proof.</param>
-    /// <param name="revision">The model's revision, which must name the commit.</param>
-    /// <param name="manifest">The model's manifest.</param>
     public static (VerifiedCommit? Chain, string Problem) Verify(
         GitCommitProof proof, string revision, Manifest manifest)
     {

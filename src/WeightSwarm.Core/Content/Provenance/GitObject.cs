@@ -3,14 +3,10 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Provenance;
 
-/// <summary>
-/// Computes git object ids: the SHA-1 of an object's type, length and content. See git-hash-object(1).
-/// </summary>
+/// <summary>Computes git object ids, the SHA-1 of an object's type, length and content (git-hash-object(1)).</summary>
 public static class GitObject
 {
-    /// <summary>
-    /// Maximum size of a file stored directly in git. Model hosts require larger files to be stored outside it.
-    /// </summary>
+    /// <summary>Maximum size of a file stored directly in git. Model hosts require larger ones outside it.</summary>
     public const long MaxBlobBytes = 100 << 20;
 
     /// <summary>Computes the id of a commit, tree or blob as 40 hexadecimal digits.</summary>
@@ -21,10 +17,7 @@ public static class GitObject
         return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
 
-    /// <summary>Computes a blob's id from a stream.</summary>
-    /// <param name="content">The entire content.</param>
-    /// <param name="bytes">The content's length, which is hashed first.</param>
-    /// <exception cref="IOException">The stream cannot be read.</exception>
+    /// <summary>Computes a blob's id from a stream of its entire content and the content's length.</summary>
     public static string ComputeBlobId(Stream content, long bytes)
     {
         using var hash = StartHash("blob", bytes);

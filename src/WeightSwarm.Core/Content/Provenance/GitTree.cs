@@ -1,23 +1,18 @@
 namespace WeightSwarm.Core.Content.Provenance;
 
-/// <summary>One entry of a git tree.</summary>
-/// <param name="Mode">The git file mode, which gives the entry's type.</param>
-/// <param name="Id">The object's id.</param>
+/// <summary>One entry of a git tree: its file mode, which gives its type, and its object id.</summary>
 internal sealed record GitTreeEntry(int Mode, string Id)
 {
     private const int TypeMask = 0xF000;
 
-    /// <summary>Whether the entry is a folder, whose object is another tree.</summary>
     public bool IsFolder => (Mode & TypeMask) == 0x4000;
 
-    /// <summary>Whether the entry is a regular or executable file.</summary>
     public bool IsFile => (Mode & TypeMask) == 0x8000;
 
     /// <summary>Whether the entry is a symbolic link, whose object holds the target path.</summary>
     public bool IsLink => (Mode & TypeMask) == 0xA000;
 }
 
-/// <summary>Parses git tree objects.</summary>
 internal static class GitTree
 {
     private const int IdBytes = 20;

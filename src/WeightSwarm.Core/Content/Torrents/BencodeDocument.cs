@@ -55,9 +55,8 @@ public sealed class BencodeDocument
     internal BencodeToken GetToken(int index) => _tokens[index];
 }
 
-/// <summary>The byte range of one value or key, with a link to the token after it and its children.</summary>
-/// <param name="Start">Offset of a string's content, or of any other value's first byte.</param>
-/// <param name="End">Exclusive end offset.</param>
-/// <param name="Next">Index of the next token after this value and its children.</param>
-/// <param name="Kind">The value's type.</param>
+/// <summary>
+/// The byte range of one value or key. <c>Start</c> is the offset of a string's content, or of any other value's first
+/// byte; <c>End</c> is exclusive. <c>Next</c> is the index of the token after the value and its children.
+/// </summary>
 internal readonly record struct BencodeToken(int Start, int End, int Next, BencodeKind Kind);

@@ -2,9 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>
-/// Tokenises bencoded data in one pass. Uses an explicit stack, so deep nesting cannot cause recursion.
-/// </summary>
+/// <summary>Tokenises bencoded data in one pass, with an explicit stack so deep nesting cannot overflow.</summary>
 internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> tokens, BencodeLimits limits)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;

@@ -11,16 +11,13 @@ internal sealed class BencodeWriter
 {
     private readonly ArrayBufferWriter<byte> _out = new();
 
-    /// <summary>Starts a dictionary; <see cref="End"/> closes it.</summary>
     public BencodeWriter Dictionary() => Raw("d"u8);
 
-    /// <summary>Starts a list; <see cref="End"/> closes it.</summary>
     public BencodeWriter List() => Raw("l"u8);
 
     /// <summary>Closes the innermost dictionary or list.</summary>
     public BencodeWriter End() => Raw("e"u8);
 
-    /// <summary>Writes a byte string as a key or value.</summary>
     public BencodeWriter Bytes(ReadOnlySpan<byte> value)
     {
         WriteDecimal(value.Length);
@@ -30,7 +27,6 @@ internal sealed class BencodeWriter
     /// <summary>Writes a string as UTF-8.</summary>
     public BencodeWriter Text(string value) => Bytes(Encoding.UTF8.GetBytes(value));
 
-    /// <summary>Writes an integer.</summary>
     public BencodeWriter Number(long value)
     {
         Raw("i"u8).WriteDecimal(value);
@@ -44,7 +40,6 @@ internal sealed class BencodeWriter
         return this;
     }
 
-    /// <summary>Returns the bytes written so far.</summary>
     public byte[] ToArray() => _out.WrittenSpan.ToArray();
 
     private void WriteDecimal(long value)

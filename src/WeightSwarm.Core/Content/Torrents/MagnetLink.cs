@@ -2,10 +2,10 @@ using System.Net;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>An immutable, parsed magnet link (BEP 9 and BEP 52).</summary>
-/// <param name="Hashes">urn:btih:… and urn:btmh:…, one or both.</param>
-/// <param name="Trackers">Tracker URLs.</param>
-/// <param name="Peers">Peer addresses ("x.pe"). Peers given by host name are omitted.</param>
+/// <summary>
+/// An immutable, parsed magnet link (BEP 9 and BEP 52). <c>Hashes</c> has urn:btih:…, urn:btmh:… or both. <c>Peers</c>
+/// has the "x.pe" addresses, except those given by host name.
+/// </summary>
 public sealed record MagnetLink(
     ImmutableArray<string> Hashes, ImmutableArray<string> Trackers, ImmutableArray<IPEndPoint> Peers)
 {

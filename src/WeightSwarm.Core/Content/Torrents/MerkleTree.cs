@@ -67,9 +67,7 @@ public static class MerkleTree
     public static Hash256 ComputePieceHash(ReadOnlySpan<byte> leaves, long pieceLength) =>
         ComputeRoot(leaves, GetPieceHeight(pieceLength), default);
 
-    /// <summary>
-    /// Hashes each 16 KiB of <paramref name="data"/> into <paramref name="row"/>; returns the bytes written.
-    /// </summary>
+    /// <summary>Writes the hash of each 16 KiB of data to the row, and returns the number of bytes written.</summary>
     public static int HashLeaves(ReadOnlySpan<byte> data, Span<byte> row)
     {
         var written = 0;

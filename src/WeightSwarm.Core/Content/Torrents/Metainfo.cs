@@ -2,9 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>The result of parsing metainfo.</summary>
-/// <param name="Metainfo">The metainfo, or null on failure.</param>
-/// <param name="Reason">Why it was rejected; empty on success.</param>
+/// <summary>Parsed metainfo with an empty reason, or null with the reason it was rejected.</summary>
 public sealed record MetainfoParseResult(Metainfo? Metainfo, string Reason);
 
 /// <summary>
@@ -146,7 +144,6 @@ public sealed class Metainfo
     }
 }
 
-/// <summary>The validated values that the parser passes to the metainfo's constructor.</summary>
 internal sealed record ParsedMetainfoFields(
     string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, ImmutableArray<byte> InfoHashV1,
     Hash256 InfoHashV2, ReadOnlyMemory<byte> Info, ReadOnlyMemory<byte> Layers, ReadOnlyMemory<byte> PiecesV1,

@@ -1,17 +1,12 @@
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>A file in a third-party torrent.</summary>
-/// <param name="Path">Path relative to the torrent's folder, with '/' separators.</param>
-/// <param name="Bytes">The file's size.</param>
+/// <summary>A file in a third-party torrent. The path is relative to its folder, with '/' separators.</summary>
 public sealed record ThirdPartyTorrentFile(string Path, long Bytes);
 
 /// <summary>
-/// An immutable summary of a third-party .torrent: v1, v2 or hybrid. The project's own torrents are parsed by the
-/// stricter <see cref="Torrents.Metainfo"/>.
+/// An immutable summary of a third-party .torrent (v1, v2 or hybrid), without its padding files. The name is that of
+/// its folder or its only file. The project's own torrents are parsed by the stricter <see cref="Torrents.Metainfo"/>.
 /// </summary>
-/// <param name="Name">The name of its folder, or of its only file.</param>
-/// <param name="Files">The files, without padding files.</param>
-/// <param name="Trackers">Tracker URLs.</param>
 public sealed record ThirdPartyTorrent(
     string Name, ImmutableArray<ThirdPartyTorrentFile> Files, ImmutableArray<string> Trackers)
 {

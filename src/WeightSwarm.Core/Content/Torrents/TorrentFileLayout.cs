@@ -2,9 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>
-/// Lays out files in pieces and in the padded v1 data. Every file starts a new piece (BEP 52, BEP 47).
-/// </summary>
+/// <summary>Lays out files in pieces and in the padded v1 data. Each file starts a new piece (BEP 52, 47).</summary>
 internal static class TorrentFileLayout
 {
     /// <summary>Assigns offsets and pieces to files in the given order, leaving their padding at 0.</summary>
@@ -34,7 +32,6 @@ internal static class TorrentFileLayout
         hasMultipleFiles ? [.. files.Select(file => file with { PadBytes = file.Pieces * pieceLength - file.Bytes })]
             : files;
 
-    /// <summary>Removes the padding after the last file.</summary>
     public static ImmutableArray<MetainfoFile> RemoveTailPadding(ImmutableArray<MetainfoFile> files) =>
         files.SetItem(files.Length - 1, files[^1] with { PadBytes = 0 });
 }

@@ -8,7 +8,6 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// <summary>The table (tried or new), bucket and slot of an address in the address book.</summary>
 internal readonly record struct AddressBookSlot(bool IsTried, int Bucket, int Slot);
 
-/// <summary>An entry in the address book.</summary>
 internal interface IAddressBookEntry
 {
     IPEndPoint EndPoint { get; }
@@ -47,9 +46,10 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     /// <summary>Number of addresses that have responded.</summary>
     public int TriedCount => _tried.Count;
 
-    /// <summary>Adds an address to the new table; returns false if its slot is occupied.</summary>
-    /// <param name="entry">An entry that is not yet in the book.</param>
-    /// <param name="source">The peer that supplied the address; null if it is its own source.</param>
+    /// <summary>
+    /// Adds an entry that is not yet in the book to the new table; returns false if its slot is occupied.
+    /// <paramref name="source"/> is the peer that supplied the address, or null if it is its own source.
+    /// </summary>
     public bool Add(T entry, IPAddress? source)
     {
         var group = GetGroupKey(entry.EndPoint.Address);
@@ -59,9 +59,7 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
         return Put(_new, entry, new AddressBookSlot(false, bucket, ComputeSlot("new", bucket, entry)));
     }
 
-    /// <summary>
-    /// Moves an address that responded to the tried table, unless a responsive address occupies its slot.
-    /// </summary>
+    /// <summary>Moves an address that responded to the tried table, unless a responsive one has its slot.</summary>
     public void MarkTried(T entry)
     {
         if (entry.Place is { IsTried: true }) return;

@@ -14,26 +14,20 @@ internal sealed record AdmissionLimits
     public const int FrameBytes = 64 * 1024;
     /// <summary>Maximum size in bytes of a frame that carries content or proofs.</summary>
     public const int BulkFrameBytes = 256 * 1024;
-    /// <summary>Average number of bytes allowed per requested record.</summary>
     public const int BytesPerRequestedRecord = 2048;
-    /// <summary>Maximum number of outstanding requested records per peer.</summary>
     public const int MaxOutstanding = 16 * ReconcileLimits.MaxPushPerStep;
 
     private const long One = 1_000, Rounds = 4 * ReconcileLimits.MaxRounds;
 
     /// <summary>Rate limit for records received from an overlay neighbour.</summary>
     public required TokenBucketRate Records { get; init; }
-    /// <summary>
-    /// Rate limit for records from a peer that is not a neighbour and normally sends only requested records.
-    /// </summary>
+    /// <summary>Rate limit for records from non-neighbours, which normally send only requested records.</summary>
     public required TokenBucketRate NonNeighbourRecords { get; init; }
     /// <summary>Rate limit for the total size of received records, in bytes.</summary>
     public required TokenBucketRate RecordBytes { get; init; }
     /// <summary>Rate limit for announced record ids and for prune messages, which are about as frequent.</summary>
     public required TokenBucketRate Announced { get; init; }
-    /// <summary>Rate limit for the record ids that a peer requests.</summary>
     public required TokenBucketRate Requested { get; init; }
-    /// <summary>Rate limit for set reconciliation messages.</summary>
     public required TokenBucketRate Reconciled { get; init; }
     /// <summary>
     /// Rate limit for messages that reconcile one catalogue shard (bucket). Two nodes may share up to 64 shards.
@@ -43,13 +37,9 @@ internal sealed record AdmissionLimits
     public required TokenBucketRate Contents { get; init; }
     /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
     public required TokenBucketRate Control { get; init; }
-    /// <summary>
-    /// Rate limit for records that a peer announces but does not deliver, perhaps because they were replaced.
-    /// </summary>
+    /// <summary>Rate limit for records that are announced but not delivered, perhaps having been replaced.</summary>
     public required TokenBucketRate Promises { get; init; }
-    /// <summary>
-    /// Rate limit per author for record kinds of which an author has many: one per model, slice or node.
-    /// </summary>
+    /// <summary>Rate limit per author for record kinds published in bulk: one per model, slice or node.</summary>
     public required TokenBucketRate WideKind { get; init; }
     /// <summary>Rate limit per author for record kinds of which an author has only a few.</summary>
     public required TokenBucketRate NarrowKind { get; init; }
@@ -59,7 +49,6 @@ internal sealed record AdmissionLimits
     /// </summary>
     public required TokenBucketRate UnknownAuthors { get; init; }
 
-    /// <summary>Creates the limits for a timing profile.</summary>
     public static AdmissionLimits Create(Timings timings)
     {
         var speedup = Math.Max(1, Timings.Real.TickMs / timings.TickMs);

@@ -28,7 +28,6 @@ internal sealed class AuthorRateLimiter
             bucket.Has(GetRate(record.Kind, limits), 1, nowMs);
     }
 
-    /// <summary>Charges an accepted record to its author.</summary>
     public void Charge(Record record, bool known, AdmissionLimits limits, long nowMs)
     {
         if (IsCatalogue(record.Kind)) return;

@@ -20,9 +20,7 @@ internal sealed class PeerAdmissionControl(
 {
     private const int MaxStreamsPerPeer = 4;
 
-    /// <summary>
-    /// At this many open streams, a new incoming stream must evict another. Monitoring nodes are exempt.
-    /// </summary>
+    /// <summary>Open streams at which an incoming stream must evict another. Monitoring nodes are exempt.</summary>
     private const int MaxStreams = 80;
 
     private readonly PeerScoreTracker _scores = new();
@@ -40,7 +38,6 @@ internal sealed class PeerAdmissionControl(
 
     public int GetScore(NodeId peer, Instant now) => _scores.GetPoints(peer, now.MonotonicMs);
 
-    /// <summary>Returns the peers with a negative score.</summary>
     public IEnumerable<(NodeId Peer, int Points)> GetNegativeScores(Instant now) =>
         _scores.GetNegativeScores(now.MonotonicMs);
 
@@ -71,7 +68,6 @@ internal sealed class PeerAdmissionControl(
 
     public bool IsBanned(NodeId peer, Instant now) => _bans.Find(peer, now.MonotonicMs) is not null;
 
-    /// <summary>Whether an incoming stream can be accepted without evicting another.</summary>
     public bool HasCapacityFor(NodeId peer) => sessions.Count < MaxStreams || members.HasMonitoringLink(peer);
 
     /// <summary>Selects a stream to evict; null if all are protected.</summary>
@@ -101,7 +97,6 @@ internal sealed class PeerAdmissionControl(
             _scores.GetStatus(session.Peer, now.MonotonicMs) < PeerRestrictionLevel.Ignored;
     }
 
-    /// <summary>Whether a record is within its author's rate limit.</summary>
     public bool Allows(Record record, Instant now) =>
         _authors.Allows(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
 
@@ -120,8 +115,7 @@ internal sealed class PeerAdmissionControl(
     public bool MayLink(NodeId peer, Instant now) =>
         _scores.GetStatus(peer, now.MonotonicMs) < PeerRestrictionLevel.Unlinked;
 
-    /// <summary>Lowers a peer's score for a violation.</summary>
-    /// <returns>The resulting ban, if the score fell far enough.</returns>
+    /// <summary>Lowers a peer's score for a violation, and returns the resulting ban, if any.</summary>
     public PeerBan? Penalise(NodeId peer, IPAddress remote, ProtocolViolationReport violation, Instant now)
     {
         if (_scores.RecordViolation(peer, violation.Violation, now.MonotonicMs) < PeerRestrictionLevel.Banned)

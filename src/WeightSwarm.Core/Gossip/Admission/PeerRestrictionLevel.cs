@@ -1,8 +1,6 @@
 namespace WeightSwarm.Core.Gossip.Admission;
 
-/// <summary>
-/// How a peer is treated, based on its score. Each level includes the restrictions of the earlier ones.
-/// </summary>
+/// <summary>How a peer is treated, based on its score. Each level adds to the earlier levels' restrictions.</summary>
 public enum PeerRestrictionLevel
 {
     /// <summary>No restrictions.</summary>

@@ -28,7 +28,6 @@ internal sealed class PeerScore
         return (int)((_merit - _minor - _future) / Point - InvalidWeight * invalid * invalid);
     }
 
-    /// <summary>Returns how a peer with the given score is treated.</summary>
     public static PeerRestrictionLevel GetStatus(int points) =>
         points <= BannedAt ? PeerRestrictionLevel.Banned
         : points <= IgnoredAt ? PeerRestrictionLevel.Ignored

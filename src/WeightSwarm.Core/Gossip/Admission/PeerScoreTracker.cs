@@ -27,10 +27,8 @@ internal sealed class PeerScoreTracker
 
     public PeerRestrictionLevel GetStatus(NodeId peer, long nowMs) => PeerScore.GetStatus(GetPoints(peer, nowMs));
 
-    /// <summary>Restores a peer's score from the previous run.</summary>
     public void Restore(NodeId peer, int points, long nowMs) => GetOrAdd(peer, nowMs).Restore(points, nowMs);
 
-    /// <summary>Returns the peers with a negative score.</summary>
     public IEnumerable<(NodeId Peer, int Points)> GetNegativeScores(long nowMs) =>
         _peers.Select(p => (p.Key, p.Value.Score.GetPoints(nowMs))).Where(p => p.Item2 < 0);
 
@@ -46,7 +44,6 @@ internal sealed class PeerScoreTracker
         return PeerScore.GetStatus(score.GetPoints(nowMs));
     }
 
-    /// <summary>Resets a peer's score after it has been banned.</summary>
     public void ResetAfterBan(NodeId peer, long nowMs) => GetOrAdd(peer, nowMs).ResetAfterBan(nowMs);
 
     private PeerScore GetOrAdd(NodeId peer, long nowMs)

@@ -14,7 +14,6 @@ internal sealed class SessionRateLimiter
     private TokenBucket _reconciled, _reconciledBuckets;
     private long _recordAllowance, _byteAllowance;
 
-    /// <summary>Returns the maximum size of a kind of frame, in bytes.</summary>
     public static int GetMaxBytes(V1.Frame.KindOneofCase kind) =>
         kind is V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer
             ? AdmissionLimits.BulkFrameBytes : AdmissionLimits.FrameBytes;
@@ -25,9 +24,7 @@ internal sealed class SessionRateLimiter
     /// </summary>
     public void AllowRequested(int records) => SetAllowance(_recordAllowance + 2L * records);
 
-    /// <summary>
-    /// Lets the peer answer a reconciliation message with records and lease renewals, free of rate limits.
-    /// </summary>
+    /// <summary>Exempts the records and lease renewals that answer a reconciliation message from rate limits.</summary>
     public void AllowReconciliation() => SetAllowance(Math.Max(_recordAllowance, 2 * ReconcileLimits.MaxPushPerStep));
 
     /// <summary>
@@ -52,9 +49,7 @@ internal sealed class SessionRateLimiter
             _ => _control.TryTake(limits.Control, ToTokens(bytes, ControlBytes), nowMs),
         };
 
-    /// <summary>
-    /// Counts a record that the peer announced but did not deliver; returns false if there were too many.
-    /// </summary>
+    /// <summary>Counts a record that was announced but not delivered; returns false if there were too many.</summary>
     public bool TryChargeBrokenPromise(AdmissionLimits limits, long nowMs) =>
         _promises.TryTake(limits.Promises, 1, nowMs);
 

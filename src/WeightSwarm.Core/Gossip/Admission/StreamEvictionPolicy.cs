@@ -23,9 +23,7 @@ internal static class StreamEvictionPolicy
 {
     private const int ProtectedByRange = 4, ProtectedByLatency = 8, ProtectedByDelivery = 4;
 
-    /// <summary>
-    /// Returns the stream to close, or null if all are protected. The secret selects the protected ranges.
-    /// </summary>
+    /// <summary>Returns the stream to close; null if all are protected. The secret picks protected ranges.</summary>
     public static SessionId? Choose(IReadOnlyCollection<StreamEvictionCandidate> candidates, ulong secret)
     {
         var left = candidates.OrderBy(g => g.Session).ToList();

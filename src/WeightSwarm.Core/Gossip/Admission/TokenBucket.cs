@@ -1,8 +1,6 @@
 namespace WeightSwarm.Core.Gossip.Admission;
 
-/// <summary>The parameters of a token bucket.</summary>
-/// <param name="Burst">The capacity, in tokens.</param>
-/// <param name="MilliPerSecond">The refill rate, in thousandths of a token per second.</param>
+/// <summary>A token bucket's capacity in tokens, and its refill rate in thousandths of a token per second.</summary>
 public readonly record struct TokenBucketRate(long Burst, long MilliPerSecond)
 {
     /// <summary>Multiplies the refill rate, keeping the burst.</summary>
@@ -20,10 +18,7 @@ public struct TokenBucket
     private long _spentMicro;
     private long _atMs;
 
-    /// <summary>Takes tokens if enough are available.</summary>
-    /// <param name="rate">The current limits.</param>
-    /// <param name="tokens">At least 0.</param>
-    /// <param name="nowMs">Monotonic time, no earlier than in the previous call.</param>
+    /// <summary>Takes tokens (zero or more) if enough are available. The time must never go backwards.</summary>
     public bool TryTake(TokenBucketRate rate, long tokens, long nowMs)
     {
         if (!Has(rate, tokens, nowMs)) return false;

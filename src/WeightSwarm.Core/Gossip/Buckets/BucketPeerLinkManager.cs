@@ -41,9 +41,7 @@ internal sealed class BucketPeerLinkManager(
         }
     }
 
-    /// <summary>
-    /// Requests a link to a newly connected peer if it shares a catalogue shard (bucket) that has too few links.
-    /// </summary>
+    /// <summary>Requests a link to a new peer if it shares a catalogue shard that has too few links.</summary>
     public void OnHandshakeCompleted(Session session, Instant now)
     {
         if (records.IsSharded && !session.WeWantLink) TryRequestLink(session, FindLacking(), now);

@@ -20,9 +20,7 @@ internal sealed class BucketRecordReconciler(
 
     private long _lastRequestMs = long.MinValue;
 
-    /// <summary>
-    /// Monotonic time at which the per-shard record indexes can be dropped, unless a peer uses them before then.
-    /// </summary>
+    /// <summary>Monotonic time at which the per-shard record indexes can be dropped, unless used before then.</summary>
     public long EndMs => _lastRequestMs == long.MinValue ? long.MaxValue : _lastRequestMs + 4 * Timings.ReconcileMs;
 
     private Timings Timings => records.Timings;
@@ -38,9 +36,7 @@ internal sealed class BucketRecordReconciler(
         records.Indexes.ForgetScopes();
     }
 
-    /// <summary>
-    /// Reconciles each subscribed catalogue shard (bucket) in turn with the neighbours that also subscribe to it.
-    /// </summary>
+    /// <summary>Reconciles each subscribed catalogue shard in turn with the neighbours that share it.</summary>
     public void Update(Instant now)
     {
         foreach (var session in sessions.All)

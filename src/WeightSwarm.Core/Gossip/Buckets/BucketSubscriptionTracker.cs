@@ -12,9 +12,7 @@ internal sealed class BucketSubscriptionTracker(OwnBucketSubscriptions own, Swar
 {
     public OwnBucketSubscriptions Own => own;
 
-    /// <summary>
-    /// Whether any node subscribes to only part of the catalogue, so that records must be filtered by shard.
-    /// </summary>
+    /// <summary>Whether records must be filtered by shard, because some node follows only some shards.</summary>
     public bool IsNeeded => own.IsSharded || views.Members.ShardedCount > 0;
 
     public int GetBucket(Record record) => Bucket.Compute(record, own.Rules.Bits);
@@ -26,7 +24,6 @@ internal sealed class BucketSubscriptionTracker(OwnBucketSubscriptions own, Swar
         bucket == Bucket.None || views.Members.FindBody(node) is not { Buckets.Count: > 0 } body ||
         body.Buckets.Contains((uint)bucket);
 
-    /// <summary>Whether a node is known to subscribe to a catalogue shard (bucket).</summary>
     public bool IsSubscribed(NodeId node, int bucket) =>
         views.Members.FindBody(node) is not null && Wants(node, bucket);
 

@@ -26,9 +26,7 @@ internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules
 
     public CatalogueShardingRules Rules => rules;
 
-    /// <summary>
-    /// The catalogue shard (bucket) derived from this node's id, to which it subscribes regardless of what it stores.
-    /// </summary>
+    /// <summary>The catalogue shard derived from this node's id, subscribed to regardless of what it stores.</summary>
     public int AssignedBucket { get; } = Bucket.GetAssigned(self, rules.Bits);
 
     /// <summary>Whether this node is in sharded mode, in which it follows only some shards of the catalogue.</summary>
@@ -39,16 +37,12 @@ internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules
     /// </summary>
     public bool IsActive => IsSharded || _leftMs is not null;
 
-    /// <summary>
-    /// The catalogue shards (buckets) that this node subscribes to in sharded mode, in ascending order.
-    /// </summary>
+    /// <summary>The catalogue shards that this node subscribes to in sharded mode, in ascending order.</summary>
     public IReadOnlyCollection<int> Own => _buckets.Keys;
 
     public bool Has(int bucket) => !IsSharded || _buckets.ContainsKey(bucket);
 
-    /// <summary>
-    /// Whether the node has received enough records of a catalogue shard (bucket) to assess the models in it.
-    /// </summary>
+    /// <summary>Whether enough records of a catalogue shard have arrived to assess the models in it.</summary>
     public bool IsWatched(int bucket) =>
         !IsActive || _buckets.TryGetValue(bucket, out var subscription) && subscription.Watched;
 
@@ -57,17 +51,14 @@ internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules
         IsActive ? new SortedSet<int>(_buckets.Where(s => s.Value.Watched).Select(s => s.Key)) : null;
 
     /// <summary>
-    /// Whether to enter sharded mode. True above the upper threshold of network size; between the two thresholds, true
-    /// only if most nodes are sharded and this node has not left sharded mode before.
+    /// Whether to enter sharded mode, given the number of live node records and how many of them list buckets. True
+    /// above the upper threshold of network size; between the two thresholds, true only if most nodes are sharded and
+    /// this node has not left sharded mode before.
     /// </summary>
-    /// <param name="members">Number of live node records.</param>
-    /// <param name="sharded">Number of those that list buckets.</param>
     public bool ShouldShard(int members, int sharded) =>
         !IsSharded && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * sharded > members);
 
-    /// <summary>
-    /// Whether the network has shrunk enough for this node to leave sharded mode and follow the whole catalogue.
-    /// </summary>
+    /// <summary>Whether the network has shrunk enough for this node to follow the whole catalogue again.</summary>
     public bool ShouldUnshard(int members) => IsSharded && members < rules.Below;
 
     /// <summary>
@@ -91,9 +82,9 @@ internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules
     public void Unshard(Instant now) => (IsSharded, _hasLeft, _leftMs) = (false, true, now.MonotonicMs);
 
     /// <summary>
-    /// Subscribes to the catalogue shards (buckets) that are wanted now, and drops those that have long been unwanted.
+    /// Subscribes to the catalogue shards that are wanted now and drops those that have long been unwanted. Returns
+    /// whether the subscriptions changed.
     /// </summary>
-    /// <returns>Whether the subscriptions changed.</returns>
     public bool Renew(IEnumerable<int> wanted, Timings timings, Instant now)
     {
         if (!IsSharded) return false;
@@ -157,9 +148,7 @@ internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules
         return idle.Count > 0 && _buckets.Remove(idle[0].Key);
     }
 
-    /// <summary>
-    /// Returns the time allowed for a newly subscribed shard's records to arrive: two reconciliation intervals.
-    /// </summary>
+    /// <summary>Returns the time allowed for a new shard's records to arrive: two reconciliation intervals.</summary>
     private static long GetSettleMs(Timings timings) => 2 * timings.ReconcileMs;
 
     private static long GetSettleAloneMs(Timings timings) => 6 * GetSettleMs(timings);

@@ -6,10 +6,10 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Dialling;
 
-/// <summary>This node's reachability over one address family, IPv4 or IPv6.</summary>
-/// <param name="ObservedAddress">Its address as last reported by a peer; null before any report.</param>
-/// <param name="Reached">Whether a peer has dialled it successfully.</param>
-/// <param name="Unreached">Whether a peer has failed to dial it.</param>
+/// <summary>
+/// This node's reachability over IPv4 or IPv6: its address as last reported by a peer (null before any report), whether
+/// a peer has dialled it successfully, and whether a peer has failed to.
+/// </summary>
 internal readonly record struct AddressFamilyReachability(IPAddress? ObservedAddress, bool Reached, bool Unreached)
 {
     /// <summary>Whether peers have tried to dial this node and all have failed.</summary>
@@ -33,7 +33,6 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     /// <summary>Whether peers have tried to dial this node and all have failed, in both address families.</summary>
     public bool IsBehindNat => (IPv4.Unreached || IPv6.Unreached) && !IPv4.Reached && !IPv6.Reached;
 
-    /// <summary>Returns the reachability for the family of an address.</summary>
     public AddressFamilyReachability GetForFamily(IPAddress address) => IsIPv6(address) ? IPv6 : IPv4;
 
     /// <summary>Records the address at which a peer sees this node. A new address discards earlier results.</summary>
@@ -43,9 +42,7 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
             Set(address, new AddressFamilyReachability(address, false, false));
     }
 
-    /// <summary>
-    /// Handles a change of the external IPv4 port. Discards earlier results and any from streams already open.
-    /// </summary>
+    /// <summary>Discards earlier results, and any from open streams, when the external IPv4 port changes.</summary>
     public void OnPortChanged(Instant now) =>
         (_portSinceMs, IPv4) = (now.MonotonicMs, IPv4 with { Reached = false, Unreached = false });
 
@@ -62,14 +59,12 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
         outbox.Add(new CoreOutput.DialBack(session.Id, session.Peer, new IPEndPoint(remote, (int)hello.GossipPort)));
     }
 
-    /// <summary>Reports the result of a dial-back to the peer.</summary>
     public void OnDialBackEnded(CoreInput.DialBackEnded input)
     {
         if (sessions.Find(input.Session) is null) return;
         outbox.Send(input.Session, new V1.Frame { Reached = new V1.Reached { Dialled = input.Succeeded } });
     }
 
-    /// <summary>Handles a peer's report of its dial-back to this node.</summary>
     public void OnReached(Session session, V1.Reached reached)
     {
         var isOld = !IsIPv6(session.Remote.Address) && session.OpenedMs < _portSinceMs;

@@ -27,13 +27,9 @@ internal sealed class PeerAddress(IPEndPoint endPoint, bool invited) : IAddressB
     public PeerTrustLevel Trust { get; set; }
     /// <summary>The node at the address; null if unknown.</summary>
     public NodeId? Peer { get; set; }
-    /// <summary>
-    /// Whether the address came from an invite or a previous run. It is then kept regardless of node records.
-    /// </summary>
+    /// <summary>Whether the address is from an invite or a previous run, and so kept without a node record.</summary>
     public bool Invited { get; } = invited;
-    /// <summary>
-    /// Whether the address came from the untrusted DHT, and no response or node record has confirmed it yet.
-    /// </summary>
+    /// <summary>Whether the address is from the untrusted DHT and no response or node record confirms it.</summary>
     public bool Unconfirmed { get; set; }
     /// <summary>Whether a dial or its handshake is in progress.</summary>
     public bool Dialling { get; set; }

@@ -32,10 +32,8 @@ internal sealed class PeerAddressDirectory(
     /// <summary>All addresses, in order. Cached until one is added or removed.</summary>
     public PeerAddress[] All => _inOrder ??= [.. _all.Values];
 
-    /// <summary>Number of dials in progress.</summary>
     public int PendingDials { get; private set; }
 
-    /// <summary>Whether the address of any node is known.</summary>
     public bool HasPeers => _byPeer.Count > 0;
 
     private Timings Timings => records.Timings;
@@ -60,9 +58,7 @@ internal sealed class PeerAddressDirectory(
         }
     }
 
-    /// <summary>
-    /// Restores the peers reached before the last restart, including the two anchors that are dialled first.
-    /// </summary>
+    /// <summary>Restores the peers reached before the restart, including the two anchors to dial first.</summary>
     public void Remember(IReadOnlyList<RememberedPeer> anchors, IReadOnlyList<RememberedPeer> reached, Instant now)
     {
         foreach (var (known, trust) in anchors.Select(a => (a, PeerTrustLevel.Anchor))
@@ -108,7 +104,6 @@ internal sealed class PeerAddressDirectory(
         if (Find(endPoint) is { } address) Forget(address);
     }
 
-    /// <summary>Starts dialling an address.</summary>
     public void Dial(PeerAddress address)
     {
         SetDialling(address, true);
@@ -137,7 +132,6 @@ internal sealed class PeerAddressDirectory(
         if (Find(endPoint) is { } address) SetPeer(address, peer);
     }
 
-    /// <summary>Records a completed handshake at a dialled address.</summary>
     public void OnHandshakeCompleted(Session session, Instant now)
     {
         if (Find(session.Remote) is not { } address) return;

@@ -34,7 +34,6 @@ internal sealed class PeerDialler(
         for (; freeSlots > 0 && Choose(now) is { } address; freeSlots--) addresses.Dial(address);
     }
 
-    /// <summary>Whether another dial can be started.</summary>
     public bool HasFreeSlot => addresses.PendingDials < MaxDials;
 
     /// <summary>Dials a node at its first eligible address; returns false if there is none.</summary>

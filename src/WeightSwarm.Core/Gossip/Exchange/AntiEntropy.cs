@@ -13,9 +13,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// </summary>
 internal sealed class AntiEntropy(RecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
 {
-    /// <summary>
-    /// Reconciliation scope ids: all records, and only those that belong to no catalogue shard (global records).
-    /// </summary>
+    /// <summary>Reconciliation scope ids for all records, and for only those outside every catalogue shard.</summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
     private long _lastRandomMs = long.MinValue;
@@ -36,7 +34,6 @@ internal sealed class AntiEntropy(RecordSet records, GossipSessionTable sessions
 
     private Timings Timings => records.Timings;
 
-    /// <summary>Records that a reconciliation with a random node has started.</summary>
     public void OnRandomPeerReconciled(Instant now) => _lastRandomMs = now.MonotonicMs;
 
     /// <summary>Starts the reconciliations that are due by <paramref name="soon"/>.</summary>
@@ -68,15 +65,11 @@ internal sealed class AntiEntropy(RecordSet records, GossipSessionTable sessions
                 Reconcile(session, now);
     }
 
-    /// <summary>
-    /// Records that a peer delivered an old record, which means that this node is catching up from it.
-    /// </summary>
+    /// <summary>Notes that a peer delivered an old record, which means that this node is catching up from it.</summary>
     public void OnOldRecord(Session session, Instant now) =>
         (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, true);
 
-    /// <summary>
-    /// Handles a reconciliation message for the set of records that this node reconciles with every peer.
-    /// </summary>
+    /// <summary>Handles a reconciliation message for the records that this node reconciles with every peer.</summary>
     public ProtocolViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         var comparison = session.ReconcileState;

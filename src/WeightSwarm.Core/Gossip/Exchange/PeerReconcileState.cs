@@ -13,7 +13,6 @@ internal sealed class PeerReconcileState
     /// <summary>The reconciliation state for each catalogue shard (bucket); null until one is reconciled.</summary>
     public SortedDictionary<int, BucketReconcileState>? ByBucket { get; set; }
 
-    /// <summary>Time of the last reconciliation.</summary>
     public long LastMs { get; set; } = long.MinValue;
 
     /// <summary>Time at which the first reconciliation with this peer completed; null before that.</summary>
@@ -28,7 +27,6 @@ internal sealed class PeerReconcileState
     /// </summary>
     public long WaitingSinceMs { get; set; } = long.MaxValue;
 
-    /// <summary>Whether a reconciliation with this peer is in progress.</summary>
     public bool IsOpen
     {
         get
@@ -63,7 +61,6 @@ internal sealed class PeerReconcileState
         if (WaitingSinceMs == long.MaxValue) WaitingSinceMs = now.MonotonicMs;
     }
 
-    /// <summary>Records the start of a reconciliation.</summary>
     public void Start(Instant now) =>
         (LastMs, RepeatScheduled, WaitingSinceMs) = (now.MonotonicMs, false, long.MaxValue);
 

@@ -6,21 +6,18 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Exchange;
 
-/// <summary>Sends and handles the messages of range-based set reconciliation, for all records or a subset.</summary>
-/// <param name="records">This node's records.</param>
-/// <param name="sender">Pushes and requests records.</param>
-/// <param name="outbox">Collects outgoing messages.</param>
-/// <param name="secret">32 private bytes, which prevent attackers from crafting sets with equal fingerprints.</param>
-/// <param name="trustsPeers">Whether all peers run in this process, so that fingerprints need not be secure.</param>
+/// <summary>
+/// Sends and handles the messages of range-based set reconciliation, for all records or a subset.
+/// <paramref name="secret"/> is 32 private bytes that stop attackers crafting sets with equal fingerprints.
+/// <paramref name="trustsPeers"/> means that all peers run in this process, so fingerprints need not be secure.
+/// </summary>
 internal sealed class ReconciliationExchange(
     RecordSet records, RecordSender sender, CoreOutbox outbox, ReadOnlyMemory<byte> secret, bool trustsPeers)
 {
     private ulong _lastSession;
 
-    /// <summary>Creates a reconciler for an index.</summary>
     public RecordSetReconciler CreateReconciler(RecordIndex index) => new(index, trustsPeers);
 
-    /// <summary>Starts a reconciliation session.</summary>
     public void Start(Session session, RecordSetReconciler reconciler, uint scope)
     {
         var number = ++_lastSession;
@@ -33,9 +30,7 @@ internal sealed class ReconciliationExchange(
         outbox.Send(session.Id, new V1.Frame { Reconcile = opening });
     }
 
-    /// <summary>
-    /// Carries out one reconciliation step: pushes records, requests missing ones and sends the reply.
-    /// </summary>
+    /// <summary>Runs one reconciliation step: pushes records, requests missing ones and sends the reply.</summary>
     public ProtocolViolationReport? Execute(Session session, V1.Reconcile message, ReconcileStep step, Instant now)
     {
         if (step.Outcome == ReconcileOutcome.Malformed)

@@ -25,9 +25,7 @@ internal sealed class RecordSender(RecordSet records, CoreOutbox outbox)
         }
     }
 
-    /// <summary>
-    /// Forgets which lease renewals were sent to a peer, once all records that it requested have been pushed.
-    /// </summary>
+    /// <summary>Forgets the lease renewals sent to a peer, once all the records it requested are pushed.</summary>
     public static void ResetSentRenewals(Session session) => session.Renewals = null;
 
     /// <summary>Requests records by id, except those that have arrived in the meantime.</summary>
@@ -40,7 +38,6 @@ internal sealed class RecordSender(RecordSet records, CoreOutbox outbox)
         }
     }
 
-    /// <summary>Handles a peer's request for records by id.</summary>
     public ProtocolViolationReport? OnWant(Session session, V1.Want want, Instant now)
     {
         if (ProtocolViolationReport.CheckLength(

@@ -25,7 +25,6 @@ internal sealed class OwnRecordPublisher(
         return record;
     }
 
-    /// <summary>Publishes a record that is already signed.</summary>
     public void Publish(Record record)
     {
         if (records.OfferLocal(record, time.Now) is not (RecordAcceptance.Accepted or RecordAcceptance.Equivocation))

@@ -19,13 +19,11 @@ internal sealed class SwarmViewUpdater(
         OnRemoved(records.DropOldProposals(record), now);
     }
 
-    /// <summary>Removes expired records.</summary>
     public void Expire(Instant now) => OnRemoved(records.Expire(now), now);
 
     /// <summary>Removes the records outside the given catalogue shards (buckets).</summary>
     public void Restrict(ShardedRecordFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
 
-    /// <summary>Updates the network view after a record is removed from the record set.</summary>
     public void OnRemoved(Record record, Instant now)
     {
         views.OnExpired(record, now);

@@ -91,9 +91,7 @@ public abstract record CoreInput
     /// <summary>The complete set of models that can currently be downloaded from their origin (source URL).</summary>
     public sealed record OriginsUsable(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
-    /// <summary>
-    /// This node checked a model's download origin (source URL) and has a result to publish or republish.
-    /// </summary>
+    /// <summary>This node checked a model's download URL (origin) and has a result to publish or republish.</summary>
     public sealed record OriginSeen(Hash256 Model, DownloadOriginCheckResult Finding) : CoreInput;
 
     /// <summary>
@@ -105,9 +103,7 @@ public abstract record CoreInput
     /// <summary>Every piece of a slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 
-    /// <summary>
-    /// The node holds these slices, either from an earlier run or because it seeds the user's files in place.
-    /// </summary>
+    /// <summary>The node holds these slices from an earlier run, or by seeding the user's files in place.</summary>
     public sealed record SlicesHeld(Hash256 Model, SliceSet Slices, bool InPlace) : CoreInput;
 
     /// <summary>

@@ -49,27 +49,20 @@ public abstract record CoreOutput
     /// <summary>Cancel the fetch of a slice.</summary>
     public sealed record StopFetch(Hash256 Model, int Slice) : CoreOutput;
 
-    /// <summary>
-    /// Challenge a holder to prove possession of a slice. The outcome is always reported to the core.
-    /// </summary>
+    /// <summary>Challenge a holder to prove possession of a slice. The core is always given the outcome.</summary>
     public sealed record RequestProof(NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long TimeoutMs)
         : CoreOutput;
 
-    /// <summary>Send an audit challenge. The outcome is always reported to the core.</summary>
-    /// <param name="Copy">The replica to audit.</param>
-    /// <param name="Nonce">Selects the leaves.</param>
-    /// <param name="Leaves">Number of leaves, 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/>.</param>
-    /// <param name="TimeoutMs">Timeout for the answer.</param>
+    /// <summary>
+    /// Send an audit challenge for 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> leaves, selected by the nonce.
+    /// The outcome is always reported to the core.
+    /// </summary>
     public sealed record RequestAudit(CopyKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Ask a holder to hash random spans of a slice that this node also holds. The outcome is always reported to the
-    /// core.
+    /// Ask a holder to hash 1 to <see cref="TimedHashSpanSelector.MaxSpans"/> spans, selected by the nonce, of a slice
+    /// that this node also holds. The outcome is always reported to the core.
     /// </summary>
-    /// <param name="Copy">The replica to challenge.</param>
-    /// <param name="Nonce">Selects the spans.</param>
-    /// <param name="Spans">Number of spans, 1 to <see cref="TimedHashSpanSelector.MaxSpans"/>.</param>
-    /// <param name="TimeoutMs">Timeout for the answer.</param>
     public sealed record RequestTimedHash(CopyKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
     /// <summary>
@@ -82,17 +75,14 @@ public abstract record CoreOutput
     /// <summary>Save the audit results for a replica, or delete them if null.</summary>
     public sealed record SaveAudits(CopyKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
 
-    /// <summary>Move a released slice, which is no longer advertised, to the trash.</summary>
-    /// <param name="Model">Model id.</param>
-    /// <param name="Slice">Slice index.</param>
-    /// <param name="Reason">Why it was released.</param>
-    /// <param name="CopiesLeft">Number of replicas elsewhere, either proven or taken from this node's view.</param>
-    /// <param name="Unproven">Whether it was released without proofs because the owner's deadline had passed.</param>
+    /// <summary>
+    /// Move a released slice, which is no longer advertised, to the trash. <c>CopiesLeft</c> counts the replicas
+    /// elsewhere, either proven or taken from this node's view. <c>Unproven</c> means that the slice was released
+    /// without proofs because the owner's deadline had passed.
+    /// </summary>
     public sealed record MoveToTrash(
         Hash256 Model, int Slice, SliceReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
-    /// <summary>
-    /// A content or proof frame (request or response) that the core passes on for the I/O layer to handle.
-    /// </summary>
+    /// <summary>A content or proof request or response that the core passes on for the I/O layer to handle.</summary>
     public sealed record Content(SessionId Session, V1.Frame Frame) : CoreOutput;
 }

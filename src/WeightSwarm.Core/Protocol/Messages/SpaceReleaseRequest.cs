@@ -10,9 +10,7 @@ public enum SliceReleaseReason
     Trim,
     /// <summary>The volume's free space is below its reserve.</summary>
     LowSpace,
-    /// <summary>
-    /// The disk is failing, so its slices are handed over to other nodes while they are still readable.
-    /// </summary>
+    /// <summary>The disk is failing, so its slices are handed over to other nodes while still readable.</summary>
     DiskFault,
     /// <summary>The owner reduced the quota below current usage.</summary>
     Shrink,

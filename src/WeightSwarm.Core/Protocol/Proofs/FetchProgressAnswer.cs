@@ -30,9 +30,7 @@ public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slic
             ? new FetchProgressChallenge(head.Nonce, head.Model, head.Slice, parts)
             : null;
 
-    /// <summary>
-    /// Returns the Merkle leaf that the challenge asks for; null if the challenged parts of the slice have no leaves.
-    /// </summary>
+    /// <summary>Returns the Merkle leaf that the challenge asks for; null if its parts have no leaves.</summary>
     public MerkleLeafPosition? SelectLeaf(SliceMerkleLeafMap layout) =>
         ChallengeLeafSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
 }

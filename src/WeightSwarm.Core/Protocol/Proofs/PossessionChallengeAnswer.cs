@@ -29,10 +29,10 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
             : null;
 }
 
-/// <summary>The result of checking a holder's answer to a challenge.</summary>
-/// <param name="Outcome">The verdict.</param>
-/// <param name="TicketMs">The ticket of the holder's pending release intent for the slice; 0 for none.</param>
-/// <param name="Fault">Description of the fault; empty if there is none.</param>
+/// <summary>
+/// The result of checking a holder's answer to a challenge. <c>TicketMs</c> is the time at which the holder announced
+/// that it intends to delete the slice, or 0 if it has not. <c>Fault</c> is empty if there is none.
+/// </summary>
 public sealed record ChallengeVerdict(ChallengeOutcome Outcome, long TicketMs, string Fault);
 
 /// <summary>Creates and checks signed answers to possession challenges.</summary>
@@ -52,9 +52,7 @@ public static class PossessionChallengeAnswer
         return answer;
     }
 
-    /// <summary>
-    /// Checks a holder's answer using only the manifest, without the file data. Never throws, even on malformed input.
-    /// </summary>
+    /// <summary>Checks a holder's answer against the manifest alone. Never throws, even on malformed input.</summary>
     public static ChallengeVerdict Check(
         V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, PossessionChallenge challenge,
         SliceMerkleLeafMap layout)

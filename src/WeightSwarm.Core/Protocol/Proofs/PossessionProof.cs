@@ -15,11 +15,10 @@ public sealed record MerkleLeafProof(ReadOnlyMemory<byte> Block, ImmutableArray<
 /// </summary>
 public static class PossessionProof
 {
-    /// <summary>Creates the proof for a leaf from the piece that contains it.</summary>
-    /// <param name="metainfo">Must include the piece layers.</param>
-    /// <param name="layout">The leaf layout of the same model.</param>
-    /// <param name="place">The leaf.</param>
-    /// <param name="piece">The complete piece, of the length given by <see cref="Metainfo.GetPieceBytes"/>.</param>
+    /// <summary>
+    /// Creates the proof for a leaf from the complete piece that contains it, whose length is given by
+    /// <see cref="Metainfo.GetPieceBytes"/>. The metainfo must include the piece layers.
+    /// </summary>
     public static MerkleLeafProof Prove(
         Metainfo metainfo, SliceMerkleLeafMap layout, MerkleLeafPosition place, ReadOnlyMemory<byte> piece)
     {

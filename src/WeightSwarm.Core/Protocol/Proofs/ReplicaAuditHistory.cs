@@ -25,9 +25,7 @@ public sealed record ReplicaAuditHistory
     public int LeavesSince { get; init; }
     /// <summary>Number of audit challenges passed.</summary>
     public int Passes { get; init; }
-    /// <summary>
-    /// Number of challenges answered with wrong bytes, or by denying a slice that the holder advertises.
-    /// </summary>
+    /// <summary>Number of challenges answered with wrong bytes, or by denying an advertised slice.</summary>
     public int Fails { get; init; }
     /// <summary>Challenges with an inconclusive answer: neither a proof nor a denial.</summary>
     public int Unknown { get; init; }

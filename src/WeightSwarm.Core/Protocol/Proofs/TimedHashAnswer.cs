@@ -45,9 +45,7 @@ public enum TimedHashOutcome
     Different,
 }
 
-/// <summary>
-/// Creates and checks signed answers to timed hash challenges, which test whether a holder stores a slice locally.
-/// </summary>
+/// <summary>Creates and checks signed answers to timed challenges, which test that a slice is stored locally.</summary>
 public static class TimedHashAnswer
 {
     // Read speed of an ordinary hard disk. Provers are allowed three times as long.

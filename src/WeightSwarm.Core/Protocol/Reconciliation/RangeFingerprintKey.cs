@@ -35,26 +35,24 @@ public sealed class RangeFingerprintKey
     /// </summary>
     internal bool IsTrusting { get; }
 
-    /// <summary>Derives a fast but insecure key, for nodes that trust each other.</summary>
-    /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
+    /// <summary>Derives a fast but insecure key from a 16-byte salt, for nodes that trust each other.</summary>
     public static RangeFingerprintKey CreateTrusting(ReadOnlySpan<byte> salt)
     {
         CheckSize(salt);
         return new RangeFingerprintKey(System.Buffers.Binary.BinaryPrimitives.ReadUInt128LittleEndian(salt));
     }
 
-    /// <summary>Derives the key from a salt.</summary>
-    /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
+    /// <summary>Derives the key from a salt, which must be 16 bytes long.</summary>
     public static RangeFingerprintKey From(ReadOnlySpan<byte> salt)
     {
         CheckSize(salt);
         return new RangeFingerprintKey(Hash256.Compute([.. "weightswarm/reconcile/1\0"u8, .. salt]));
     }
 
-    /// <summary>Derives a salt that is unique to the session number and unpredictable without the secret.</summary>
-    /// <param name="secret">At least 32 private random bytes, obtained from the operating system at startup.</param>
-    /// <param name="session">A number that is never reused with this secret.</param>
-    /// <exception cref="ArgumentException">The secret is shorter than 32 bytes.</exception>
+    /// <summary>
+    /// Derives a session's salt, which is unpredictable without the secret: at least 32 private random bytes, obtained
+    /// from the operating system at startup. A session number must never be reused with the same secret.
+    /// </summary>
     public static byte[] DeriveSalt(ReadOnlySpan<byte> secret, ulong session)
     {
         if (secret.Length < 32)

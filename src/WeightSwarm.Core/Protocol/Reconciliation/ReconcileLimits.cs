@@ -11,9 +11,7 @@ internal static class ReconcileLimits
     /// <summary>Maximum number of ids that a peer may list in one range.</summary>
     public const int MaxListedIds = 1_024;
 
-    /// <summary>
-    /// Highest valid scope number in a reconciliation message, which denotes the last catalogue shard (bucket).
-    /// </summary>
+    /// <summary>Highest valid scope number in a message, which denotes the last catalogue shard (bucket).</summary>
     public const int MaxScope = (1 << 10) + 1;
 
     /// <summary>Maximum number of messages that the initiator sends in one session.</summary>
@@ -22,11 +20,8 @@ internal static class ReconcileLimits
     /// <summary>Maximum number of records pushed per step; the rest wait for the next round.</summary>
     public const int MaxPushPerStep = 4_096;
 
-    /// <summary>
-    /// A range with fewer items than this is sent as a list of ids; a larger one is split into subranges.
-    /// </summary>
+    /// <summary>A range with fewer items than this is sent as a list of ids; any other is split up.</summary>
     public const int ListBelow = 32;
 
-    /// <summary>The number of parts into which a range is split.</summary>
     public const int SplitInto = 16;
 }
