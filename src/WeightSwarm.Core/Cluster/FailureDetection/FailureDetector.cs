@@ -28,7 +28,6 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     /// <summary>An up or down observation of a monitored node, to be published with the given time to live.</summary>
     public sealed record Change(NodeId Subject, V1.Observation Body, long TtlMs);
 
-    /// <summary>A monitored node and the time at which monitoring started.</summary>
     private sealed record Watched(NodeLiveness Pulse, long SinceMs)
     {
         public long HeardMs => Math.Max(Pulse.SeenMs, SinceMs);
@@ -50,9 +49,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     /// <summary>Whether this node monitors the other node or is monitored by it.</summary>
     public bool HasMonitoringLink(NodeId other) => _watched.ContainsKey(other) || GetMonitors(self).Contains(other);
 
-    /// <summary>
-    /// Restores an up or down observation published before a restart, so that it is renewed or withdrawn.
-    /// </summary>
+    /// <summary>Restores an up or down report from before a restart, so that it is renewed or withdrawn.</summary>
     public void Restore(NodeId subject, bool down) =>
         (_last[subject], _idleUntilMs) = ((down, long.MinValue), long.MinValue);
 
@@ -103,7 +100,6 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
         return (reached, all);
     }
 
-    /// <summary>This node's local health score.</summary>
     public int Health
     {
         get => timeout.Health;
@@ -155,9 +151,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     private bool IsSilent(Watched watched, Timings timings, Instant now) =>
         now.MonotonicMs - watched.HeardMs >= timeout.GetSilenceMs(timings);
 
-    /// <summary>
-    /// Whether a node reported as down is still silent. Only a frame from it ends that, not a longer timeout.
-    /// </summary>
+    /// <summary>Whether a node reported down is still silent. Only a frame ends that, not a longer timeout.</summary>
     private bool IsStillSilent(NodeId subject, Watched watched) =>
         _last.GetValueOrDefault(subject) is { Down: true } last && watched.HeardMs <= last.AtMs;
 
@@ -175,7 +169,6 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
         return new Change(subject, body, ttlMs);
     }
 
-    /// <summary>Applies membership changes.</summary>
     public void SyncMembership()
     {
         if (members.Version == _membership) return;

@@ -25,7 +25,6 @@ internal sealed class MonitorAssignments(NodeId self)
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject) =>
         MonitorSelector.Select(subject, CollectionsMarshal.AsSpan(_members));
 
-    /// <summary>Recomputes the set of nodes that this node monitors.</summary>
     public void Rebuild(IEnumerable<NodeId> nodes, IReadOnlyCollection<NodeId> reachable)
     {
         _members.Clear();

@@ -10,12 +10,9 @@ namespace WeightSwarm.Core.Cluster.FailureDetection;
 /// </summary>
 internal static class MonitorSelector
 {
-    /// <summary>Number of monitors per node.</summary>
     public const int PerNode = 8;
 
-    /// <summary>
-    /// A candidate monitor, with the precomputed part of its rendezvous hash that depends only on its id.
-    /// </summary>
+    /// <summary>A candidate monitor, with the part of its rendezvous hash that depends only on its id.</summary>
     internal readonly record struct Member(NodeId Node, ulong Mixed)
     {
         public Member(NodeId node)

@@ -5,17 +5,13 @@ using System.Net.Sockets;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// An address prefix: a host (IPv4 /32, IPv6 /64), a range that probably has one owner (IPv4 /24, IPv6 /56), or a wide
-/// range (IPv4 /16, IPv6 /32). Loopback, private and link-local addresses belong to no group, because many unrelated
-/// nodes share them.
+/// An address prefix, with the remaining low bits zero: a host (IPv4 /32, IPv6 /64), a range that probably has one
+/// owner (IPv4 /24, IPv6 /56), or a wide range (IPv4 /16, IPv6 /32). Loopback, private and link-local addresses belong
+/// to no group, because many unrelated nodes share them.
 /// </summary>
-/// <param name="IsV6">Whether the prefix is IPv6.</param>
-/// <param name="Prefix">The prefix bits; the remaining low bits are zero.</param>
 public readonly record struct AddressGroup(bool IsV6, ulong Prefix) : IComparable<AddressGroup>
 {
-    /// <summary>
-    /// Returns the single-host prefix (IPv4 /32 or IPv6 /64) of an address; null if it is not public.
-    /// </summary>
+    /// <summary>Returns the host prefix (IPv4 /32 or IPv6 /64) of an address; null if it is not public.</summary>
     public static AddressGroup? GetHost(IPAddress address) => FromMask(address, ulong.MaxValue, ulong.MaxValue);
 
     /// <summary>Returns the IPv4 /24 or IPv6 /56 of an address; null if it is not public.</summary>

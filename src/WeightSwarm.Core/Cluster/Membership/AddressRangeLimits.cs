@@ -23,7 +23,6 @@ internal sealed class AddressRangeLimits
     /// <summary>Whether the node is excluded because one of its address ranges has too many members.</summary>
     public bool IsOverLimit(NodeId node) => _waiting.ContainsKey(node);
 
-    /// <summary>Number of nodes excluded because their address range has too many members.</summary>
     public int OverLimitCount => _waiting.Count;
 
     /// <summary>Adds a member or updates its addresses.</summary>

@@ -22,9 +22,7 @@ internal sealed class ClockMonitor
     /// <summary>Monotonic time of the last wall-clock jump; null if there was none.</summary>
     public long? JumpedMs { get; private set; }
 
-    /// <summary>
-    /// Samples the local clocks on every input; returns true if the wall clock jumped since the last sample.
-    /// </summary>
+    /// <summary>Samples the local clocks on every input; returns true if the wall clock has just jumped.</summary>
     public bool Sample(Instant now, Timings timings)
     {
         var offset = now.UnixMs - now.MonotonicMs;
@@ -40,7 +38,6 @@ internal sealed class ClockMonitor
         return jumped;
     }
 
-    /// <summary>Records a peer's clock from its pong.</summary>
     public void OnPeerClock(NodeId peer, long unixMs, Instant now)
     {
         _peers.GetOrAddRef(peer) = unixMs - now.MonotonicMs;

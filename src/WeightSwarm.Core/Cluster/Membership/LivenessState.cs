@@ -6,16 +6,12 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// <summary>
 /// Decides which nodes are offline. That takes a quorum of the node's monitors, with this node's own failure to hear it
 /// counting as one vote. Anything that the node signs or sends later overrides the votes, because liveness is easy to
-/// prove and absence is not.
+/// prove and absence is not. Times are monotonic. The hash table's <paramref name="salt"/> must be unknown to anyone
+/// generating node keys.
 /// </summary>
-/// <param name="self">This node.</param>
-/// <param name="startedMs">This node's start time, on the monotonic clock.</param>
-/// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
 internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 {
-    /// <summary>
-    /// Number of monitors that must report a node as down; all online monitors suffice if there are fewer.
-    /// </summary>
+    /// <summary>Monitors that must report a node as down; all online monitors suffice if there are fewer.</summary>
     public const int Quorum = 3;
 
     private readonly FlatMap<NodeId, NodeLiveness?> _pulses = new(salt);
@@ -33,12 +29,9 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     /// <summary>Nodes that this node or a monitor fails to hear from. All others are online.</summary>
     public IReadOnlyCollection<NodeId> Suspects => _suspects;
 
-    /// <summary>
-    /// Records evidence that a node was alive at a monotonic time: a frame from it, or a record that it signed then.
-    /// </summary>
+    /// <summary>Records that a node was alive at a monotonic time, as shown by a frame or a signed record.</summary>
     public void MarkAlive(NodeId node, long atMs) => MarkAlive(GetPulse(node), atMs);
 
-    /// <summary>Records a frame from a node.</summary>
     internal void OnFrame(NodeLiveness pulse, long atMs)
     {
         pulse.SeenMs = atMs;
@@ -54,9 +47,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 
     internal NodeLiveness GetPulse(NodeId node) => _pulses.GetOrAddRef(node) ??= new NodeLiveness(node);
 
-    /// <summary>
-    /// Returns the monotonic time of the last evidence that a node is alive; null if there was none since startup.
-    /// </summary>
+    /// <summary>Returns the monotonic time when a node was last known to be alive; null if not since startup.</summary>
     public long? GetLastHeardMs(NodeId node) =>
         _pulses.Find(node) is { HeardMs: > long.MinValue } pulse ? pulse.HeardMs : null;
 
@@ -69,9 +60,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         if (silent ? _silent.Add(node) : _silent.Remove(node)) UpdateSuspicion(node);
     }
 
-    /// <summary>
-    /// Records a monitor's report that a node is up or down. Both times are on this node's monotonic clock.
-    /// </summary>
+    /// <summary>Records a monitor's up or down report. Both times are on this node's monotonic clock.</summary>
     public void AddObservation(NodeId monitor, NodeId subject, bool down, long sinceMs, long castMs)
     {
         // A monitor can only withdraw its own vote; it must not be able to overrule the others.
@@ -85,7 +74,6 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         UpdateSuspicion(subject);
     }
 
-    /// <summary>Removes a monitor's up or down report about a node, for example when the report expires.</summary>
     public void RemoveObservation(NodeId monitor, NodeId subject)
     {
         if (!_votes.TryGetValue(subject, out var votes) || !votes.Remove(monitor)) return;

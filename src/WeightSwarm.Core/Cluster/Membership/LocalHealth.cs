@@ -30,7 +30,6 @@ internal sealed class LocalHealth
     /// <summary>Whether too few of the monitored nodes are responding. Any incoming frame may change this.</summary>
     public bool IsIsolated => _isolatedSinceMs is not null;
 
-    /// <summary>Returns the score, 0 to 8.</summary>
     public int GetScore(Instant now, Timings timings) =>
         Math.Min(MaxScore, GetDecayedScore(now, timings) + GetIsolationScore(now, timings));
 

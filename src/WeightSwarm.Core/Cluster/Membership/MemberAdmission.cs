@@ -87,14 +87,10 @@ internal sealed class MemberAdmission(NodeId self)
         return IsOpen ? _caps.Leave(node) : [];
     }
 
-    /// <summary>
-    /// Whether a member is admitted, meaning that it is counted and dialled and its records are relayed.
-    /// </summary>
+    /// <summary>Whether a member is admitted: it is counted and dialled, and its records are relayed.</summary>
     public bool IsAdmitted(NodeId node) => !_caps.IsOverLimit(node);
 
-    /// <summary>
-    /// Returns the monotonic end of a member's probation; null for this node or a member that never had one.
-    /// </summary>
+    /// <summary>Returns the monotonic end of a member's probation; null for this node or if it never had one.</summary>
     public long? GetProbationEndMs(NodeId node)
     {
         if (!IsOpen || node == self || _joinedMs is not { } joined) return null;
@@ -103,9 +99,7 @@ internal sealed class MemberAdmission(NodeId self)
             : first == long.MaxValue ? first : first + _policy.Timings.ProbationMs;
     }
 
-    /// <summary>
-    /// Returns the monotonic time at which a member was first seen; the maximum value if it is not tracked.
-    /// </summary>
+    /// <summary>Returns the monotonic time when a member was first seen; the maximum value if not tracked.</summary>
     public long GetFirstSeenMs(NodeId node) => _known.TryGetValue(node, out var known) ? known.FirstMs : long.MaxValue;
 
     private void Track(NodeId node, Instant now)

@@ -8,6 +8,5 @@ internal sealed class SilenceTimeout
     /// <summary>This node's local health score, from 0 (healthy) to 8.</summary>
     public int Health { get; set; }
 
-    /// <summary>Returns the timeout in milliseconds.</summary>
     public long GetSilenceMs(Timings timings) => timings.ProbeMs * timings.ProbeMisses * (1 + Health);
 }

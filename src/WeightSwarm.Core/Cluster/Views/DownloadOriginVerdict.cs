@@ -5,9 +5,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>
-/// A node that holds a model and checks that it is still at its download URL, with the result of its check.
-/// </summary>
+/// <summary>A holder of a model that checks whether it is still at its download URL, with its finding.</summary>
 public sealed record DownloadOriginWatcher(NodeId Node, DownloadOriginCheckResult Finding);
 
 /// <summary>
@@ -29,9 +27,7 @@ public sealed class DownloadOriginVerdict
     /// <summary>The holders that check the download origin, ordered by hash score.</summary>
     public ImmutableArray<DownloadOriginWatcher> Watchers { get; }
 
-    /// <summary>
-    /// The majority result of checking the download origin; null while there is no conclusive report.
-    /// </summary>
+    /// <summary>The majority result of checking the download origin; null until a report is conclusive.</summary>
     public DownloadOriginCheckResult? Verdict { get; }
 
     /// <summary>Whether the model has changed at, or is no longer available from, its download origin.</summary>

@@ -26,17 +26,13 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
     /// <summary>The portions of the slice that the claimant reports as downloaded but has not proven.</summary>
     public SliceProgressMap Unproven => Proof is { } proof ? Reported.Except(proof.Proven) : Reported;
 
-    /// <summary>
-    /// Whether the fetch claim is active, is not disproved and reports progress that is still unproven.
-    /// </summary>
+    /// <summary>Whether the claim is active, is not disproved and reports progress that is still unproven.</summary>
     public bool NeedsProof =>
         Open && Proof is { Failed: false } proof && BestAtMs > proof.AcceptedAtMs && !Unproven.IsEmpty;
 
-    /// <summary>Starts tracking a node's first claim to be fetching a slice.</summary>
     public static FetchClaimAttempt Create(int percent, SliceProgressMap reported, long nowMs) =>
         new(nowMs, percent, nowMs, nowMs, true) { Reported = reported };
 
-    /// <summary>Returns a copy updated with the progress in a renewed fetch claim.</summary>
     public FetchClaimAttempt WithClaim(int percent, SliceProgressMap reported, long nowMs)
     {
         var updated = this with { StartedMs = Open
@@ -69,13 +65,12 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
         },
     };
 
-    /// <summary>Marks the fetch claim as false after a failed proof of progress.</summary>
     public FetchClaimAttempt AsDisproved() =>
         Proof is { } proof ? this with { Proof = proof with { Failed = true } } : this;
 }
 
-/// <summary>The progress that a claimant has proven to this node for one fetch.</summary>
-/// <param name="AcceptedAtMs">When the latest proven progress was reported.</param>
-/// <param name="Proven">The parts for which a leaf was proven.</param>
-/// <param name="Failed">Whether the claim was disproved.</param>
+/// <summary>
+/// The progress that a claimant has proven to this node for one fetch: the portions for which a Merkle leaf was proven,
+/// when the latest of them was reported, and whether the claim was disproved.
+/// </summary>
 internal sealed record ProvenFetchProgress(long AcceptedAtMs, SliceProgressMap Proven, bool Failed);

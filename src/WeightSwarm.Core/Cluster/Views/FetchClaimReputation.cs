@@ -34,12 +34,9 @@ internal sealed class FetchClaimReputation
         public bool IsPoor => 5 * (Kept + InitialKept) < 4 * (Kept + Broken + InitialKept);
     }
 
-    /// <summary>Whether the node has broken so many fetch claims that they are ignored.</summary>
     public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
 
-    /// <summary>
-    /// Gives an unreliable node that claims again another chance if its penalty has ended; returns whether it did.
-    /// </summary>
+    /// <summary>Pardons an unreliable node that claims again after its penalty ends; returns whether it did.</summary>
     public bool TryForgive(NodeId node, Timings timings, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);
@@ -50,20 +47,16 @@ internal sealed class FetchClaimReputation
         return true;
     }
 
-    /// <summary>Records that a node has reported progress on one of its fetches.</summary>
     public void RecordProgress(NodeId node, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);
         if (!balance.OwesProof) _balances[node] = balance with { ProgressMs = nowMs };
     }
 
-    /// <summary>Records that a node has proven progress on one of its fetches.</summary>
     public void RecordProof(NodeId node, long nowMs) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
 
-    /// <summary>
-    /// Records an unanswered challenge. The node's reported progress is ignored until it proves some.
-    /// </summary>
+    /// <summary>Records an unanswered challenge. The node's progress reports are ignored until it proves one.</summary>
     public void RecordMissingProof(NodeId node) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
 
@@ -71,15 +64,11 @@ internal sealed class FetchClaimReputation
     public bool IsStalled(NodeId node, long timeoutMs, long nowMs) =>
         _balances.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
 
-    /// <summary>
-    /// Records that a node completed a claimed fetch; returns whether its reliability rating changed.
-    /// </summary>
+    /// <summary>Records that a node completed a claimed fetch; returns whether its rating changed.</summary>
     public bool RecordKept(NodeId node, long nowMs) =>
         Change(node, b => (b with { Kept = b.Kept + 1, ProgressMs = nowMs }).Bounded);
 
-    /// <summary>
-    /// Records that a node failed to complete a claimed fetch; returns whether its reliability rating changed.
-    /// </summary>
+    /// <summary>Records that a node failed to complete a claimed fetch; returns whether its rating changed.</summary>
     public bool RecordBroken(NodeId node, long nowMs) =>
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 

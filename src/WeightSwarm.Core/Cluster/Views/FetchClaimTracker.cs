@@ -20,8 +20,7 @@ internal sealed class FetchClaimTracker(NodeId self)
     /// <summary>Whether a node has broken so many fetch claims that they are ignored.</summary>
     public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
 
-    /// <summary>Applies a new or updated fetch claim record.</summary>
-    /// <returns>Whether its author has just become reliable again.</returns>
+    /// <summary>Applies a new or updated fetch claim; returns whether its author just became reliable again.</summary>
     public bool Apply(ModelRecords parts, Record record, Timings timings, Instant now)
     {
         var body = RecordBodies.ReadClaim(record);
@@ -48,10 +47,9 @@ internal sealed class FetchClaimTracker(NodeId self)
     }
 
     /// <summary>
-    /// Settles the claims on slices that a node has newly acquired. Its own claims are fulfilled, and other nodes'
-    /// stalled claims on those slices are broken.
+    /// Settles the claims on slices that a node has newly acquired, and returns the nodes whose reliability changed.
+    /// The node's own claims are fulfilled, and other nodes' stalled claims on those slices are broken.
     /// </summary>
-    /// <returns>The nodes whose reliability changed.</returns>
     public IReadOnlyList<NodeId> Settle(
         ModelRecords parts, NodeId holder, V1.Holding? before, V1.Holding after, Timings timings, Instant now)
     {
@@ -71,8 +69,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         return changed;
     }
 
-    /// <summary>Marks a fetch claim as suspect, so that only progress that the claimant proves counts.</summary>
-    /// <returns>Whether this node's view of the claim changed.</returns>
+    /// <summary>Counts only a claim's proven progress from now on; returns whether the claim's view changed.</summary>
     public static bool RequireProof(ModelRecords parts, CopyKey claim, long ttlMs, Instant now) =>
         Change(parts, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
 
@@ -127,9 +124,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         return next;
     }
 
-    /// <summary>
-    /// Whether a node's attempt to fetch a slice has failed, stalled or exceeded the maximum fetch time.
-    /// </summary>
+    /// <summary>Whether an attempt to fetch a slice has failed, stalled or exceeded the maximum fetch time.</summary>
     private bool IsAbandoned(FetchClaimAttempt attempt, NodeId author, Timings timings, Instant now)
     {
         var (atMs, waits) = (now.MonotonicMs, timings.U0);

@@ -9,11 +9,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// The network's members, meaning the nodes with an unexpired node record. Caches a snapshot (view) of each member and
-/// rebuilds it only when that member changes.
+/// The network's members, meaning the nodes with an unexpired node record. Caches a view of each member until it
+/// changes. The hash table's <paramref name="salt"/> must be unknown to anyone generating node keys.
 /// </summary>
-/// <param name="self">This node.</param>
-/// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
 internal sealed class MemberTable(NodeId self, ulong salt)
 {
     private readonly SortedDictionary<NodeId, V1.Node> _nodes = [];
@@ -25,7 +23,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     // Nodes whose view must be rebuilt, and nodes that are offline in the latest view.
     private readonly SortedSet<NodeId> _changed = [], _absent = [];
 
-    /// <summary>The age and admission status of each member.</summary>
     public MemberAdmission Admission { get; } = new(self);
 
     /// <summary>The node records by author, as last accepted.</summary>
@@ -46,13 +43,10 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>
     internal int ShardedCount { get; private set; }
 
-    /// <summary>Whether a node is a member.</summary>
     public bool Contains(NodeId node) => _known.TryGetValue(node, out _);
 
-    /// <summary>Finds the body of a member's node record; null for a non-member.</summary>
     internal V1.Node? FindBody(NodeId node) => _known.Find(node).Body;
 
-    /// <summary>Applies new network rules and recomputes which members are admitted.</summary>
     internal void ApplyPolicy(Policy policy)
     {
         Admission.ApplyPolicy(policy);
@@ -62,8 +56,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         RecordDeparture();
     }
 
-    /// <summary>Adds or updates a member from its node record.</summary>
-    /// <returns>Whether it differs from the previous one.</returns>
+    /// <summary>Adds or updates a member; returns whether its node record differs from the previous one.</summary>
     internal bool Apply(Record record, Instant now)
     {
         var (author, node) = (record.Author, RecordBodies.ReadNode(record));
@@ -104,15 +97,13 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         RecordDeparture();
     }
 
-    /// <summary>
-    /// Marks a member's cached view as stale, for example because its fetch claim reputation changed.
-    /// </summary>
+    /// <summary>Marks a member's cached view as stale, for example after its claim reputation changed.</summary>
     internal void Invalidate(NodeId node) => _changed.Add(node);
 
-    /// <summary>Returns the current views of all admitted members.</summary>
-    /// <param name="absentSinceMs">Returns the monotonic time since which a node is offline, or null.</param>
-    /// <param name="suspects">The nodes that may be offline. All others are online.</param>
-    /// <param name="claims">Provides each node's claim reliability.</param>
+    /// <summary>
+    /// Returns the current views of all admitted members. Only <paramref name="suspects"/> may be offline, and
+    /// <paramref name="absentSinceMs"/> returns the monotonic time since which a node is, or null.
+    /// </summary>
     internal ImmutableSortedDictionary<NodeId, NodeView> GetViews(
         Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchClaimTracker claims)
     {

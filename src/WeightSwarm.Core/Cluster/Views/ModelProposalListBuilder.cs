@@ -7,9 +7,7 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// <summary>Builds the list of models proposed for the catalogue from the gossiped records.</summary>
 internal static class ModelProposalListBuilder
 {
-    /// <summary>
-    /// Lists the proposals for models not yet in the catalogue, oldest first, each with its refusal if any.
-    /// </summary>
+    /// <summary>Lists proposals for models not yet in the catalogue, oldest first, each with any refusal.</summary>
     public static IReadOnlyList<CatalogueProposal> Build(IEnumerable<Record> records, SwarmView? view)
     {
         var all = records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
@@ -25,9 +23,7 @@ internal static class ModelProposalListBuilder
         ];
     }
 
-    /// <summary>
-    /// Returns the reason of the newest refusal issued after the proposal, so proposing again clears a refusal.
-    /// </summary>
+    /// <summary>Returns the reason of the newest refusal after the proposal, so proposing again clears it.</summary>
     private static string? FindRefusalReason(IEnumerable<Record> refusals, CatalogueProposal proposal) => refusals
         .Where(r => r.IssuedMs > proposal.ProposedMs).OrderByDescending(r => r.IssuedMs)
         .Select(r => RecordBodies.ReadRefusal(r).Reason).FirstOrDefault();

@@ -13,9 +13,7 @@ internal sealed class ModelRecords
     /// <summary>The progress that this node has observed for each fetch claim, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaimAttempt> Attempts { get; } = [];
     public SortedDictionary<(int Slice, NodeId Node), SliceReleaseIntent> Intents { get; } = [];
-    /// <summary>
-    /// Each node's report on whether the model is still at its download URL, whether or not it holds the model.
-    /// </summary>
+    /// <summary>Each node's report on whether the model is still at its download URL, including non-holders.</summary>
     public SortedDictionary<NodeId, DownloadOriginCheckResult> OriginReports { get; } = [];
     /// <summary>The cached view; null after a change.</summary>
     public ModelView? View { get; set; }

@@ -6,10 +6,9 @@ namespace WeightSwarm.Core.Cluster.Views;
 public sealed record SliceReleaseIntent(int Slice, ReplicaReleaseTicket Ticket);
 
 /// <summary>
-/// Orders the nodes that intend to delete their replica of the same slice. The order is the same on every node.
+/// Orders the nodes that intend to delete their replica of the same slice, identically on every node.
+/// <paramref name="IssuedMs"/> is the author's wall clock at the announcement, in Unix milliseconds.
 /// </summary>
-/// <param name="IssuedMs">The author's wall clock at the announcement, in Unix milliseconds.</param>
-/// <param name="Node">The author.</param>
 public readonly record struct ReplicaReleaseTicket(long IssuedMs, NodeId Node) : IComparable<ReplicaReleaseTicket>
 {
     /// <inheritdoc/>

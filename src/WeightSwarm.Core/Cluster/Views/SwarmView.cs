@@ -19,9 +19,7 @@ public sealed record SwarmView
     public required NodeId Self { get; init; }
     /// <summary>The network-wide settings from the charter (the signed network rules).</summary>
     public required Policy Policy { get; init; }
-    /// <summary>
-    /// The salt for the rendezvous hashing that assigns slices to nodes in this epoch; the same on every node.
-    /// </summary>
+    /// <summary>This epoch's salt for the rendezvous hash that assigns slices; the same on every node.</summary>
     public required Hash256 EpochSalt { get; init; }
     /// <summary>The number of the current placement epoch. Fetch claims from earlier epochs take precedence.</summary>
     public ulong Epoch { get; init; }
@@ -38,9 +36,7 @@ public sealed record SwarmView
     /// node's replica counts for them are meaningless.
     /// </summary>
     public ImmutableArray<ModelView> Watched => WatchesAll ? Models : [.. Models.Where(m => m.IsWatched)];
-    /// <summary>
-    /// Replicas that failed this node's audits and are not counted, with the failure time in Unix milliseconds.
-    /// </summary>
+    /// <summary>Replicas not counted because they failed this node's audits, with the Unix time in ms.</summary>
     public ImmutableSortedDictionary<CopyKey, long> FailedAudits { get; init; } =
         ImmutableSortedDictionary<CopyKey, long>.Empty;
 
@@ -79,9 +75,7 @@ public sealed record NodeView
     public bool AcceptsNothingNew { get; init; }
     /// <summary>The rules that select the models which the node refuses to store.</summary>
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
-    /// <summary>
-    /// The catalogue shards (buckets) that the node subscribes to, in ascending order; empty means all.
-    /// </summary>
+    /// <summary>The catalogue shards that the node subscribes to, in ascending order; empty means all.</summary>
     public ImmutableArray<int> Buckets { get; init; } = [];
     /// <summary>The daemon's start time in Unix milliseconds, by its own clock; 0 if unknown.</summary>
     public long StartedMs { get; init; }
@@ -97,9 +91,7 @@ public sealed record NodeView
     /// <summary>Whether the node's claims are ignored because it failed to fetch slices that it claimed.</summary>
     public bool BreaksClaims { get; init; }
 
-    /// <summary>
-    /// Whether the node is on probation, because the viewing node has not known it long enough to rely on it.
-    /// </summary>
+    /// <summary>Whether the node is on probation: the viewing node has not known it long enough to trust it.</summary>
     public bool IsOnProbation(Instant now) => ProbationEndMs > now.MonotonicMs;
 
     /// <summary>Returns how long the node has been offline; 0 while it is online.</summary>
@@ -107,16 +99,13 @@ public sealed record NodeView
         AbsentSinceMs is { } since ? Math.Max(1, now.MonotonicMs - since) : 0;
 }
 
-/// <summary>A catalogued model and the nodes that hold or are fetching its slices.</summary>
-/// <param name="Entry">The entry.</param>
-/// <param name="Holders">Nodes with a live holding, including this one, ordered by node id.</param>
-/// <param name="Claims">Active claims, including this node's, ordered by slice and then node id.</param>
+/// <summary>
+/// A catalogued model with its live holders, ordered by node id, and its active fetch claims, ordered by slice and then
+/// node id. Both include this node's.
+/// </summary>
 public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, ImmutableArray<SliceFetchClaim> Claims)
 {
-    /// <summary>
-    /// Current announcements that a node, this one included, intends to delete a replica, ordered by slice and then
-    /// node id.
-    /// </summary>
+    /// <summary>Current deletion announcements, including this node's, ordered by slice and then node id.</summary>
     public ImmutableArray<SliceReleaseIntent> Intents { get; init; } = [];
     /// <summary>When a curator last changed the model's catalogue entry, in Unix milliseconds; 0 if unknown.</summary>
     public long ChangedMs { get; init; }
@@ -129,9 +118,7 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
     /// <summary>The holders' verdict on whether the model is still available at its download URL.</summary>
     public DownloadOriginVerdict Origin { get; init; } = DownloadOriginVerdict.Unwatched;
 
-    /// <summary>
-    /// Returns the replica target per slice from the catalogue entry, or the network's default if it has none.
-    /// </summary>
+    /// <summary>Returns the catalogue entry's replica target per slice, or else the network's default.</summary>
     public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
 
     /// <summary>
@@ -153,15 +140,11 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
 /// <param name="InPlace">Whether the data is the owner's own files, outside any donation.</param>
 public sealed record Holder(NodeId Node, SliceSet Verified, SliceSet Releasing, bool InPlace)
 {
-    /// <summary>
-    /// Slices in the holder's trash, awaiting deletion. They do not count as replicas, but can still be fetched.
-    /// </summary>
+    /// <summary>Slices in the holder's trash. They do not count as replicas, but can still be fetched.</summary>
     public SliceSet Trash { get; init; } = SliceSet.Empty;
     /// <summary>Verified slices on an unavailable volume. Each counts like a replica on an offline node.</summary>
     public SliceSet Away { get; init; } = SliceSet.Empty;
-    /// <summary>
-    /// When the holder's storage volume became unavailable, in Unix milliseconds by its clock; 0 if it is available.
-    /// </summary>
+    /// <summary>When the holder's volume became unavailable, in Unix ms by its clock; 0 if it is available.</summary>
     public long AwaySinceMs { get; init; }
 }
 

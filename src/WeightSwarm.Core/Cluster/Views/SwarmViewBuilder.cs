@@ -9,10 +9,9 @@ namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
 /// Builds the network view incrementally. Each accepted or expired record invalidates the part that it affects, and
-/// only those parts are rebuilt when a view is requested.
+/// only those parts are rebuilt when a view is requested. The hash table's <paramref name="salt"/> must be unknown to
+/// anyone generating node keys.
 /// </summary>
-/// <param name="self">This node.</param>
-/// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
 internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 {
     private readonly SortedDictionary<Hash256, ModelRecords> _models = [];
@@ -75,7 +74,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         }
     }
 
-    /// <summary>Removes an expired record.</summary>
     public void OnExpired(Record record, Instant now)
     {
         switch (record.Kind)
@@ -104,10 +102,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Returns the current view of the network; null until the charter (the network rules) has been received.
+    /// Returns the current view of the network; null until the charter has been received. Only
+    /// <paramref name="suspects"/> may be offline, and <paramref name="absentSinceMs"/> returns the monotonic time
+    /// since which a node is, or null.
     /// </summary>
-    /// <param name="absentSinceMs">Returns the monotonic time since which a node is offline, or null.</param>
-    /// <param name="suspects">The nodes that may be offline. All others are online.</param>
     public SwarmView? Build(Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects)
     {
         if (_charter is null) return null;
@@ -126,7 +124,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         };
     }
 
-    /// <summary>Replaces the set of replicas that failed this node's audits.</summary>
     public void SetFailedAudits(ImmutableSortedDictionary<CopyKey, long> copies)
     {
         _failedAudits = copies;
@@ -140,7 +137,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         _version++;
     }
 
-    /// <summary>Finds the progress that this node has observed for a fetch claim; null if there is none.</summary>
     internal FetchClaimAttempt? FindAttempt(CopyKey claim) => FindModel(claim) is { } parts &&
         parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
@@ -200,9 +196,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) InvalidateEntries();
     }
 
-    /// <summary>
-    /// Invalidates every model's effective catalogue entry, after a change to the curators or their storage budgets.
-    /// </summary>
+    /// <summary>Invalidates every model's effective entry, after a change to the curators or their budgets.</summary>
     private void InvalidateEntries()
     {
         _curation = null;

@@ -13,7 +13,6 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
 
     public int Count { get; private set; }
 
-    /// <summary>Returns the value for a key, or the default.</summary>
     public TValue? Find(TKey key) =>
         FindSlot(key, ComputeHash(key)) is >= 0 and var slot ? _slots[slot].Value : default;
 
@@ -54,7 +53,6 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
         return count;
     }
 
-    /// <summary>Returns all values in ascending order.</summary>
     public TValue[] GetSortedValues()
     {
         var values = new TValue[Count];

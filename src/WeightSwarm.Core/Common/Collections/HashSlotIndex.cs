@@ -46,7 +46,6 @@ internal sealed class HashSlotIndex
         _entries[hole] = 0;
     }
 
-    /// <summary>Records that an item moved from one slot to another.</summary>
     public void Move(uint hash, int from, int to) => _entries[Find(hash, from)] = (ulong)hash << 32 | (uint)(to + 1);
 
     private int Find(uint hash, int slot)

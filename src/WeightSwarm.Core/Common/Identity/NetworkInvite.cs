@@ -5,12 +5,10 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Common.Identity;
 
 /// <summary>
-/// The data a new node needs to find a network: its id and a few member addresses. The text form is "wsw1" followed by
-/// the base32 of the network id (32 bytes), the address count (1), each address (length 4 or 16, bytes, big-endian
-/// port), and the first four bytes of the SHA-256 of all that, to detect typos.
+/// The data a new node needs to find a network: its id and the gossip addresses of at most 8 members. The text form is
+/// "wsw1" followed by the base32 of the network id (32 bytes), the address count (1), each address (length 4 or 16,
+/// bytes, big-endian port), and the first four bytes of the SHA-256 of all that, to detect typos.
 /// </summary>
-/// <param name="Network">The network to join.</param>
-/// <param name="Addresses">Gossip addresses of members, at most 8.</param>
 public sealed record NetworkInvite(NetworkId Network, ImmutableArray<IPEndPoint> Addresses)
 {
     private const int MaxAddresses = 8, ChecksumBytes = 4;

@@ -2,9 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Common.Identity;
 
-/// <summary>
-/// The id of a node or any other key: the SHA-256 of its SubjectPublicKeyInfo, shown as 52 base32 characters.
-/// </summary>
+/// <summary>The id of a node or other key: SHA-256 of its SubjectPublicKeyInfo, as 52 base32 characters.</summary>
 public readonly record struct NodeId(Hash256 Hash) : IComparable<NodeId>
 {
     /// <summary>Minimum length of an id prefix that the CLI accepts, in characters.</summary>

@@ -32,9 +32,7 @@ public sealed record ModelName
         return new ModelName(text[..slash], text[(slash + 1)..]);
     }
 
-    /// <summary>
-    /// Returns an error message, or null if the revision is valid: 1 to 128 letters, digits or "._-/+@:".
-    /// </summary>
+    /// <summary>Returns an error, or null if the revision is valid: 1 to 128 letters, digits or "._-/+@:".</summary>
     public static string? ValidateRevision(string revision)
     {
         if (revision.Length is 0 or > MaxRevisionLength)

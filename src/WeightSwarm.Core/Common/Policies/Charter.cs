@@ -2,10 +2,7 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Common.Policies;
 
-/// <summary>A network's rules, signed by its founder.</summary>
-/// <param name="Name">Display name.</param>
-/// <param name="Curators">Keys that may add entries, besides the founder's.</param>
-/// <param name="Policy">The rules that every node follows.</param>
+/// <summary>A network's rules, signed by its founder, who may add entries without being listed as a curator.</summary>
 public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Policy Policy)
 {
     /// <summary>

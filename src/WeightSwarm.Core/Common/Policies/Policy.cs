@@ -9,11 +9,10 @@ public enum FailureDomainRule
     Node = 1,
 }
 
-/// <summary>The rules that the charter sets for every node of a network.</summary>
-/// <param name="Copies">Target number of copies of each slice, 1 to 64.</param>
-/// <param name="Timings">The timing profile.</param>
-/// <param name="Domains">The failure domain rule.</param>
-/// <param name="SliceBytes">Target size of a slice in bytes, 1 MiB to 1 TiB.</param>
+/// <summary>
+/// The rules that the charter sets for every node of a network, including the target number of copies of each slice (1
+/// to 64) and the target slice size (1 MiB to 1 TiB).
+/// </summary>
 public sealed record Policy(int Copies, Timings Timings, FailureDomainRule Domains, long SliceBytes)
 {
     /// <summary>Whether the network's torrents stay off the public DHT, peer exchange and local discovery.</summary>

@@ -21,9 +21,7 @@ public enum Urgency
 /// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
 public readonly record struct ReplicaAcquireDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
 {
-    /// <summary>
-    /// Maximum lifetime of a fetch claim, so that false progress reports cannot block other nodes forever.
-    /// </summary>
+    /// <summary>Maximum lifetime of a fetch claim, so that false progress cannot block other nodes forever.</summary>
     public long MaxFetchMs => 12 * ClaimTtlMs;
 }
 
@@ -70,21 +68,15 @@ public sealed record Timings
     /// combined.
     /// </summary>
     public required long IntentTtlMs { get; init; }
-    /// <summary>
-    /// Backoff after an abandoned attempt to delete a replica: the retry comes after one to two times this value.
-    /// </summary>
+    /// <summary>Backoff after an abandoned replica deletion: the retry waits one to two times this value.</summary>
     public required long ReleaseBackoffMs { get; init; }
-    /// <summary>
-    /// Additional delay before announcing the intent to delete a surplus replica, per rank among its holders.
-    /// </summary>
+    /// <summary>Extra delay per rank among the holders before announcing the deletion of a surplus replica.</summary>
     public required long ReleaseStepMs { get; init; }
     /// <summary>Maximum random delay before announcing the intent to delete a replica.</summary>
     public required long ReleaseJitterMs { get; init; }
     /// <summary>How long a slice must have more copies than its target before one is deleted.</summary>
     public required long SurplusMs { get; init; }
-    /// <summary>
-    /// How long after a catalogue entry changes the model's copies are protected from deletion as surplus.
-    /// </summary>
+    /// <summary>How long after a catalogue entry changes the model's copies cannot be deleted as surplus.</summary>
     public required long EntrySettleMs { get; init; }
     /// <summary>
     /// Like <see cref="EntrySettleMs"/>, for changes by a curator: long enough for the founder to notice a stolen key.
@@ -114,9 +106,7 @@ public sealed record Timings
     public required long LostMs { get; init; }
     /// <summary>How long a newly seen node stays on probation (is not relied on) in an open network.</summary>
     public required long ProbationMs { get; init; }
-    /// <summary>
-    /// Period after a node joins during which it trusts the peers it meets without a probation period.
-    /// </summary>
+    /// <summary>Period after a node joins during which it trusts the peers it meets without probation.</summary>
     public required long SettleMs { get; init; }
     /// <summary>Maximum clock skew between two nodes before records are rejected.</summary>
     public required long ClockSkewMs { get; init; }
@@ -136,9 +126,7 @@ public sealed record Timings
     public required long OriginStallMs { get; init; }
     /// <summary>How long an origin is avoided after serving files that do not match the model.</summary>
     public required long OriginDistrustMs { get; init; }
-    /// <summary>
-    /// Approximate interval between a node's checks that a model is still available at its download URL.
-    /// </summary>
+    /// <summary>Approximate interval between a node's checks that a model is still at its download URL.</summary>
     public required long OriginCheckMs { get; init; }
     /// <summary>
     /// Staggers the checks of a model's download URL: the delay before the first check, per rank among the checking
@@ -149,9 +137,7 @@ public sealed record Timings
     public required long TickMs { get; init; }
     /// <summary>Initial backoff after a failed dial; doubles each time, up to 16 times this value.</summary>
     public required long DialRetryMs { get; init; }
-    /// <summary>
-    /// Minimum interval between a node's gossip announcements of new records, which are batched in between.
-    /// </summary>
+    /// <summary>Minimum interval between a node's announcements of new records, which are batched in between.</summary>
     public required long AnnounceMs { get; init; }
     /// <summary>Delay before requesting a record that was announced but not received.</summary>
     public required long GraftMs { get; init; }
@@ -168,9 +154,7 @@ public sealed record Timings
     /// <inheritdoc cref="U0"/>
     public required ReplicaAcquireDelays U3 { get; init; }
 
-    /// <summary>
-    /// Returns the delays before fetching a missing replica. <see cref="Urgency.None"/> uses those of U3.
-    /// </summary>
+    /// <summary>Returns the delays before fetching a replica. <see cref="Urgency.None"/> uses those of U3.</summary>
     public ReplicaAcquireDelays GetAcquireDelays(Urgency urgency) => urgency switch
     {
         Urgency.U0 => U0,

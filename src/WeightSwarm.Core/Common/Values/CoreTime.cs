@@ -1,10 +1,7 @@
 namespace WeightSwarm.Core.Common.Values;
 
-/// <summary>
-/// The current time for all components of a node's state machine: the time of the input being handled.
-/// </summary>
+/// <summary>The current time for all parts of a node's state machine: that of the input being handled.</summary>
 internal sealed class CoreTime(Instant start)
 {
-    /// <summary>The time of the latest input.</summary>
     public Instant Now { get; set; } = start;
 }

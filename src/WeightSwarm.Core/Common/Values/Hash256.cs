@@ -11,8 +11,7 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
 
     private readonly ulong _a, _b, _c, _d;
 
-    /// <summary>Reads exactly 32 bytes.</summary>
-    /// <exception cref="ArgumentException">The length is not 32.</exception>
+    /// <summary>Reads exactly 32 bytes; throws an argument exception for any other length.</summary>
     public Hash256(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length != Size) throw new ArgumentException($"a hash has 32 bytes, not {bytes.Length}",

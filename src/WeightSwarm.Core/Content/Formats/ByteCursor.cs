@@ -7,7 +7,6 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> window, bool bigEndian)
 {
     private readonly ReadOnlySpan<byte> _window = window;
 
-    /// <summary>Number of bytes consumed.</summary>
     public int Position { get; private set; }
 
     public bool TryReadUInt16(out uint value)
@@ -34,9 +33,7 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> window, bool bigEndian)
         return true;
     }
 
-    /// <summary>
-    /// Reads a size field: 8 bytes if <paramref name="wide"/>, otherwise the 4 bytes used by a format's first version.
-    /// </summary>
+    /// <summary>Reads a size: 8 bytes if <paramref name="wide"/>, otherwise 4 as in a format's first version.</summary>
     public bool TryReadSize(bool wide, out ulong value)
     {
         if (wide) return TryReadUInt64(out value);

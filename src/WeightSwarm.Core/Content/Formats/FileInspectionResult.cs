@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A safety warning about one file.</summary>
-/// <param name="Label">One of <see cref="ModelSafetyLabels"/>.</param>
-/// <param name="File">Relative path.</param>
-/// <param name="Reason">Explanatory phrase that follows the path.</param>
+/// <summary>
+/// A safety warning about one file. The label is one of <see cref="ModelSafetyLabels"/>, and the reason is a phrase
+/// that follows the file's relative path.
+/// </summary>
 public sealed record FileSafetyWarning(string Label, string File, string Reason);
 
 /// <summary>The immutable result of inspecting one file.</summary>

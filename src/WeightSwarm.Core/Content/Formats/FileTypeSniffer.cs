@@ -39,9 +39,8 @@ public static class FileTypeSniffer
 
     /// <summary>
     /// Whether the file contains nothing that a model loader would execute: text, media or a known numeric format.
+    /// Takes its relative path and its first <see cref="HeadBytes"/> bytes, or all if it is shorter.
     /// </summary>
-    /// <param name="path">Relative path.</param>
-    /// <param name="head">The file's first <see cref="HeadBytes"/> bytes, or all if shorter.</param>
     public static bool IsHarmless(string path, ReadOnlySpan<byte> head)
     {
         if (PlainTextDetector.IsTextInAnyEncoding(head)) return true;

@@ -1,10 +1,9 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A structural error in a weight file.</summary>
-/// <param name="File">Relative path.</param>
-/// <param name="Offset">Byte offset in the file, or in the archive member if inside one; -1 if it concerns the entire
-/// file.</param>
-/// <param name="Message">Description of the error.</param>
+/// <summary>
+/// A structural error in a weight file, given by its relative path. The offset is in bytes from the start of the file,
+/// or of the archive member if inside one; it is -1 if the error concerns the entire file.
+/// </summary>
 public sealed record FormatError(string File, long Offset, string Message)
 {
     /// <summary>Creates an error that concerns the entire file.</summary>

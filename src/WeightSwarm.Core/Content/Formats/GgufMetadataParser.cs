@@ -1,8 +1,9 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>Incrementally parses the key-value pairs of a GGUF header, skipping values that are not needed.</summary>
-/// <param name="count">Number of pairs.</param>
-/// <param name="isWide">Whether sizes are 8 bytes; they are 4 in GGUF version 1.</param>
+/// <summary>
+/// Incrementally parses the key-value pairs of a GGUF header, skipping values that are not needed.
+/// <paramref name="isWide"/> selects 8-byte sizes; they are 4 bytes in GGUF version 1.
+/// </summary>
 internal sealed class GgufMetadataParser(ulong count, bool isWide)
 {
     private const uint TypeU16 = 2, TypeU32 = 4, TypeString = 8, TypeArray = 9, LastType = 12;
@@ -14,9 +15,7 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
     private readonly List<string> _bases = [];
     private readonly Stack<(uint Type, ulong Left, int Depth)> _arrays = new();
 
-    /// <summary>Number of key-value pairs that the parser has not yet reached.</summary>
     public ulong Remaining { get; private set; } = count;
-    /// <summary>Whether all pairs have been parsed.</summary>
     public bool IsDone => Remaining == 0 && _arrays.Count == 0;
     /// <summary>The parse error at the start of the most recent input buffer, or null.</summary>
     public string? Error { get; private set; }
@@ -36,9 +35,10 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
     /// <summary>The raw value of general.license, or empty.</summary>
     public string Licence { get; private set; } = "";
 
-    /// <summary>Parses one pair or some array elements. Returns the bytes consumed, or 0 if more are needed.</summary>
-    /// <param name="cursor">A cursor at the start of the window.</param>
-    /// <param name="bytesRemaining">Bytes from the cursor to the end of the file.</param>
+    /// <summary>
+    /// Parses one pair or some array elements from the start of the window. Returns the bytes consumed, or 0 if more
+    /// are needed. <paramref name="bytesRemaining"/> counts from the cursor to the end of the file.
+    /// </summary>
     public int Consume(ref ByteCursor cursor, long bytesRemaining)
     {
         BytesToSkip = 0;
@@ -102,7 +102,6 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
         return true;
     }
 
-    /// <summary>Matches general.base_model.N.repo_url.</summary>
     private static bool IsBaseModelKey(ReadOnlySpan<byte> key) =>
         key.StartsWith("general.base_model."u8) && key.EndsWith(".repo_url"u8);
 

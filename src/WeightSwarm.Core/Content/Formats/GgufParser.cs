@@ -18,9 +18,7 @@ public sealed class GgufParser(string file, long fileBytes) : StreamingFileParse
     public const int MaxStringBytes = 1 << 30;
     /// <summary>Maximum length of a key, in bytes.</summary>
     public const int MaxKeyBytes = 65_535;
-    /// <summary>
-    /// Maximum length of a tensor name, in bytes. The format specifies 64, but some writers exceed it.
-    /// </summary>
+    /// <summary>Maximum length of a tensor name. The format specifies 64 bytes, but some writers exceed it.</summary>
     public const int MaxNameBytes = 1024;
 
     private const int MaxItemBytes = 1 << 18;

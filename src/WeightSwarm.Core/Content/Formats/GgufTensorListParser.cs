@@ -2,12 +2,9 @@ namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
 /// Incrementally parses the tensor list of a GGUF header. Validates it as ggml does on load (ggml/src/gguf.cpp): each
-/// tensor starts where the previous one ends, rounded up to the alignment.
+/// tensor starts where the previous one ends, rounded up to the alignment, a power of two. <paramref name="isWide"/>
+/// selects 8-byte sizes; they are 4 bytes in GGUF version 1.
 /// </summary>
-/// <param name="count">Number of tensors.</param>
-/// <param name="isWide">Whether sizes are 8 bytes; they are 4 in GGUF version 1.</param>
-/// <param name="alignment">A power of two.</param>
-/// <param name="fileBytes">The file's size.</param>
 internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignment, long fileBytes)
 {
     private const int MaxDimensions = 8;
@@ -24,13 +21,11 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
     /// <param name="IsSized">Whether the type's size is known and the same in all implementations.</param>
     private sealed record TensorRange(string Name, ulong Start, UInt128 End, UInt128 MinEnd, bool IsSized);
 
-    /// <summary>Number of tensors not yet parsed.</summary>
     public ulong Remaining { get; private set; } = count;
     /// <summary>The parse error at the start of the most recent input buffer, or null.</summary>
     public string? Error { get; private set; }
     /// <summary>Whether the error is that the file ends too early.</summary>
     public bool IsTruncated { get; private set; }
-    /// <summary>Totals of the tensors parsed so far.</summary>
     public TensorTotals Totals => _tally.ToTotals();
 
     /// <summary>Parses one tensor. Returns the bytes consumed, or 0 if more are needed.</summary>
@@ -57,7 +52,6 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
     }
 
     /// <summary>Returns an error if the file ends before its last tensor does, otherwise null.</summary>
-    /// <param name="headerEnd">Offset just past the header.</param>
     public string? ValidateFileEnd(long headerEnd)
     {
         if (_last is null) return null;

@@ -10,7 +10,6 @@ internal static class HuggingFacePartialDownload
     private const string Suffix = ".incomplete";
     private const int MinEtagLength = 40;
 
-    /// <summary>Whether the path is a partial download left by the Hugging Face client.</summary>
     public static bool IsMatch(string path) =>
         FindCacheFolder(path) >= 0 && path.EndsWith(Suffix, StringComparison.Ordinal);
 

@@ -38,10 +38,10 @@ public enum ModelFileKind
 /// <summary>Classifies files by their leading bytes where possible, otherwise by name.</summary>
 public static class ModelFileClassifier
 {
-    /// <summary>Determines a file's kind.</summary>
-    /// <param name="path">Relative path.</param>
-    /// <param name="head">Its first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if shorter. Empty to classify
-    /// by name.</param>
+    /// <summary>
+    /// Determines a file's kind from its relative path and its first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or
+    /// all if it is shorter. Pass no bytes to classify by name alone.
+    /// </summary>
     public static ModelFileKind Classify(string path, ReadOnlySpan<byte> head)
     {
         var joinedPath = SplitPartName.Parse(path)?.OriginalPath ?? path;
@@ -72,11 +72,9 @@ public static class ModelFileClassifier
     public static bool IsWeightsName(string path) => IsWeights(ClassifyByName(path));
 
     /// <summary>
-    /// Whether a file contains text although its name is used only for weights. Names ending in .bin or .pt are also
-    /// used for text.
+    /// Whether a file contains text although its name is used only for weights, unlike .bin or .pt. Takes its relative
+    /// path and its first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if it is shorter.
     /// </summary>
-    /// <param name="path">Relative path.</param>
-    /// <param name="head">Its first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if shorter.</param>
     public static bool IsTextInWeightsFile(string path, ReadOnlySpan<byte> head)
     {
         if (head.IsEmpty || !PlainTextDetector.IsTextInAnyEncoding(head)) return false;
@@ -87,9 +85,7 @@ public static class ModelFileClassifier
                 || name.StartsWith("adapter_model", StringComparison.Ordinal));
     }
 
-    /// <summary>
-    /// Whether the file is always machine-generated, so a web page or error message in it is a mistake.
-    /// </summary>
+    /// <summary>Whether the file is always machine-generated, so a web page or error in it is a mistake.</summary>
     public static bool IsMachineGenerated(string path)
     {
         var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();

@@ -2,12 +2,11 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>The immutable, combined result of inspecting all of a model's files.</summary>
-/// <param name="Facts">The metadata that goes into the catalogue entry.</param>
-/// <param name="Errors">Malformed or incomplete files, by path.</param>
-/// <param name="MissingShards">The first <see cref="ShardInventory.MaxNamed"/> missing files.</param>
-/// <param name="Hazards">Safety warnings for each file.</param>
-/// <param name="Notes">Informational notes.</param>
+/// <summary>
+/// The immutable, combined result of inspecting all of a model's files. <paramref name="Facts"/> goes into the
+/// catalogue entry. Errors list malformed or incomplete files by path, and only the first
+/// <see cref="ShardInventory.MaxNamed"/> missing files are named.
+/// </summary>
 public sealed record ModelInspectionResult(
     ModelWeightMetadata Facts, ImmutableArray<FormatError> Errors, ImmutableArray<string> MissingShards,
     ImmutableArray<FileSafetyWarning> Hazards, ImmutableArray<string> Notes)
@@ -18,9 +17,7 @@ public sealed record ModelInspectionResult(
         "tokenizer", "vocab", "embeddings", "lora",
     ];
 
-    /// <summary>Combines the results of inspecting each file.</summary>
-    /// <param name="files">One result per file.</param>
-    /// <param name="excluded">Paths excluded from the model. Some of them show that a file is incomplete.</param>
+    /// <summary>Combines one result per file. Paths excluded from the model may reveal incomplete files.</summary>
     public static ModelInspectionResult FromFindings(
         IReadOnlyList<FileInspectionResult> files, IEnumerable<string>? excluded = null)
     {

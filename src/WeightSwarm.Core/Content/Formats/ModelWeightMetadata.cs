@@ -16,9 +16,7 @@ public sealed record ModelWeightMetadata
     /// <summary>The dtype name for everything that does not fit in <see cref="Dtypes"/>.</summary>
     public const string OtherDtypes = "other";
 
-    /// <summary>
-    /// Total tensor elements, excluding alternative formats of the same weights; 0 if no header gives them.
-    /// </summary>
+    /// <summary>Total tensor elements, not counting other formats of the same weights; 0 if no header says.</summary>
     public long Parameters { get; init; }
     /// <summary>Parameter counts per dtype, largest first.</summary>
     public ImmutableArray<TensorDtypeCount> Dtypes { get; init; } = [];
@@ -40,9 +38,7 @@ public sealed record ModelWeightMetadata
     /// <summary>Other models that this one requires or was derived from.</summary>
     public RelatedModels Related { get; init; } = RelatedModels.None;
 
-    /// <summary>
-    /// Returns as many of the paths as fit in <see cref="Missing"/>, in order, skipping invalid ones.
-    /// </summary>
+    /// <summary>Returns the valid paths that fit in <see cref="Missing"/>, in order.</summary>
     internal static ImmutableArray<string> LimitMissing(IEnumerable<string> paths)
     {
         var left = MaxMissingBytes;

@@ -2,9 +2,10 @@ using System.Buffers.Binary;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>The header of a NumPy .npy file (numpy/lib/format.py): magic, length and array description.</summary>
-/// <param name="HasObjects">Whether the array holds Python objects, in which case the data is a pickle.</param>
-/// <param name="DataOffset">Offset of the array data.</param>
+/// <summary>
+/// The header of a NumPy .npy file (numpy/lib/format.py): magic, length and array description. If the array holds
+/// Python objects, the data at <paramref name="DataOffset"/> is a pickle.
+/// </summary>
 public sealed record NumpyHeader(bool HasObjects, long DataOffset)
 {
     /// <summary>Whether a file starts with the .npy signature.</summary>

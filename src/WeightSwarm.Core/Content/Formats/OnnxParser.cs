@@ -6,8 +6,6 @@ namespace WeightSwarm.Core.Content.Formats;
 /// Scans an ONNX file (onnx/onnx.proto), a single protobuf message, for references to external tensor files. Tensor
 /// data is skipped. A file that ends within a field is reported as truncated.
 /// </summary>
-/// <param name="file">Relative path, for error messages.</param>
-/// <param name="fileBytes">The file's size.</param>
 public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParser(file, MaxItemBytes)
 {
     /// <summary>Maximum number of external files tracked.</summary>

@@ -1,8 +1,9 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A control file or partial file left by an unfinished download.</summary>
-/// <param name="Path">Relative path.</param>
-/// <param name="TargetPath">Path of the finished file; null if the name does not reveal it.</param>
+/// <summary>
+/// A control file or partial file left by an unfinished download, given by its relative path.
+/// <paramref name="TargetPath"/> is the finished file's path, or null if the name does not reveal it.
+/// </summary>
 internal sealed record PartialDownloadFile(string Path, string? TargetPath)
 {
     // Suffixes of aria2, browsers, BitTorrent clients, wget and curl wrappers, WinSCP, Thunder, rclone, gsutil, lftp.
@@ -19,9 +20,10 @@ internal sealed record PartialDownloadFile(string Path, string? TargetPath)
     // Folders in which programs keep downloads in progress.
     private static readonly string[] _folders = ["._____temp", ".rsync-partial", ".~tmp~"];
 
-    /// <summary>Recognises a partial download by its name. Returns null for other names.</summary>
-    /// <param name="path">Relative path with '/' separators.</param>
-    /// <param name="exists">Returns whether a file or folder exists at a path.</param>
+    /// <summary>
+    /// Recognises a partial download by its relative, '/'-separated path; returns null for other files.
+    /// <paramref name="exists"/> must report both files and folders.
+    /// </summary>
     public static PartialDownloadFile? Parse(string path, Func<string, bool> exists)
     {
         var name = path[(path.LastIndexOf('/') + 1)..];
@@ -38,8 +40,10 @@ internal sealed record PartialDownloadFile(string Path, string? TargetPath)
         return ParseTempFolder(path);
     }
 
-    /// <summary>Returns an error for each file that a partial download's name shows to be incomplete.</summary>
-    /// <param name="paths">All paths in the folder, including those excluded from the model.</param>
+    /// <summary>
+    /// Returns an error for each file that a partial download's name shows to be incomplete. Pass all paths in the
+    /// folder, including those excluded from the model.
+    /// </summary>
     public static IEnumerable<FormatError> FindErrors(IReadOnlyCollection<string> paths)
     {
         var known = new SortedSet<string>(paths, StringComparer.Ordinal);
@@ -71,7 +75,6 @@ internal sealed record PartialDownloadFile(string Path, string? TargetPath)
         return at > 0 && name[(at + "-partial-".Length)..].All(char.IsAsciiDigit);
     }
 
-    /// <summary>Removes the prefix that some downloaders add.</summary>
     private static string StripPrefix(string name)
     {
         const string studio = "downloading_";

@@ -31,9 +31,7 @@ internal static class PickleGlobalsAllowList
         "Level", "Backend", "Kwargs", "Samplers",
     ];
 
-    /// <summary>
-    /// Whether the global is a trainer's settings class, judging by name, or a value type used in one.
-    /// </summary>
+    /// <summary>Whether the global is, by its name, a trainer's settings class or a value type used in one.</summary>
     private static bool IsSetting(string module, string name) =>
         module == "datetime" && name is "timedelta" or "datetime"
         || module == "pathlib" && name is "PosixPath" or "PurePosixPath" or "WindowsPath"

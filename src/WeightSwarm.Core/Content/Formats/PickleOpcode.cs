@@ -1,15 +1,11 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>The kind of argument that follows a pickle opcode.</summary>
 internal enum PickleArgumentKind
 {
-    /// <summary>Not a valid opcode.</summary>
     Unknown,
-    /// <summary>No argument.</summary>
     None,
     /// <summary>A fixed number of bytes, given by <see cref="PickleOpcode.GetArgumentSize"/>.</summary>
     Fixed,
-    /// <summary>A length prefix followed by that many bytes.</summary>
     LengthPrefixed,
     /// <summary>One or two lines of text.</summary>
     Lines,

@@ -5,11 +5,9 @@ namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
 /// Lists a pickle's imports by reading its opcodes without executing them, as picklescan and Trail of Bits' fickling
-/// do. Handles the consecutive pickles of torch.save's legacy format, which are followed by the tensor data.
+/// do. Handles the consecutive pickles of torch.save's legacy format, which are followed by the tensor data. The pickle
+/// begins at file offset <paramref name="start"/>. Omit the file size for one inside an archive.
 /// </summary>
-/// <param name="file">Relative path, for error messages.</param>
-/// <param name="fileBytes">The file's size; omit for a pickle inside an archive.</param>
-/// <param name="start">File offset at which the pickle starts.</param>
 public sealed class PickleParser(string file, long fileBytes = long.MaxValue, long start = 0)
     : StreamingFileParser(file, MaxItemBytes, start)
 {

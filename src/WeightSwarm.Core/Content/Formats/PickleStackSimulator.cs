@@ -34,9 +34,7 @@ internal sealed class PickleStackSimulator
     public ImmutableArray<string> SuspiciousImports => [.. _suspicious];
     /// <summary>The reason the pickle cannot be analysed, or null.</summary>
     public string? AnalysisFailure { get; private set; }
-    /// <summary>
-    /// Whether the pickle has a plausible import: one whose names are printable ASCII or were not tracked.
-    /// </summary>
+    /// <summary>Whether the pickle has a plausible import: one whose names are printable ASCII or untracked.</summary>
     public bool HasImport { get; private set; }
     /// <summary>Total bytes of the storages that follow the pickles in torch's legacy format; 0 if none.</summary>
     public long StorageBytes => _storages.Bytes;
@@ -61,7 +59,6 @@ internal sealed class PickleStackSimulator
         Push(text ?? _unknownText);
     }
 
-    /// <summary>Pushes a value that is not tracked.</summary>
     public void PushOther() => Push(null);
 
     public void PushNumber(long number) => Push(number);

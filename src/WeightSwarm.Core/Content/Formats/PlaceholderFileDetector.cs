@@ -24,9 +24,10 @@ public static class PlaceholderFileDetector
         "please log in", "please login", "request has expired", "the specified key does not exist",
     ];
 
-    /// <summary>Describes a pointer file and how to fetch the real one. Returns null for other content.</summary>
-    /// <param name="head">The file's first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if shorter.</param>
-    /// <param name="fileBytes">The file's size.</param>
+    /// <summary>
+    /// Describes a pointer file and how to fetch the real one; returns null for other content. Takes the file's first
+    /// <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if it is shorter.
+    /// </summary>
     public static string? DescribePointer(ReadOnlySpan<byte> head, long fileBytes)
     {
         if (fileBytes > MaxPointerBytes) return null;
@@ -39,10 +40,11 @@ public static class PlaceholderFileDetector
             : null;
     }
 
-    /// <summary>Describes a server response saved in place of a file, such as "a web page", or returns null.</summary>
-    /// <param name="head">The file's first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if shorter.</param>
-    /// <param name="fileBytes">The file's size.</param>
-    /// <param name="isBinary">Whether the file should be binary, so that JSON is also unexpected.</param>
+    /// <summary>
+    /// Describes a server response saved in place of a file, such as "a web page", or returns null. Takes the file's
+    /// first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if it is shorter. If the file should be binary, JSON
+    /// also counts as a response.
+    /// </summary>
     public static string? DescribeServerResponse(ReadOnlySpan<byte> head, long fileBytes, bool isBinary)
     {
         var text = PlainTextDetector.Trim(head);
@@ -60,9 +62,10 @@ public static class PlaceholderFileDetector
         return null;
     }
 
-    /// <summary>Whether a small JSON file contains only a server error: {"error": "..."}.</summary>
-    /// <param name="head">The file's first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if shorter.</param>
-    /// <param name="fileBytes">The file's size.</param>
+    /// <summary>
+    /// Whether a small JSON file contains only a server error: {"error": "..."}. Takes the file's first
+    /// <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if it is shorter.
+    /// </summary>
     public static bool IsBareJsonError(ReadOnlySpan<byte> head, long fileBytes)
     {
         var text = PlainTextDetector.Trim(head);

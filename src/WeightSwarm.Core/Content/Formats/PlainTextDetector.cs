@@ -21,9 +21,7 @@ internal static class PlainTextDetector
         return false;
     }
 
-    /// <summary>
-    /// Whether the bytes could be text in any encoding, judging by the absence of control characters.
-    /// </summary>
+    /// <summary>Whether the bytes could be text in any encoding, because they have no control characters.</summary>
     public static bool IsTextInAnyEncoding(ReadOnlySpan<byte> text) =>
         text.IndexOfAnyInRange((byte)0, (byte)8) < 0 && text.IndexOfAnyInRange((byte)0x0E, (byte)0x1A) < 0
         && text.IndexOfAnyInRange((byte)0x1C, (byte)0x1F) < 0;

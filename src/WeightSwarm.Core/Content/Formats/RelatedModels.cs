@@ -2,10 +2,11 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>Another model that is required to run this one, such as an adapter's base model.</summary>
-/// <param name="Model">ORG/MODEL.</param>
-/// <param name="Parts">The components used, such as "base-model" or "tokenizer": one or more labels of a-z and '-',
-/// each at most <see cref="MaxPartLength"/> characters.</param>
+/// <summary>
+/// Another model (ORG/MODEL) that is required to run this one, such as an adapter's base model.
+/// <paramref name="Parts"/> names the components used, such as "base-model" or "tokenizer": one or more labels of a-z
+/// and '-', each at most <see cref="MaxPartLength"/> characters.
+/// </summary>
 public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
 {
     /// <summary>Maximum length of a component label, in characters.</summary>
@@ -13,14 +14,14 @@ public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
     /// <summary>Maximum number of components per model.</summary>
     public const int MaxParts = 8;
 
-    /// <summary>Whether the text is a valid label for a component of a required model.</summary>
     internal static bool IsValidPart(string text) =>
         text.Length is > 0 and <= MaxPartLength && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
 }
 
-/// <summary>An immutable list of the models that a model refers to, small enough for its catalogue entry.</summary>
-/// <param name="Needed">Models required to run it.</param>
-/// <param name="MadeFrom">ORG/MODEL names of the models it was derived from but does not require.</param>
+/// <summary>
+/// An immutable list of the models that a model refers to, small enough for its catalogue entry: those required to run
+/// it, and the ORG/MODEL names of those it was derived from but does not require.
+/// </summary>
 public sealed record RelatedModels(ImmutableArray<RequiredModel> Needed, ImmutableArray<string> MadeFrom)
 {
     /// <summary>No related models.</summary>
@@ -32,7 +33,7 @@ public sealed record RelatedModels(ImmutableArray<RequiredModel> Needed, Immutab
     public const int MaxCharacters = 1024;
 
     /// <summary>
-    /// Creates the list from as many models as fit within the size limits, skipping invalid names and labels.
+    /// Creates the list from as many models as fit the size limits, skipping invalid names or labels.
     /// </summary>
     public static RelatedModels Create(IEnumerable<RequiredModel> needed, IEnumerable<string> madeFrom)
     {

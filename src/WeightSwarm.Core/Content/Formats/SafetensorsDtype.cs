@@ -1,6 +1,5 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>The dtypes of safetensors and their sizes.</summary>
 internal static class SafetensorsDtype
 {
     /// <summary>Returns the bits per element, or 0 for a dtype newer than this program.</summary>

@@ -6,11 +6,9 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <summary>
 /// Parses a safetensors header: u64 length, JSON, then data (https://huggingface.co/docs/safetensors). Validates it as
 /// the reference implementation does: names are unique, dtype × shape = bytes, the tensors cover the data without gaps
-/// or overlaps, and the file ends with the last one. Unknown dtypes skip the size check.
+/// or overlaps, and the file ends with the last one. Unknown dtypes skip the size check. Pass
+/// <paramref name="quantisation"/> only if parameters are packed into elements.
 /// </summary>
-/// <param name="file">Relative path, for error messages.</param>
-/// <param name="fileBytes">The file's size.</param>
-/// <param name="quantisation">How parameters are packed into elements; null if they are not.</param>
 public sealed class SafetensorsParser(string file, long fileBytes, QuantisationConfig? quantisation = null)
     : JsonChunkParser(file)
 {

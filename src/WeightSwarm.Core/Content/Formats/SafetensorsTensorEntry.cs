@@ -26,9 +26,7 @@ internal struct SafetensorsTensorEntry
     /// <summary>Exclusive end offset in the data section.</summary>
     public long End { get; private set; }
 
-    /// <summary>
-    /// Adds a dimension to the tensor's shape; returns false if the element count would overflow 63 bits.
-    /// </summary>
+    /// <summary>Adds a dimension to the shape; returns false if the element count would overflow 63 bits.</summary>
     public bool TryAddDimension(long length)
     {
         var product = (UInt128)(ulong)Elements * (ulong)length;

@@ -2,15 +2,10 @@ namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
 /// A shard's file name: PREFIX-00001-of-00003.EXT. Each number has five or six digits, and their widths may differ
-/// (model-00001-of-000163.safetensors). The first follows '-' or '_'. The extension may include a variant
-/// (.fp16.safetensors) and is absent for TensorFlow variables (x.data-00000-of-00001).
+/// (model-00001-of-000163.safetensors); <paramref name="Width"/> is that of the first. The stem is the folder and
+/// prefix, ending in '-' or '_'. The extension includes its dot and any variant (.fp16.safetensors), and is absent for
+/// TensorFlow variables (x.data-00000-of-00001).
 /// </summary>
-/// <param name="Stem">Folder and prefix, including the separator.</param>
-/// <param name="Number">The shard number.</param>
-/// <param name="Total">The number after "-of-".</param>
-/// <param name="Extension">The extension, including its dot and any variant.</param>
-/// <param name="Width">Number of digits in the shard number.</param>
-/// <param name="TotalText">The total as written.</param>
 public sealed record ShardFileName(string Stem, int Number, int Total, string Extension, int Width, string TotalText)
 {
     private const string TotalSeparator = "-of-";
@@ -37,9 +32,7 @@ public sealed record ShardFileName(string Stem, int Number, int Total, string Ex
     /// <summary>A key shared by all shards of one set.</summary>
     public string SetKey => $"{Stem}*-of-{Total.ToString(CultureInfo.InvariantCulture)}{Extension}";
 
-    /// <summary>
-    /// Whether this naming scheme always numbers shards from 0, regardless of which shards are present.
-    /// </summary>
+    /// <summary>Whether this naming scheme always numbers shards from 0, whichever shards are present.</summary>
     public bool StartsWithZero => Stem.EndsWith(TensorFlowMarker, StringComparison.Ordinal);
 
     /// <summary>Returns the path of another shard in the same set.</summary>

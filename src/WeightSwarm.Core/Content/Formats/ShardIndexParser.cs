@@ -3,9 +3,7 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A weight shard file listed in a model's index file, with its number of tensors.</summary>
-/// <param name="File">Path relative to the index's folder.</param>
-/// <param name="Tensors">Number of tensors that the index assigns to it.</param>
+/// <summary>A shard file listed in a model's index, relative to the index's folder, and its tensor count.</summary>
 public sealed record IndexedShard(string File, long Tensors);
 
 /// <summary>

@@ -1,12 +1,10 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The present and missing shards of a model, judging by file names. Parts of split files count as shards. Immutable.
+/// The present and missing shards of a model, judging by file names. Parts of split files count as shards. All missing
+/// shards are counted, but only the first <see cref="MaxNamed"/> are named. Duplicates have the same shard number as
+/// another file in their set. Immutable.
 /// </summary>
-/// <param name="Present">Files with shard names.</param>
-/// <param name="Missing">The first <see cref="MaxNamed"/> missing paths.</param>
-/// <param name="MissingCount">Total number of missing shards.</param>
-/// <param name="Duplicates">Paths with the same shard number as another file in their set.</param>
 public sealed record ShardInventory(
     ImmutableArray<string> Present, ImmutableArray<string> Missing, int MissingCount, ImmutableArray<string> Duplicates)
 {

@@ -1,10 +1,10 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>The immutable set of parts of one file that was split by size.</summary>
-/// <param name="OriginalPath">Path of the original file.</param>
-/// <param name="Parts">Paths of the parts present, in order.</param>
-/// <param name="Missing">Paths of the missing parts, as far as the other names reveal them.</param>
-/// <param name="NextPath">Path of the part that would follow the last one; null if the names give the total.</param>
+/// <summary>
+/// The immutable paths of the parts of one file that was split by size: those present, in order, and those missing, as
+/// far as the other names reveal them. <paramref name="NextPath"/> is the part that would follow the last one, or null
+/// if the names give the total.
+/// </summary>
 public sealed record SplitFileParts(
     string OriginalPath, ImmutableArray<string> Parts, ImmutableArray<string> Missing, string? NextPath)
 {

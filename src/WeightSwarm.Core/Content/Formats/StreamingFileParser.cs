@@ -1,13 +1,11 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// A push parser that receives a file in chunks of any size and buffers only unparsed bytes. The caller reads at
-/// <see cref="Offset"/>, which may jump ahead because the parser skips what it does not need. Any input ends in a
-/// result or a <see cref="Error"/>, never an exception.
+/// A push parser that receives a file in chunks of any size, from offset <paramref name="start"/>, and buffers only
+/// unparsed bytes: up to twice <paramref name="maxItemBytes"/>. The caller reads at <see cref="Offset"/>, which may
+/// jump ahead because the parser skips what it does not need. Any input ends in a result or a <see cref="Error"/>,
+/// never an exception.
 /// </summary>
-/// <param name="file">Relative path, for error messages.</param>
-/// <param name="maxItemBytes">Maximum size of one item in bytes. Memory use can reach twice this.</param>
-/// <param name="start">File offset at which parsing starts.</param>
 public abstract class StreamingFileParser(string file, int maxItemBytes, long start = 0)
 {
     private byte[] _buffer = [];

@@ -1,15 +1,12 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>The number of parameters and bytes stored in one tensor data type (dtype).</summary>
-/// <param name="Dtype">The format's own name, such as BF16, F8_E4M3 or Q4_K: 1 to 16 of A-Z, a-z, 0-9 and
-/// underscore.</param>
-/// <param name="Parameters">Number of elements.</param>
-/// <param name="Bytes">Size on disk; 0 if the dtype's size is unknown.</param>
+/// <summary>
+/// The number of parameters and bytes on disk (0 if unknown) in one tensor data type. The dtype is the format's own
+/// name, such as BF16, F8_E4M3 or Q4_K: 1 to 16 of A-Z, a-z, 0-9 and underscore.
+/// </summary>
 public sealed record TensorDtypeCount(string Dtype, long Parameters, long Bytes);
 
-/// <summary>Immutable totals over a file's tensors.</summary>
-/// <param name="Tensors">Number of tensors.</param>
-/// <param name="Dtypes">Totals per dtype, by descending parameter count.</param>
+/// <summary>Immutable totals over a file's tensors, with the dtypes ordered by descending parameter count.</summary>
 public sealed record TensorTotals(long Tensors, ImmutableArray<TensorDtypeCount> Dtypes)
 {
     /// <summary>Empty totals.</summary>

@@ -1,14 +1,12 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// A torch pickle's reference to tensor data stored outside it: ('storage', type, key, location, elements).
+/// A torch pickle's reference to tensor data stored outside it: ('storage', type, key, location, elements). The key is
+/// unique within the file, and the data size is 0 if the element size is unknown.
 /// </summary>
-/// <param name="Key">Unique within the file.</param>
-/// <param name="Bytes">Size of the data; 0 if the element size is unknown.</param>
 internal sealed record TorchStorageReference(string Key, long Bytes)
 {
-    /// <summary>A storage class, such as torch.FloatStorage.</summary>
-    /// <param name="Bytes">Size of one element; 0 if unknown.</param>
+    /// <summary>A storage class, such as torch.FloatStorage, with its bytes per element (0 if unknown).</summary>
     internal sealed record Type(int Bytes);
 
     /// <summary>Returns the storage class that a global names, or null for other globals.</summary>

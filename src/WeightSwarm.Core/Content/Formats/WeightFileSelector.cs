@@ -30,8 +30,7 @@ internal static class WeightFileSelector
             files.Where(f => f.Kind == ModelFileKind.Gguf), f => ShardFileName.Parse(f.Path)?.SetKey ?? f.Path);
     }
 
-    /// <summary>Whether the folder is conventionally used for alternative formats of the weights.</summary>
-    /// <param name="folder">Relative path with a trailing '/'.</param>
+    /// <summary>Whether a folder (relative, ending in '/') conventionally holds other formats of the weights.</summary>
     public static bool IsAlternativeFormatFolder(string folder) =>
         folder.Split('/')[0] is "original" or "metal" or "onnx" or "openvino";
 

@@ -2,12 +2,10 @@ using System.Buffers.Binary;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A file inside a zip archive that needs to be inspected.</summary>
-/// <param name="Name">The name stored in the archive; for messages only.</param>
-/// <param name="Offset">File offset of its local header.</param>
-/// <param name="Bytes">Its stored size.</param>
-/// <param name="Method">0 stored, 8 deflated.</param>
-/// <param name="IsEncrypted">Whether it is encrypted and therefore unreadable.</param>
+/// <summary>
+/// A file inside a zip archive that needs to be inspected, with the file offset of its local header, its stored size
+/// and its method (0 stored, 8 deflated). The name is for messages only. An encrypted member is unreadable.
+/// </summary>
 public sealed record ZipMember(string Name, long Offset, long Bytes, int Method, bool IsEncrypted);
 
 /// <summary>
@@ -92,7 +90,7 @@ public sealed class ZipDirectoryParser(string file, ZipEndRecord end)
     }
 
     /// <summary>
-    /// Reads the zip64 extra field, which holds, in order, the values that are 0xFFFFFFFF in the header.
+    /// Reads the zip64 extra field, which lists in order the values that the header has as 0xFFFFFFFF.
     /// </summary>
     private static void ApplyZip64Field(
         ReadOnlySpan<byte> extra, ref ulong uncompressed, ref ulong stored, ref ulong offset)

@@ -4,11 +4,9 @@ namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
 /// The location of a zip archive's central directory (PKWARE's APPNOTE.TXT, sections 4.3.14 to 4.3.16).
+/// <paramref name="Offset"/> is a file offset. <paramref name="PrefixBytes"/> precede the archive and must be added to
+/// all offsets stored in it.
 /// </summary>
-/// <param name="Offset">File offset of the directory.</param>
-/// <param name="Bytes">Size of the directory.</param>
-/// <param name="Members">Number of members listed.</param>
-/// <param name="PrefixBytes">Number of bytes before the archive, which must be added to all its offsets.</param>
 public sealed record ZipEndRecord(long Offset, long Bytes, long Members, long PrefixBytes)
 {
     /// <summary>Number of trailing bytes sufficient to hold the end records and a comment.</summary>
@@ -16,9 +14,10 @@ public sealed record ZipEndRecord(long Offset, long Bytes, long Members, long Pr
 
     private const int EndBytes = 22, LocatorBytes = 20, Zip64EndBytes = 56;
 
-    /// <summary>Finds the end record in a file's tail. Returns null if there is no consistent one.</summary>
-    /// <param name="tail">The file's last <see cref="TailBytes"/> bytes, or all if shorter.</param>
-    /// <param name="fileBytes">The file's size.</param>
+    /// <summary>
+    /// Finds the end record in a file's last <see cref="TailBytes"/> bytes, or all if it is shorter. Returns null if
+    /// there is no consistent one.
+    /// </summary>
     public static ZipEndRecord? Find(ReadOnlySpan<byte> tail, long fileBytes)
     {
         for (var at = tail.Length - EndBytes; at >= 0 && at >= tail.Length - EndBytes - 65_535; at--)

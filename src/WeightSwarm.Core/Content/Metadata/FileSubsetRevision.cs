@@ -8,10 +8,9 @@ public static class FileSubsetRevision
     private const int TagLength = 8;
 
     /// <summary>
-    /// Returns the revision name: the commit hash, '+' and a tag that depends only on the set of paths.
+    /// Returns the revision name: the commit hash (40 hexadecimal digits), '+' and a tag that depends only on the set
+    /// of paths, in any order.
     /// </summary>
-    /// <param name="commit">40 hexadecimal digits.</param>
-    /// <param name="paths">The files' paths, in any order.</param>
     public static string GetRevision(string commit, IEnumerable<string> paths)
     {
         var all = string.Join('\n', paths.Order(StringComparer.Ordinal));

@@ -1,11 +1,10 @@
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// The licence and related models declared in the front matter of a model card (README.md). Only top-level keys are
-/// read, line by line, so invalid YAML elsewhere in the card does not matter.
+/// The "license" (a value or list), "license_name" and related models declared in the front matter of a model card
+/// (README.md); the first two are empty if absent. Only top-level keys are read, line by line, so invalid YAML
+/// elsewhere in the card does not matter.
 /// </summary>
-/// <param name="Licences">The "license" value or list; empty if absent.</param>
-/// <param name="LicenceName">The "license_name" value; empty if absent.</param>
 public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceName)
 {
     /// <summary>The "base_model" values: models that this one is derived from or adapts.</summary>

@@ -34,9 +34,10 @@ public sealed class ModelFileFilter
     /// <summary>Whether there are any include patterns.</summary>
     public bool HasInclusions => !_included.IsEmpty;
 
-    /// <summary>Returns why a file or folder is skipped, judging by its own name, or null if it is included.</summary>
-    /// <param name="path">Relative path with '/' separators. Its parent folders must already have passed the
-    /// filter.</param>
+    /// <summary>
+    /// Returns why a file or folder is skipped, judging by its own name, or null if it is included. The path is
+    /// relative and '/'-separated, and its parent folders must already have passed the filter.
+    /// </summary>
     public FileSkipReason? GetSkipReason(string path)
     {
         if (IsExcluded(path)) return FileSkipReason.Excluded;
@@ -63,7 +64,6 @@ public sealed class ModelFileFilter
     private static bool MatchesAny(ImmutableArray<FileGlob> globs, string path) =>
         !globs.IsEmpty && GetPathAndParents(path).Any(part => globs.Any(glob => glob.Matches(part)));
 
-    /// <summary>Yields the path and each of its parent folders.</summary>
     private static IEnumerable<string> GetPathAndParents(string path)
     {
         for (var end = path.Length; end > 0; end = path.LastIndexOf('/', end - 1)) yield return path[..end];

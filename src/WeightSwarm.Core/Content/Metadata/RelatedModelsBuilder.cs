@@ -3,8 +3,7 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Core.Content.Metadata;
 
-/// <summary>Collects the references that a model's files make to other models, ignoring self-references.</summary>
-/// <param name="self">The model's own ORG/MODEL name.</param>
+/// <summary>Collects the references that a model's files make to other models, ignoring its own ORG/MODEL.</summary>
 internal sealed class RelatedModelsBuilder(string self)
 {
     private readonly List<(string Model, string Part)> _needed = [];

@@ -4,11 +4,10 @@ using WeightSwarm.Core.Content.Formats;
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// Determines from a model's card and config files which other models it requires and which it was derived from. An
-/// adapter requires its base model; configs may name another repository's tokenizer, encoder or code.
+/// Determines from a model's card, config files and full list of paths which other models it requires and which it was
+/// derived from, excluding its own ORG/MODEL name. An adapter requires its base model; configs may name another
+/// repository's tokenizer, encoder or code.
 /// </summary>
-/// <param name="name">The model's own ORG/MODEL name, which is excluded from the result.</param>
-/// <param name="paths">The paths of all its files.</param>
 public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string> paths)
 {
     /// <summary>Maximum size of a config file that is read, in bytes.</summary>

@@ -6,16 +6,12 @@ namespace WeightSwarm.Core.Content.Metadata;
 /// </summary>
 public static class SecretScanner
 {
-    /// <summary>
-    /// Maximum size of a file worth scanning, in bytes. Larger files are unlikely to be text with a token.
-    /// </summary>
+    /// <summary>Maximum size of a file worth scanning. Larger files are unlikely to be text with a token.</summary>
     public const int MaxSearchedBytes = 4 << 20;
 
     private const int MinTokenLength = 30;
 
-    /// <summary>
-    /// Returns a phrase such as "contains a private key" if the content has a secret, otherwise null.
-    /// </summary>
+    /// <summary>Returns a phrase such as "contains a private key" if the content has a secret, or else null.</summary>
     public static string? Find(ReadOnlySpan<byte> content)
     {
         if (content.Contains((byte)0)) content = RemoveZeros(content);

@@ -2,14 +2,10 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>
-/// Validates a fetched .torrent and manifest against their catalogue entry. Neither is used until it passes.
-/// </summary>
+/// <summary>Validates a fetched .torrent and manifest against their catalogue entry before either is used.</summary>
 public static class CatalogueEntryValidator
 {
-    /// <summary>
-    /// Returns null if the .torrent matches the catalogue entry, otherwise a description of the mismatch.
-    /// </summary>
+    /// <summary>Describes how the .torrent differs from the catalogue entry, or returns null if it matches.</summary>
     public static string? Validate(Entry entry, Metainfo metainfo)
     {
         if (metainfo.InfoHashV2 != entry.ModelId)
@@ -28,10 +24,7 @@ public static class CatalogueEntryValidator
             : $"the entry's slices of {entry.PiecesPerSlice} pieces do not fit the files of the .torrent";
     }
 
-    /// <summary>
-    /// Returns null if the manifest matches the catalogue entry and the .torrent, otherwise a description of the
-    /// mismatch.
-    /// </summary>
+    /// <summary>Describes how the manifest differs from the entry or .torrent, or returns null if it matches.</summary>
     public static string? Validate(Entry entry, Metainfo metainfo, Manifest manifest) =>
         manifest.Hash == entry.ManifestHash
             ? Validate(entry, metainfo) ?? manifest.FindMismatch(metainfo)

@@ -32,10 +32,10 @@ public static class CatalogueFuzzySearch
 
     private static readonly char[] _separators = ['/', '-', '_', '.', ' ', ':', '@'];
 
-    /// <summary>Returns the catalogue entries that match in the most specific way; empty if none match.</summary>
-    /// <param name="text">A name, a commit, an info-hash, a magnet link or an address.</param>
-    /// <param name="entries">The catalogue.</param>
-    /// <param name="by">How they matched.</param>
+    /// <summary>
+    /// Returns the catalogue entries that match a name, commit, info-hash, magnet link or address in the most specific
+    /// way, and how they matched; empty if none match.
+    /// </summary>
     public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, out CatalogueMatchKind by)
     {
         text = ExtractInfoHash(text.Trim());

@@ -3,13 +3,10 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// A request to add a model to the catalogue, from a node that has no curator key to add it directly.
+/// A request to add a model to the catalogue, from a node that holds it but has no curator key. The note may be empty,
+/// the time is in Unix milliseconds by the proposer's clock, and the rejection reason is null unless a curator rejected
+/// it.
 /// </summary>
-/// <param name="Proposer">The node that holds and proposes the model.</param>
-/// <param name="Entry">The entry as a curator would catalogue it.</param>
-/// <param name="Note">The proposer's note; may be empty.</param>
-/// <param name="ProposedMs">Time of the proposal in Unix milliseconds, by the proposer's clock.</param>
-/// <param name="RejectionReason">A curator's reason for rejecting it; null if not rejected.</param>
 public sealed record CatalogueProposal(
     NodeId Proposer, Entry Entry, string Note, long ProposedMs, string? RejectionReason)
 {

@@ -4,10 +4,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>A catalogue entry together with its author and the dates on which it was added and changed.</summary>
-/// <param name="Author">The curator or the founder.</param>
-/// <param name="Entry">The entry.</param>
-/// <param name="Dates">When it was added and last changed, by the author's clock.</param>
+/// <summary>A catalogue entry with its author (a curator or the founder) and its dates by the author's clock.</summary>
 public sealed record AuthoredCatalogueEntry(NodeId Author, Entry Entry, CatalogueEntryDates Dates)
 {
     /// <summary>
@@ -18,11 +15,9 @@ public sealed record AuthoredCatalogueEntry(NodeId Author, Entry Entry, Catalogu
 }
 
 /// <summary>
-/// A curator's usage of its storage budget, the limit on the total size of the models that it may add.
+/// A curator's usage of its storage budget, the limit on the total size of the models that it may add: the number and
+/// size of its active entries within the budget, and the number over it, which are not replicated.
 /// </summary>
-/// <param name="Entries">Active entries within the budget.</param>
-/// <param name="Bytes">Their total size.</param>
-/// <param name="OverBudget">Active entries over the budget, which are not replicated.</param>
 public sealed record CuratorBudgetUsage(int Entries, long Bytes, int OverBudget);
 
 /// <summary>

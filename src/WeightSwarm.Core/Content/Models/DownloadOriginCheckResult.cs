@@ -12,9 +12,7 @@ public sealed record DownloadOriginCheckResult(DownloadOriginState State, string
     /// <summary>Maximum length of the detail, in characters.</summary>
     public const int MaxDetailLength = 256;
 
-    /// <summary>
-    /// Untrusted detail about the result, shown to node owners. Empty unless it is a single word of safe characters.
-    /// </summary>
+    /// <summary>Untrusted detail shown to node owners. Empty unless it is a single word of safe characters.</summary>
     public string Detail { get; } = Detail.Length <= MaxDetailLength
         && Detail.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '+' or '/') ? Detail : "";
 }

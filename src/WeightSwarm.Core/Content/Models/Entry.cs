@@ -6,9 +6,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// <summary>An immutable catalogue entry: one model at one revision.</summary>
 public sealed record Entry
 {
-    /// <summary>
-    /// The v2 info-hash, which identifies the content and its layout. Used as the model's id everywhere.
-    /// </summary>
+    /// <summary>The model's id everywhere: the v2 info-hash, which identifies the content and its layout.</summary>
     public required Hash256 ModelId { get; init; }
     /// <summary>ORG/MODEL.</summary>
     public required string Model { get; init; }

@@ -9,8 +9,6 @@ public enum Extent
     Commit,
     /// <summary>Some of the commit's files.</summary>
     Selection,
-    /// <summary>
-    /// Possibly incomplete: the files came from a cache or download that lacked the commit's file list.
-    /// </summary>
+    /// <summary>Possibly incomplete: the files came from a cache or download without the commit's file list.</summary>
     Unconfirmed,
 }
