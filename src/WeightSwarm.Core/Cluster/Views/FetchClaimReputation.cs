@@ -56,7 +56,7 @@ internal sealed class FetchClaimReputation
     public void RecordProof(NodeId node, long nowMs) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
 
-    /// <summary>Records an unanswered challenge. The node's progress reports are ignored until it proves one.</summary>
+    /// <summary>Records an unanswered challenge. The node's progress is ignored until it provides a proof.</summary>
     public void RecordMissingProof(NodeId node) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
 

@@ -16,7 +16,7 @@ public sealed record ModelWeightMetadata
     /// <summary>The dtype name for everything that does not fit in <see cref="Dtypes"/>.</summary>
     public const string OtherDtypes = "other";
 
-    /// <summary>Total tensor elements, not counting other formats of the same weights; 0 if no header says.</summary>
+    /// <summary>Total tensor elements, excluding other formats of the same weights; 0 if no header has them.</summary>
     public long Parameters { get; init; }
     /// <summary>Parameter counts per dtype, largest first.</summary>
     public ImmutableArray<TensorDtypeCount> Dtypes { get; init; } = [];
