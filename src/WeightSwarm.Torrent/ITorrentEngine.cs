@@ -12,20 +12,16 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>The TCP port on which peers reach this engine; 0 if it is not listening.</summary>
     int ListenPort { get; }
 
-    /// <summary>
-    /// Reads all events since the engine started, in order. Supports one reader; ends when the engine is disposed.
-    /// </summary>
+    /// <summary>Reads all events since startup, in order, until the engine is disposed. One reader only.</summary>
     IAsyncEnumerable<TorrentEvent> ReadEventsAsync(CancellationToken cancellation);
 
-    /// <summary>
-    /// Adds a torrent and returns its key. Adding an existing info-hash returns its key and changes nothing.
-    /// </summary>
+    /// <summary>Adds a torrent and returns its key. For an existing info-hash, only returns the key.</summary>
     /// <exception cref="TorrentEngineException">The engine rejects the metainfo, or the folder cannot be
     /// used.</exception>
     Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation);
 
     /// <summary>
-    /// Removes a torrent without touching its files, and returns once they are closed. Unknown keys are ignored.
+    /// Removes a torrent and waits for its files to close, leaving them intact. Ignores unknown keys.
     /// </summary>
     Task RemoveAsync(string key, CancellationToken cancellation);
 
@@ -41,13 +37,10 @@ public interface ITorrentEngine : IAsyncDisposable
     Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation);
 
     /// <summary>
-    /// Adds a web seed (BEP 19). The server must respond to each request with the correct range or not at all: after
-    /// any other status, an engine may treat the file as missing there until the URL is added again. Web seeds are
-    /// never saved in resume data.
+    /// Adds a web seed (BEP 19): the URL, ending with a slash, of the folder that contains the torrent's folder. The
+    /// server must respond to each request with the correct range or not at all: after any other status, an engine may
+    /// treat the file as missing there until the URL is added again. Web seeds are never saved in resume data.
     /// </summary>
-    /// <param name="key">The torrent's key.</param>
-    /// <param name="url">The URL of the folder that contains the torrent's folder; ends with a slash.</param>
-    /// <param name="cancellation">Cancels the call.</param>
     Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation);
 
     /// <summary>Removes a web seed. Unknown torrents and URLs are ignored.</summary>
@@ -56,14 +49,10 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>Returns a torrent's status, or null if it is unknown.</summary>
     Task<TorrentStatus?> GetStatusAsync(string key, CancellationToken cancellation);
 
-    /// <summary>
-    /// Returns one bool per piece, true if it is present and verified; null if the torrent is unknown.
-    /// </summary>
+    /// <summary>Returns whether each piece is present and verified; null if the torrent is unknown.</summary>
     Task<bool[]?> GetPiecesAsync(string key, CancellationToken cancellation);
 
-    /// <summary>
-    /// Writes all verified blocks of the torrent to its files, without fsync, and returns when that is done.
-    /// </summary>
+    /// <summary>Waits until all verified blocks of the torrent are written to its files, without fsync.</summary>
     /// <exception cref="TorrentEngineException">The torrent is unknown, or a file error stopped it, in which case
     /// verified pieces may not be in the files.</exception>
     Task FlushAsync(string key, CancellationToken cancellation);
@@ -78,9 +67,7 @@ public interface ITorrentEngine : IAsyncDisposable
     /// </summary>
     Task RecheckAsync(string key, CancellationToken cancellation);
 
-    /// <summary>
-    /// Reopens the listen sockets after the machine's addresses change, if the engine listens on all addresses.
-    /// </summary>
+    /// <summary>Reopens the sockets after an address change, if the engine listens on all addresses.</summary>
     Task ListenAgainAsync(CancellationToken cancellation);
 
     /// <summary>Sets the engine-wide upload and download limits in bytes per second; 0 is unlimited.</summary>
@@ -104,22 +91,16 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>Adds a node to the DHT's routing table.</summary>
     Task AddDhtNodeAsync(IPEndPoint node, CancellationToken cancellation);
 
-    /// <summary>
-    /// Bootstraps the DHT again, for an engine that started while offline. Does nothing if the DHT is disabled.
-    /// </summary>
+    /// <summary>Bootstraps the DHT again after starting offline. Does nothing if the DHT is disabled.</summary>
     Task BootstrapDhtAsync(CancellationToken cancellation);
 
-    /// <summary>
-    /// Saves the known DHT nodes and the engine's DHT id for <see cref="TorrentEngineOptions.SavedState"/>.
-    /// </summary>
+    /// <summary>Saves the known DHT nodes and own DHT id for <see cref="TorrentEngineOptions.SavedState"/>.</summary>
     Task<byte[]> SaveStateAsync(CancellationToken cancellation);
 
     /// <summary>Announces <paramref name="port"/> under a 20-byte key in the mainline DHT (BEP 5).</summary>
     Task DhtAnnounceAsync(ReadOnlyMemory<byte> key, int port, CancellationToken cancellation);
 
-    /// <summary>
-    /// Returns the peers announced under a 20-byte key, possibly none. Takes at most <paramref name="wait"/>.
-    /// </summary>
+    /// <summary>Returns any peers announced under a 20-byte key, taking at most <paramref name="wait"/>.</summary>
     Task<IReadOnlyList<IPEndPoint>> DhtLookupAsync(
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation);
 
@@ -167,9 +148,7 @@ public sealed record TorrentEngineOptions
     public int DiskThreads { get; init; }
     /// <summary>Overrides of libtorrent's settings, such as "aio_threads=4". Used for benchmarks.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
-    /// <summary>
-    /// DHT state from an earlier run's <see cref="ITorrentEngine.SaveStateAsync"/>. Unreadable state is ignored.
-    /// </summary>
+    /// <summary>DHT state saved by <see cref="ITorrentEngine.SaveStateAsync"/>; ignored if unreadable.</summary>
     public ReadOnlyMemory<byte> SavedState { get; init; }
 }
 
@@ -185,10 +164,7 @@ public sealed record TorrentSpec
     /// slices is stored as a folder of the same name with one file per slice: PATH/slice-00012.
     /// </summary>
     public int SlicePieces { get; init; }
-    /// <summary>
-    /// The initial priority of each piece, one byte per piece: 0 (not wanted) to 7. If empty, all pieces have normal
-    /// priority.
-    /// </summary>
+    /// <summary>Initial priorities, one byte per piece: 0 (not wanted) to 7. If empty, all are normal.</summary>
     public ReadOnlyMemory<byte> PiecePriorities { get; init; }
     /// <summary>Data from <see cref="ITorrentEngine.SaveResumeDataAsync"/>; empty if there is none.</summary>
     public ReadOnlyMemory<byte> ResumeData { get; init; }
@@ -197,18 +173,14 @@ public sealed record TorrentSpec
     /// empty and there is no resume data, the engine checks the folder's contents.
     /// </summary>
     public IReadOnlyList<bool> VerifiedPieces { get; init; } = [];
-    /// <summary>
-    /// Whether to serve only, never requesting pieces or writing to the folder. For files seeded in place.
-    /// </summary>
+    /// <summary>Whether to serve only, never fetching or writing to the folder. For files seeded in place.</summary>
     public bool ReadOnly { get; init; }
     /// <summary>
     /// Whether to disable the DHT, peer exchange and local discovery, leaving
     /// <see cref="ITorrentEngine.ConnectPeerAsync"/> and incoming connections.
     /// </summary>
     public bool Private { get; init; }
-    /// <summary>
-    /// The URLs of HTTP or UDP trackers to ask for peers. Trackers in <see cref="Metainfo"/> are never used.
-    /// </summary>
+    /// <summary>URLs of HTTP or UDP trackers to use. Those in <see cref="Metainfo"/> are never used.</summary>
     public IReadOnlyList<string> Trackers { get; init; } = [];
     /// <summary>
     /// A caller-chosen number that this torrent's events carry. It identifies stale events that are still in flight
@@ -217,17 +189,11 @@ public sealed record TorrentSpec
     public long AdditionId { get; init; }
 }
 
-/// <summary>A snapshot of one torrent's state.</summary>
-/// <param name="Key">The key returned by AddAsync.</param>
-/// <param name="State">Checking, downloading, finished (has all wanted pieces), seeding, or error.</param>
-/// <param name="Error">The error that stopped the torrent; empty if there is none.</param>
-/// <param name="Peers">Connected peers.</param>
-/// <param name="DownloadBytesPerSecond">Payload download rate.</param>
-/// <param name="UploadBytesPerSecond">Payload upload rate.</param>
-/// <param name="TotalWantedBytes">Bytes of wanted pieces.</param>
-/// <param name="TotalWantedDoneBytes">Bytes of wanted pieces that are present.</param>
-/// <param name="TotalDownloadedBytes">Payload received in this session, including wasted bytes.</param>
-/// <param name="TotalUploadedBytes">Payload sent in this session.</param>
+/// <summary>
+/// A snapshot of one torrent's state. "Finished" means that it has all wanted pieces, and <c>Error</c> is empty unless
+/// an error stopped it. Transfer rates and totals count payload only; the totals cover this session, and the download
+/// total includes wasted bytes.
+/// </summary>
 public sealed record TorrentStatus(
     string Key, TorrentState State, string Error, int Peers, long DownloadBytesPerSecond, long UploadBytesPerSecond,
     long TotalWantedBytes, long TotalWantedDoneBytes, long TotalDownloadedBytes, long TotalUploadedBytes);
@@ -248,7 +214,6 @@ public enum TorrentState
 }
 
 /// <summary>An event for one torrent.</summary>
-/// <param name="Key">The torrent's key.</param>
 public abstract record TorrentEvent(string Key)
 {
     /// <summary>The <see cref="TorrentSpec.AdditionId"/> with which the torrent was added.</summary>
@@ -272,21 +237,16 @@ internal sealed record TorrentFinished(string Key) : TorrentEvent(Key);
 
 /// <summary>
 /// A file read or write failed, and the torrent has stopped. It requests nothing, and after a failed read it also
-/// serves nothing. <see cref="ITorrentEngine.RecheckAsync"/> restarts it.
+/// serves nothing. <see cref="ITorrentEngine.RecheckAsync"/> restarts it. <c>Message</c> comes from the system, and
+/// <c>NoSpace</c> means ENOSPC or EDQUOT.
 /// </summary>
-/// <param name="Key">The torrent's key.</param>
-/// <param name="File">The file's path.</param>
-/// <param name="Message">The system's error message.</param>
-/// <param name="NoSpace">Whether the volume is full (ENOSPC or EDQUOT).</param>
 public sealed record TorrentFileError(string Key, string File, string Message, bool NoSpace) : TorrentEvent(Key)
 {
     /// <summary>Whether the disk or its file system is faulty (EIO or EUCLEAN).</summary>
     public bool IsDiskError { get; init; }
 }
 
-/// <summary>
-/// Thrown when the BitTorrent engine rejects a call. The message says what was wrong and how to fix it.
-/// </summary>
+/// <summary>Thrown when the BitTorrent engine rejects a call. The message gives the cause and a remedy.</summary>
 public sealed class TorrentEngineException : Exception
 {
     /// <summary>Creates the exception with the engine's message.</summary>

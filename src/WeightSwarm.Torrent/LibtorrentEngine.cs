@@ -6,9 +6,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent;
 
-/// <summary>
-/// The BitTorrent engine built on libtorrent-rasterbar 2.0 (v1, v2 and hybrid torrents; BEP 3 and BEP 52).
-/// </summary>
+/// <summary>The BitTorrent engine built on libtorrent-rasterbar 2.0 (v1, v2, hybrid; BEP 3 and BEP 52).</summary>
 /// <remarks>
 /// <see cref="PieceVerified"/> means that the hash matches, not that the bytes are in the file: blocks may still be
 /// queued for the disk threads. After <see cref="FlushAsync"/>, every previously verified block is in its file and

@@ -4,11 +4,10 @@ using static WeightSwarm.Torrent.Interop.NativeCallResults;
 
 namespace WeightSwarm.Torrent;
 
-/// <summary>A summary of a .torrent file as libtorrent parses it.</summary>
-/// <param name="Key">The key that <see cref="ITorrentEngine.AddAsync"/> returns.</param>
-/// <param name="Pieces">Number of pieces.</param>
-/// <param name="PieceLength">Bytes per piece, except for the last piece of a file.</param>
-/// <param name="TotalBytes">Total size of all files, including pad files.</param>
+/// <summary>
+/// A .torrent file as libtorrent parses it. <c>Key</c> is the one that <see cref="ITorrentEngine.AddAsync"/> returns, a
+/// file's last piece may be shorter than <c>PieceLength</c> bytes, and <c>TotalBytes</c> includes pad files.
+/// </summary>
 public sealed record MetainfoSummary(string Key, int Pieces, long PieceLength, long TotalBytes);
 
 /// <summary>One file of a .torrent that is being created, with its piece hashes.</summary>

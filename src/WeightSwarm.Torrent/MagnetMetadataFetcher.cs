@@ -9,12 +9,10 @@ public static class MagnetMetadataFetcher
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Returns the .torrent, or null if no peer sent it in time. Writes nothing to disk.</summary>
-    /// <param name="options">The options for a session dedicated to this lookup.</param>
-    /// <param name="magnet">The link, with hashes and trackers. Any other sources that it names are also used.</param>
-    /// <param name="peers">Peers to ask in addition to those from trackers and the DHT.</param>
-    /// <param name="timeout">The maximum time to wait.</param>
-    /// <param name="cancellation">Cancels the call.</param>
+    /// <summary>
+    /// Returns the .torrent, or null if no peer sent it in time. Uses a dedicated session and writes nothing to disk.
+    /// Asks <paramref name="peers"/> as well as those from trackers, the DHT and any other sources that the link names.
+    /// </summary>
     /// <exception cref="TorrentEngineException">The text is not a magnet link.</exception>
     public static async Task<byte[]?> FindAsync(
         TorrentEngineOptions options, string magnet, IReadOnlyList<IPEndPoint> peers, TimeSpan timeout,

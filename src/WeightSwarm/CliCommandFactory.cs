@@ -5,11 +5,8 @@ namespace WeightSwarm.Cli;
 
 /// <summary>
 /// Creates the CLI commands, in the order that help lists them. Each is created on demand, because building all of them
-/// takes longer than running a typical command.
+/// takes longer than running a typical command. A null <c>daemon</c> omits that command.
 /// </summary>
-/// <param name="commandLine">The command line that the commands are bound to.</param>
-/// <param name="machine">The machine that <c>service</c> installs on.</param>
-/// <param name="daemon">Runs the daemon until it is stopped; null omits the <c>daemon</c> command.</param>
 internal sealed class CliCommandFactory(CommandLine commandLine, HostMachine machine, DaemonRunner? daemon)
 {
     private static readonly string[] _names =

@@ -42,7 +42,6 @@ internal sealed class CommandLine
         _commands = new CliCommandFactory(this, machine, daemon);
     }
 
-    /// <summary>The root command with all subcommands.</summary>
     public RootCommand Root => field ??= CreateRoot(_commands.All);
 
     /// <summary>Parses and runs a command line and returns the exit code.</summary>
@@ -110,9 +109,7 @@ internal sealed class CommandLine
         return root;
     }
 
-    /// <summary>
-    /// Parses the arguments using only the commands they name, and retries with all commands on failure.
-    /// </summary>
+    /// <summary>Parses the arguments with only the commands they name, then with all commands on failure.</summary>
     private ParseResult Parse(string[] args)
     {
         var parsed = Parse(CreateRoot(_commands.CreateNamed(args)), args);

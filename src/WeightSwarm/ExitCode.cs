@@ -1,6 +1,5 @@
 namespace WeightSwarm.Cli;
 
-/// <summary>All exit codes of the process.</summary>
 internal enum ExitCode
 {
     Ok = 0,

@@ -22,7 +22,6 @@ internal sealed class Session(
     /// <summary>Whether the user can be prompted.</summary>
     public bool CanAsk => terminal is { InIsTerminal: true, ErrorIsTerminal: true } && !json;
 
-    /// <summary>Whether the process runs as root.</summary>
     public static bool IsRoot => Environment.IsPrivilegedProcess;
 
     /// <summary>Absolute path of the state folder for a daemon started by this user.</summary>
@@ -32,7 +31,6 @@ internal sealed class Session(
     public string DaemonFolder =>
         StateFolderResolver.ResolveForClient(stateOption, terminal.Environment, IsRoot, Directory.Exists);
 
-    /// <summary>Returns a copy of this session that prints to another terminal.</summary>
     public Session WithTerminal(Terminal other) => new(other, json, isWide, stateOption, cancellation);
 
     /// <summary>A hint to print after Ctrl-C; empty for none.</summary>
@@ -48,10 +46,10 @@ internal sealed class Session(
     public Task<DaemonConnection> ConnectAsync() =>
         DaemonConnection.OpenAsync(DaemonFolder, terminal.Clock, cancellation);
 
-    /// <summary>Prints the result on stdout, as one JSON object with <c>--json</c> and as text otherwise.</summary>
-    /// <param name="schema">The command's part of the schema name.</param>
-    /// <param name="fields">Writes the fields of the object.</param>
-    /// <param name="text">Writes the text.</param>
+    /// <summary>
+    /// Prints the result on stdout, as one JSON object with <c>--json</c> and as text otherwise.
+    /// <paramref name="schema"/> is the command's part of the schema name.
+    /// </summary>
     public void Print(string schema, Action<Utf8JsonWriter> fields, Action<TextOutput> text)
     {
         if (json) JsonOutput.Write(terminal.Out, schema, fields);

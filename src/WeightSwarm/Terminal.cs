@@ -27,7 +27,6 @@ internal sealed record Terminal
     /// <summary>Width to wrap text to; 80 if unknown.</summary>
     public int Columns => Width() is > 0 and var width ? width : 80;
 
-    /// <summary>Reads an environment variable.</summary>
     public required Func<string, string?> Environment { get; init; }
 
     public required TimeProvider Clock { get; init; }
@@ -35,12 +34,10 @@ internal sealed record Terminal
     /// <summary>Whether colour is disabled by a non-empty NO_COLOR variable (https://no-color.org).</summary>
     public bool NoColour => !string.IsNullOrEmpty(Environment("NO_COLOR")) || Environment("TERM") == "dumb";
 
-    /// <summary>Creates a text writer for stdout.</summary>
-    /// <param name="isWide">Whether tables show all columns regardless of the terminal width.</param>
+    /// <summary>Creates a text writer for stdout. Wide tables show all columns, whatever the terminal width.</summary>
     public TextOutput CreateOutput(bool isWide) =>
         new(Out, OutIsTerminal && !NoColour, GetWrapWidth(OutIsTerminal)) { IsWide = isWide };
 
-    /// <summary>Creates a text writer for stderr.</summary>
     public TextOutput CreateErrorOutput() => new(Error, colour: false, GetWrapWidth(ErrorIsTerminal));
 
     private int GetWrapWidth(bool isTerminal) => isTerminal ? Columns : int.MaxValue;

@@ -44,12 +44,9 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>Marks the torrent as being removed.</summary>
     public void MarkRemoving() => _removing = true;
 
-    /// <summary>
-    /// Starts a full recheck of the torrent's files, after which every verified piece is reported to callers again.
-    /// </summary>
+    /// <summary>Starts a full recheck of the files, after which every verified piece is reported again.</summary>
     public void StartCheck()
     {
         lock (_lock)
@@ -88,9 +85,7 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>
-    /// Returns the pieces that are present but were not reported to callers because libtorrent dropped alerts.
-    /// </summary>
+    /// <summary>Returns the present pieces that went unreported because libtorrent dropped alerts.</summary>
     public List<int> CatchUp(bool[] have)
     {
         lock (_lock)
@@ -125,7 +120,6 @@ internal sealed class EngineTorrent
         ResumeData.Fail(error);
     }
 
-    /// <summary>Returns the current status.</summary>
     public TorrentStatus GetStatus()
     {
         var native = Native.GetStatus();

@@ -16,7 +16,6 @@ internal static class LibtorrentSettingsBuilder
     // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
     private const int NeverSeconds = 30 * 24 * 3600;
 
-    /// <summary>Builds the engine's initial settings.</summary>
     public static string FromOptions(TorrentEngineOptions options)
     {
         var text = new StringBuilder();
@@ -39,12 +38,9 @@ internal static class LibtorrentSettingsBuilder
         return text.ToString();
     }
 
-    /// <summary>Formats the setting for the DHT bootstrap nodes.</summary>
     public static string FormatDhtBootstrap(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
 
-    /// <summary>
-    /// Returns the bootstrap nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.
-    /// </summary>
+    /// <summary>Returns the nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.</summary>
     public static string GetBootstrapNodes(TorrentEngineOptions options) => !options.UsesInternet ? ""
         : options.DhtNodes.Count > 0 ? string.Join(',', options.DhtNodes) : BootstrapNodes;
 

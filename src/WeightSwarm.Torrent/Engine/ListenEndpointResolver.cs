@@ -3,7 +3,6 @@ using System.Net.Sockets;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Chooses the engine's listen endpoint.</summary>
 internal static class ListenEndpointResolver
 {
     /// <summary>

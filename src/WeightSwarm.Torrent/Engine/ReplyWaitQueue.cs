@@ -1,7 +1,6 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>A queue of waiters for replies that arrive in request order.</summary>
-/// <typeparam name="T">The type of a reply.</typeparam>
 internal sealed class ReplyWaitQueue<T>
 {
     private readonly Queue<TaskCompletionSource<T>> _waiters = [];
@@ -21,10 +20,8 @@ internal sealed class ReplyWaitQueue<T>
         return waiter.Task;
     }
 
-    /// <summary>Completes the oldest waiter.</summary>
     public void CompleteNext(T value) => Dequeue()?.TrySetResult(value);
 
-    /// <summary>Fails the oldest waiter.</summary>
     public void FailNext(Exception error) => Dequeue()?.TrySetException(error);
 
     /// <summary>Fails all current and future waiters.</summary>

@@ -13,16 +13,12 @@ internal sealed class RouterPortMappingTracker
     private long _order;
 
     /// <summary>
-    /// Identifies a router port mapping. Its number is unique only for one protocol and local address.
+    /// Identifies a router port mapping. libtorrent's <c>Number</c> is unique only for one <c>Protocol</c> (0 NAT-PMP,
+    /// 1 UPnP) and local <c>Address</c>.
     /// </summary>
-    /// <param name="Protocol">0 NAT-PMP, 1 UPnP.</param>
-    /// <param name="Address">The local address.</param>
-    /// <param name="Number">The number assigned by libtorrent.</param>
     public readonly record struct PortMappingKey(ulong Protocol, string Address, int Number);
 
-    /// <summary>
-    /// The additional local port, besides the engine's own, that the router was asked to forward; 0 if there is none.
-    /// </summary>
+    /// <summary>The local port, besides the engine's own, that the router was asked to forward; 0 if none.</summary>
     public int OtherPort
     {
         get
@@ -32,11 +28,9 @@ internal sealed class RouterPortMappingTracker
     }
 
     /// <summary>
-    /// Records that the router was asked to forward an additional local port, besides the engine's own.
+    /// Records a request to forward an additional local port. <paramref name="others"/> are the mapping numbers for
+    /// that port, and <paramref name="own"/> those for the engine's own port, which was requested again.
     /// </summary>
-    /// <param name="port">The local port.</param>
-    /// <param name="others">The mapping numbers for that port.</param>
-    /// <param name="own">The mapping numbers for the engine's own port, which was requested again.</param>
     public void RecordRequest(int port, IEnumerable<int> others, IEnumerable<int> own)
     {
         lock (_lock) (_otherPort, _others, _own) = (port, [.. others], [.. own]);

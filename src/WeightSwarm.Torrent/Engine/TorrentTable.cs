@@ -20,12 +20,9 @@ internal sealed class TorrentTable(NativeTorrentSession session)
     /// <summary>Finds a torrent by key; null if it was removed or never added.</summary>
     public EngineTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
 
-    /// <summary>
-    /// Finds a torrent by the numeric tag in a libtorrent alert; null if libtorrent no longer has it.
-    /// </summary>
+    /// <summary>Finds a torrent by the tag in a libtorrent alert; null if libtorrent no longer has it.</summary>
     public EngineTorrent? FindByTag(ulong tag) => _byTag.GetValueOrDefault(tag);
 
-    /// <exception cref="TorrentEngineException">The torrent is unknown.</exception>
     public EngineTorrent GetRequired(string key) =>
         FindByKey(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
 

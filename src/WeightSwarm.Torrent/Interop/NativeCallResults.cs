@@ -3,11 +3,10 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Converts the results of native calls to values and exceptions.</summary>
 internal static unsafe class NativeCallResults
 {
-    /// <summary>Returns the result of a successful call, and throws for a failed one.</summary>
-    /// <param name="result">The return value; negative on failure.</param>
-    /// <param name="error">The error that the call wrote on failure.</param>
-    /// <param name="operation">The operation, as in "Cannot OPERATION: ...".</param>
-    /// <exception cref="TorrentEngineException">The call failed.</exception>
+    /// <summary>
+    /// Returns a call's result, or throws <see cref="TorrentEngineException"/> if it is negative. The message reads
+    /// "Cannot OPERATION: ...".
+    /// </summary>
     public static int Check(int result, NativeError* error, string operation) => result >= 0
         ? result
         : throw new TorrentEngineException($"Cannot {operation}: {error->GetMessage()}");

@@ -1,8 +1,6 @@
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>
-/// Rejects a native torrent library whose ABI version differs from the one that this program was built for.
-/// </summary>
+/// <summary>Rejects a native torrent library whose ABI version is not the one this program was built for.</summary>
 internal static class NativeLibraryCheck
 {
     public static void Run()

@@ -4,9 +4,7 @@ using static WeightSwarm.Torrent.Interop.NativeCallResults;
 
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>
-/// Wraps the native libtorrent session, replacing pointers and error codes with spans, strings and exceptions.
-/// </summary>
+/// <summary>Wraps the native libtorrent session, exposing spans, strings and exceptions, not pointers.</summary>
 internal sealed unsafe class NativeTorrentSession : IDisposable
 {
     private readonly LibtorrentSessionHandle _handle;
@@ -32,9 +30,7 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
 
     public void Dispose() => _handle.Dispose();
 
-    /// <summary>
-    /// Returns a wrapper for the torrent with the given numeric ID (tag), whether or not it has been added yet.
-    /// </summary>
+    /// <summary>Returns a wrapper for the torrent with a numeric tag, even if it has not been added yet.</summary>
     public NativeTorrent GetTorrent(ulong tag) => new(_handle, tag);
 
     /// <summary>Adds a torrent from a magnet link to fetch only its metadata.</summary>

@@ -25,9 +25,7 @@ internal static class AddCommand
 
         public string[] Exclude { get; init; } = [];
 
-        /// <summary>
-        /// Hugging Face model names as the user typed them. If there are any, the local path is ignored.
-        /// </summary>
+        /// <summary>Hugging Face model names as typed. If there are any, the local path is ignored.</summary>
         public string[] Models { get; init; } = [];
 
         /// <summary>URL of Hugging Face or a compatible server; empty for the default.</summary>
@@ -36,14 +34,11 @@ internal static class AddCommand
         /// <summary>Patterns that select the files to download; empty for all files.</summary>
         public string[] Files { get; init; } = [];
 
-        /// <summary>
-        /// Whether to also add the models that this one depends on, if the network does not have them.
-        /// </summary>
+        /// <summary>Whether to also add this model's dependencies that the network does not have.</summary>
         public bool WithNeeded { get; init; }
 
         public bool DryRun { get; init; }
 
-        /// <summary>Do not ask for confirmation.</summary>
         public bool Yes { get; init; }
     }
 
@@ -160,7 +155,6 @@ internal static class AddCommand
         return worst;
     }
 
-    /// <summary>Whether to ask the user for confirmation.</summary>
     public static bool ShouldConfirm(Options options, Session session) => session.CanAsk && !options.Yes;
 
     /// <summary>
@@ -187,7 +181,6 @@ internal static class AddCommand
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
 
-    /// <summary>Asks a yes/no question on the terminal.</summary>
     public static bool AskYesNo(Session session, string question)
     {
         session.Terminal.Error.Write(question + " [y/N] ");

@@ -10,15 +10,12 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>add ORG/MODEL…</c>: has the daemon download models from Hugging Face and add them.</summary>
 internal static class AddFromHub
 {
-    /// <summary>The result of adding one model, or the error that prevented it.</summary>
     private sealed record ModelAddOutcome(AddResult? Result, CliException? Problem);
 
     /// <summary>
-    /// Returns the arguments of <c>add</c> followed by the lines of the list file, without duplicates.
+    /// Returns the arguments of <c>add</c> followed by the lines of the list file (empty path for none), without
+    /// duplicates. Throws if there is nothing to add or the file cannot be read.
     /// </summary>
-    /// <param name="arguments">May be empty if a file is given.</param>
-    /// <param name="file">Path of the list file; empty for none.</param>
-    /// <exception cref="CliException">There is nothing to add, or the file cannot be read.</exception>
     public static string[] MergeListFile(string[] arguments, string file)
     {
         string[] all = [.. arguments, .. file.Length > 0 ? ReadListFile(file) : []];

@@ -9,14 +9,10 @@ internal sealed class AdoptSelection
 {
     private readonly HashSet<DiscoveredModel> _named = [];
 
-    /// <summary>
-    /// The models that match a name or folder argument, or all discovered models if there are no arguments.
-    /// </summary>
+    /// <summary>The models that match a name or folder argument; all models if there are no arguments.</summary>
     public ImmutableArray<DiscoveredModel> Models { get; private set; }
 
-    /// <summary>
-    /// Whether an argument names this specific model, rather than a folder or cache that contains it.
-    /// </summary>
+    /// <summary>Whether an argument names this model itself, not a folder or cache that contains it.</summary>
     public bool IsNamed(DiscoveredModel model) => _named.Contains(model);
 
     /// <param name="found">All models on the machine.</param>

@@ -6,7 +6,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary>Options, arguments and value parsers shared by several commands.</summary>
 internal static class CommonOptions
 {
-    /// <summary>The MODEL argument.</summary>
     public static Argument<string> Model() => new("MODEL")
     {
         Description = "Name, name@revision, or the first 8 or more characters of an info-hash",
@@ -39,7 +38,6 @@ internal static class CommonOptions
         return option;
     }
 
-    /// <summary>Makes the option parse its value as a size.</summary>
     public static Option<ulong> WithSizeParser(Option<ulong> option)
     {
         option.CustomParser = ParseSize;

@@ -14,7 +14,6 @@ internal static class ConfigCommand
 
     internal sealed record NoOptions;
 
-    /// <summary>The --config option.</summary>
     public static Option<string?> CreateFileOption() => new("--config")
     {
         Description =
@@ -59,7 +58,6 @@ internal static class ConfigCommand
         return SettingsReport.PrintCheck(session, SettingMapper.Map(settings), isSame ? running : null);
     }
 
-    /// <summary>Makes the daemon reload its settings.</summary>
     public static async Task<ExitCode> ReloadAsync(NoOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();

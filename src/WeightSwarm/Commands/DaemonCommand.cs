@@ -47,7 +47,6 @@ internal static class DaemonCommand
         }
     }
 
-    /// <summary>Converts the settings to the daemon's startup options.</summary>
     private static DaemonOptions ToDaemonOptions(NodeSettings settings, string stateFolder)
     {
         var listen = settings.IsSet(SettingTable.Listen) ? settings.Get<IPAddress>(SettingTable.Listen) : null;

@@ -13,13 +13,10 @@ internal sealed record DonateArguments(ulong Bytes, uint Share, string Path)
     private static readonly DonateArguments _none = new(0, 0, "");
 
     /// <summary>
-    /// Parses "500GB", "500 GB" (one or two arguments), "0,5TB", "50%" and "all". A bare number means bytes, but a
-    /// small one is rejected because its unit was probably forgotten.
+    /// Parses "500GB", "500 GB" (one or two arguments), "0,5TB", "50%" and "all", followed by an optional folder. A
+    /// bare number means bytes, but a small one is rejected because its unit was probably forgotten.
+    /// <paramref name="problem"/> is empty on success.
     /// </summary>
-    /// <param name="size">The first argument.</param>
-    /// <param name="second">A unit, the folder, or null.</param>
-    /// <param name="third">The folder if a unit precedes it, or null.</param>
-    /// <param name="problem">The error message; empty on success.</param>
     public static DonateArguments Parse(string size, string? second, string? third, out string problem)
     {
         problem = "";
@@ -40,9 +37,7 @@ internal sealed record DonateArguments(ulong Bytes, uint Share, string Path)
         return _none;
     }
 
-    /// <summary>
-    /// Whether a word is a size unit or "%". Single letters do not count, because a folder may be named "g".
-    /// </summary>
+    /// <summary>Whether a word is "%" or a size unit, except single letters: a folder may be named "g".</summary>
     private static bool IsUnit(string word) => word == "%" ||
         word.Length > 1 && char.IsAsciiLetter(word[0]) && ByteSize.TryParseUnsigned("1" + word, out _);
 

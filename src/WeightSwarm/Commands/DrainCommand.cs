@@ -3,9 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>
-/// <c>drain</c>: starts, shows or cancels moving all data that this node stores for the network to other nodes.
-/// </summary>
+/// <summary><c>drain</c>: starts, shows or cancels moving the data stored for the network to other nodes.</summary>
 internal static class DrainCommand
 {
     /// <param name="Action">Start, show or cancel.</param>
@@ -57,7 +55,6 @@ internal static class DrainCommand
         json => DrainReport.WriteDrain(json, reply),
         text => DrainReport.WriteDrain(text, reply, session.Terminal.Clock.GetUtcNow()));
 
-    /// <exception cref="CliException">The user did not confirm.</exception>
     private static void Confirm(Session session, DrainReply now)
     {
         var text = session.Terminal.CreateErrorOutput();

@@ -23,10 +23,10 @@ internal static class ExportCommand
             KnownModelFolders.LmStudio, ExportFileSelector.ForLmStudio, name => $"LM Studio lists it as {name}"),
     };
 
-    /// <summary>A program that models can be exported to.</summary>
-    /// <param name="Tool">Display name.</param>
-    /// <param name="Layout">Maps a model and file globs to the files to write.</param>
-    /// <param name="FormatUsage">Formats the instructions for loading a model of a given name.</param>
+    /// <summary>
+    /// A program that models can be exported to, with its display name, its file layout and its instructions for
+    /// loading a model.
+    /// </summary>
     private sealed record ExportTargetTool(
         string Tool, Func<LocateReply, string[], ToolCacheLayout> Layout, Func<string, string> FormatUsage);
 

@@ -89,6 +89,5 @@ internal static class HealthCommand
         json.WriteEndObject();
     }
 
-    /// <summary>Returns how many of a model's counted copies no other node has audited yet.</summary>
     private static uint CountUnaudited(ModelHealth model) => model.Counted - Math.Min(model.Counted, model.Verified);
 }

@@ -59,9 +59,7 @@ internal static class LsCommand
         UncataloguedModelHints.WriteHint(text, reply.Models);
     }
 
-    /// <summary>
-    /// Formats how much of a model this node holds, and whether it is shared from the user's own folder.
-    /// </summary>
+    /// <summary>Formats how much of a model this node holds, and whether from the user's own folder.</summary>
     private static string FormatLocalShare(ModelInfo model)
     {
         if (model.SlicesHeld == 0) return "-";

@@ -11,10 +11,6 @@ internal static class MissingModelDependencies
     private const int MaxModels = 16;
 
     /// <summary>Previews the missing dependencies, transitively, and warns about any that cannot be added.</summary>
-    /// <param name="daemon">The daemon, which queries Hugging Face.</param>
-    /// <param name="session">The session that prints warnings.</param>
-    /// <param name="preview">The models being added.</param>
-    /// <param name="createRequest">Creates the add request for a model name.</param>
     public static async Task<IReadOnlyList<PreviewInfo>> FindAsync(
         DaemonConnection daemon, Session session, PreviewReply preview, Func<string, AddRequest> createRequest)
     {

@@ -22,12 +22,9 @@ internal static class NetworkLeaveCommand
         new("--yes", "-y") { Description = "Leave the current network without asking" };
 
     /// <summary>
-    /// Prints the consequences of leaving the network, and asks for confirmation unless <paramref name="yes"/> is set.
+    /// Prints the consequences of leaving the network, plus the calling command's own warnings, and asks for
+    /// confirmation unless <paramref name="yes"/> is set.
     /// </summary>
-    /// <param name="daemon">The node that would leave.</param>
-    /// <param name="session">The terminal.</param>
-    /// <param name="yes">Whether <c>--yes</c> was given.</param>
-    /// <param name="getWarnings">Returns additional warnings specific to the calling command.</param>
     /// <exception cref="CliException">The owner did not confirm.</exception>
     public static async Task<LeavePreview> ConfirmAsync(
         DaemonConnection daemon, Session session, bool yes, Func<LeavePreview, IEnumerable<string>> getWarnings)

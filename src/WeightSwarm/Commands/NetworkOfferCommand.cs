@@ -5,9 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>
-/// <c>network offer</c>: submits models that this node holds but the network's catalogue does not list.
-/// </summary>
+/// <summary><c>network offer</c>: submits models that this node holds but the catalogue does not list.</summary>
 internal static class NetworkOfferCommand
 {
     private static readonly TimeSpan _syncTimeout = TimeSpan.FromSeconds(10), _poll = TimeSpan.FromMilliseconds(500);
@@ -46,9 +44,7 @@ internal static class NetworkOfferCommand
         return (all, includePrivate);
     }
 
-    /// <summary>
-    /// Returns the models that the command line selects for offering to the network, or null if none.
-    /// </summary>
+    /// <summary>Returns the models that the command line selects to offer to the network; null if none.</summary>
     public static OfferSelection? ReadSelection(
         ParseResult parsed, string[]? models, Option<bool> all, Option<bool> includePrivate) =>
         models is null or [] && !parsed.GetValue(all) ? null : new OfferSelection

@@ -106,7 +106,6 @@ internal static class NotifyCommand
     private static Argument<string> CreateAddressArgument(string description) =>
         new("ADDRESS") { Description = description };
 
-    /// <summary>Resolves a relative program path against the current directory.</summary>
     private static string ResolveAddress(string text) =>
         text.StartsWith("./", StringComparison.Ordinal) || text.StartsWith("../", StringComparison.Ordinal)
             ? Path.GetFullPath(text) : text;

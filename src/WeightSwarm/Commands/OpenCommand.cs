@@ -41,9 +41,9 @@ internal static class OpenCommand
 
     /// <summary>
     /// Writes an HTML page, readable only by this user, that redirects to the secret dashboard link. This keeps the
-    /// link off the browser's command line, which all users can see.
+    /// link off the browser's command line, which all users can see. Returns the page's path, or null without a desktop
+    /// session.
     /// </summary>
-    /// <returns>The page's path, or null if there is no desktop session.</returns>
     private static string? WriteRedirectPage(string address, Func<string, string?> environment)
     {
         if (string.IsNullOrEmpty(environment("DISPLAY")) && string.IsNullOrEmpty(environment("WAYLAND_DISPLAY")))

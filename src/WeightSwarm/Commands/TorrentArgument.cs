@@ -21,9 +21,7 @@ internal static class TorrentArgument
         ? new TorrentSource { Magnet = argument }
         : new TorrentSource { Metainfo = ByteString.CopyFrom(TryReadTorrent(argument)) };
 
-    /// <summary>
-    /// Reads a .torrent file. Returns null if the path is not one, in which case it is treated as a model.
-    /// </summary>
+    /// <summary>Reads a .torrent file. Returns null for any other path, which is then treated as a model.</summary>
     private static byte[]? TryReadTorrent(string path)
     {
         if (!path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase) || !File.Exists(path)) return null;

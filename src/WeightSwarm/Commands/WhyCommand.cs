@@ -73,9 +73,7 @@ internal static class WhyCommand
         }
     }
 
-    /// <summary>
-    /// Groups consecutive slices that have the same status. Returns each group's first slice and last index.
-    /// </summary>
+    /// <summary>Returns the first slice and last index of each run of slices that have the same status.</summary>
     private static IEnumerable<(WhySlice First, uint Last)> GroupRuns(IEnumerable<WhySlice> slices)
     {
         WhySlice? first = null;

@@ -56,7 +56,6 @@ internal sealed class DaemonConnection : IDisposable
     /// <summary>Options for a unary call: cancelled with the command, with the default timeout.</summary>
     public CallOptions Unary() => Unary(_timeout);
 
-    /// <summary>Options for a unary call with the given timeout.</summary>
     public CallOptions Unary(TimeSpan timeout) =>
         new(deadline: _clock.GetUtcNow().UtcDateTime + timeout, cancellationToken: _cancellation);
 

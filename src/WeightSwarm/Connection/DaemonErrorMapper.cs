@@ -2,7 +2,6 @@ using Grpc.Core;
 
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>Converts RPC errors to CLI errors.</summary>
 internal static class DaemonErrorMapper
 {
     /// <summary>
@@ -17,9 +16,7 @@ internal static class DaemonErrorMapper
         return new CliException(exitCode, GetTrailer(error, "weightswarm-code") ?? code, GetMessage(error));
     }
 
-    /// <summary>
-    /// Creates the error for a <paramref name="command"/> stream that ended normally without a result.
-    /// </summary>
+    /// <summary>Creates the error for a command's stream that ended normally without a result.</summary>
     public static CliException NoResult(string command) => new(ExitCode.Failure, "no-result",
         $"the daemon finished '{command}' without a result; see its log for details");
 

@@ -5,9 +5,7 @@ internal static class HuggingFaceTokenFinder
 {
     private const int MaxFileBytes = 4096;
 
-    /// <summary>Returns the token, or an empty string if there is none.</summary>
-    /// <param name="environment">Reads an environment variable.</param>
-    /// <param name="isOtherHub">Whether another server was specified; the token file is not used for it.</param>
+    /// <summary>Returns the token; empty if there is none. The token file is not used for another server.</summary>
     public static string Find(Func<string, string?> environment, bool isOtherHub)
     {
         if (environment("HF_HUB_DISABLE_IMPLICIT_TOKEN")?.ToUpperInvariant() is "1" or "ON" or "YES" or "TRUE")

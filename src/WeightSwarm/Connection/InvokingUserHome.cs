@@ -1,8 +1,6 @@
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>
-/// Finds the home folder of the user who ran the command; under sudo, that user's rather than root's.
-/// </summary>
+/// <summary>Finds the home folder of the user who ran the command (under sudo, not root's).</summary>
 internal static class InvokingUserHome
 {
     private const string PasswdPath = "/etc/passwd";

@@ -2,16 +2,13 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>
-/// Transfers ownership of restored files from the daemon's user to the user who ran sudo. Only root can do this.
-/// </summary>
+/// <summary>Gives restored files, owned by the daemon's user, to the user who ran sudo. Requires root.</summary>
 internal sealed class RestoredFileOwnership
 {
     private readonly string _folder;
     private readonly string[] _createdParents;
 
-    /// <summary>Records which parent folders do not exist before the restore.</summary>
-    /// <param name="folder">Absolute path of the target folder.</param>
+    /// <summary>Records which parents of the target folder (an absolute path) do not exist yet.</summary>
     public RestoredFileOwnership(string folder)
     {
         _folder = folder;
@@ -28,12 +25,9 @@ internal sealed class RestoredFileOwnership
     }
 
     /// <summary>
-    /// Changes the owner of the restored files and of the folders created for them. Skips anything that the daemon's
-    /// user does not own.
+    /// Gives <paramref name="caller"/> the restored files (relative paths) and the folders created for them. Skips
+    /// anything that the daemon's user does not own.
     /// </summary>
-    /// <param name="files">Relative paths of the files that the restore created.</param>
-    /// <param name="daemon">The daemon's user id.</param>
-    /// <param name="caller">The new owner's user id.</param>
     /// <exception cref="IOException">The owner could not be changed.</exception>
     public void TransferOwnership(IReadOnlyList<string> files, uint daemon, uint caller)
     {

@@ -23,10 +23,7 @@ internal sealed class ExportFileVerifier(ProgressDisplay.ProgressCallback report
         return FileHasher.Compute(source, (long)file.Bytes, OnBlock, cancellation).ToString() == file.Sha256;
     }
 
-    /// <summary>
-    /// Throws if an open file's SHA-256 does not match the manifest. Used for files that the node stores.
-    /// </summary>
-    /// <exception cref="CliException">The hash does not match.</exception>
+    /// <summary>Throws if the SHA-256 of an open file that the node stores does not match the manifest.</summary>
     public void Verify(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle? copy = null)
     {
         if (!Matches(file, source, copy))

@@ -6,12 +6,9 @@ namespace WeightSwarm.Cli.Exporting;
 
 /// <summary>
 /// Exports one verified file to another program's folder in such a way that edits there cannot change the node's copy.
-/// Uses a reflink if possible; otherwise hard-links a large file read-only and copies a small one.
+/// Uses a reflink if possible; otherwise hard-links a large file read-only and copies a small one. <c>daemon</c> is the
+/// daemon's user id, and <c>alwaysCopy</c> is --copy.
 /// </summary>
-/// <param name="daemon">The user id of the daemon.</param>
-/// <param name="alwaysCopy">Whether --copy was given.</param>
-/// <param name="tree">The target's folders.</param>
-/// <param name="digest">Verifies the bytes.</param>
 internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTree tree, ExportFileVerifier digest)
 {
     private const ulong SmallBytes = 1 << 20, SmallTextBytes = 64 << 20;
@@ -23,13 +20,12 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     // Settings and tokenizers, which tools rewrite in place.
     private static readonly string[] _textExtensions = [".json", ".txt", ".model", ".tiktoken", ".jinja", ".yaml"];
 
-    /// <summary>
-    /// Number of large files from the user's own model folder that were copied, not linked, because they are writable.
-    /// </summary>
+    /// <summary>Number of large files in the user's own folder copied, not linked, because they are writable.</summary>
     public int OwnersFilesCopied { get; private set; }
 
-    /// <summary>Exports a non-empty file. It gets its final name only after verification.</summary>
-    /// <returns>Whether it was copied.</returns>
+    /// <summary>
+    /// Exports a non-empty file, giving it its final name only after verification. Returns whether it was copied.
+    /// </summary>
     /// <exception cref="CliException">It is damaged, cannot be linked, or does not fit.</exception>
     public bool Export(LocatedFileInfo file, SymlinkSafeFolder folder, string name)
     {
@@ -47,9 +43,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         }
     }
 
-    /// <summary>
-    /// Verifies a file from an earlier export, and write-protects it if it is linked to the node's file.
-    /// </summary>
+    /// <summary>Verifies a file from an earlier export, and write-protects it if linked to the node's file.</summary>
     /// <returns>False if it is an unrelated file with different content.</returns>
     /// <exception cref="CliException">It is linked to the node's file and is damaged.</exception>
     public bool CheckExisting(LocatedFileInfo file, SafeFileHandle existing, SymlinkSafeFolder folder)

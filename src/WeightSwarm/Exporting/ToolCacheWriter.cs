@@ -3,20 +3,17 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Exporting;
 
-/// <summary>Writes a model's files into another program's model folder without replacing existing files.</summary>
-/// <param name="root">Absolute path of that program's folder.</param>
-/// <param name="tree">Opens the folders below it.</param>
-/// <param name="exporter">Exports single files.</param>
+/// <summary>
+/// Writes a model's files into another program's model folder (<c>root</c>, an absolute path) without replacing
+/// existing files.
+/// </summary>
 internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileExporter exporter)
 {
     private const int MaxTextBytes = 1 << 20;
 
-    /// <summary>Numbers of files that were linked, copied or already present.</summary>
     public sealed record ExportFileCounts(int Linked, int Copied, int Kept)
     {
-        /// <summary>
-        /// Optional metadata files that were not written because they already exist with different content.
-        /// </summary>
+        /// <summary>Optional metadata files that were skipped because they exist with different content.</summary>
         public IReadOnlyList<ToolCacheMetadataFile> ConflictingTexts { get; init; } = [];
 
         /// <inheritdoc cref="FileExporter.OwnersFilesCopied"/>

@@ -17,7 +17,6 @@ internal static class AddPreviewReport
             : ExitCode.Ok;
     }
 
-    /// <summary>Writes the preview as text.</summary>
     public static void Write(TextOutput text, PreviewReply preview)
     {
         foreach (var model in preview.Models)

@@ -3,12 +3,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints the results of <c>add</c>.</summary>
 internal static class AddReport
 {
-    /// <summary>
-    /// Prints the added models. In JSON, one result is the top-level object and several form a "models" list.
-    /// </summary>
+    /// <summary>Prints the added models. In JSON, one is the top-level object; several form a "models" list.</summary>
     public static ExitCode Print(Session session, IReadOnlyList<AddResult> results)
     {
         session.Print("add",
@@ -21,9 +18,7 @@ internal static class AddReport
         return ExitCode.Ok;
     }
 
-    /// <summary>
-    /// Prints the results of <c>adopt</c>. In JSON, shared models are listed in "models" and the rest in "skipped".
-    /// </summary>
+    /// <summary>Prints the results of <c>adopt</c>. JSON lists shared "models" and the rest as "skipped".</summary>
     public static void PrintAdopted(
         Session session, IReadOnlyList<AddResult> results, IReadOnlyList<AdoptCandidate> skipped) => session.Print(
         "adopt",

@@ -10,7 +10,6 @@ internal sealed record AdoptCandidate(DiscoveredModel Model, StandingInfo Status
 {
     public string Title => Model.Title;
 
-    /// <summary>Whether this node shares the model.</summary>
     public bool IsShared => Status.Standing is "shared" or "proposed";
 
     /// <summary>Whether the model is complete and not yet shared.</summary>
@@ -49,7 +48,6 @@ internal sealed record AdoptCandidate(DiscoveredModel Model, StandingInfo Status
                 $"{ShellText.Quote(Status.Model)} DIR' downloads the rest"
         : "";
 
-    /// <summary>Short description of the model's status in the network.</summary>
     public string StatusText =>
         Reason.Length > 0 && !IsShared ? Model.Problem.Length > 0 ? "cannot be shared" : "incomplete"
         : Status.Standing switch

@@ -4,7 +4,6 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints the models that <c>adopt</c> found.</summary>
 internal static class AdoptReport
 {
     public static ExitCode Print(Session session, LocalModelSearchResult search, ImmutableArray<AdoptCandidate> rows)

@@ -3,7 +3,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>A table cell's text and style.</summary>
 internal readonly record struct Cell(string Text, Style? Style = null)
 {
     public static implicit operator Cell(string text) => new(text);

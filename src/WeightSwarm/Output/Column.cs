@@ -1,9 +1,9 @@
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>A table column.</summary>
-/// <param name="Heading">Upper-case heading.</param>
-/// <param name="IsRightAligned">Right-aligned, as for numbers. Such a column is never wrapped.</param>
-/// <param name="IsOptional">Omitted if the terminal is too narrow for all columns.</param>
+/// <summary>
+/// A table column with an upper-case heading. A right-aligned column is never wrapped, and an optional one is omitted
+/// if the terminal is too narrow.
+/// </summary>
 internal sealed record Column(string Heading, bool IsRightAligned, bool IsOptional)
 {
     /// <param name="text">The heading, optionally prefixed with '&gt;' (right-aligned) and '?' (optional).</param>

@@ -51,10 +51,9 @@ internal static class CommitProofReport
     }
 
     /// <summary>
-    /// Returns a sentence on whether the files match the git commit, or an empty string if there is no proof.
+    /// Returns a sentence, with <paramref name="files"/> as its subject, on whether they match the git commit; empty if
+    /// there is no proof.
     /// </summary>
-    /// <param name="files">The subject of the sentence.</param>
-    /// <param name="proof">The result of the comparison.</param>
     public static string FormatResult(string files, ProofInfo? proof) =>
         proof is null ? ""
         : proof.Problem.Length > 0 ? $"Not proven to be the original: {proof.Problem}."

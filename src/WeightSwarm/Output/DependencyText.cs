@@ -9,7 +9,6 @@ internal static class DependencyText
     /// <summary>Whether the network has lost the dependency or never had it, and is not fetching it.</summary>
     public static bool IsMissing(NeededInfo needed) => needed.State is "none" or "lost";
 
-    /// <summary>Writes a model's dependencies as the JSON field "needed".</summary>
     public static void Write(Utf8JsonWriter writer, IEnumerable<NeededInfo> needed) =>
         writer.WriteObjects("needed", needed, (item, model) =>
         {

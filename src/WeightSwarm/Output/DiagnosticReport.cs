@@ -10,9 +10,7 @@ internal static class DiagnosticReport
 {
     private const string Note = "note";
 
-    /// <summary>
-    /// Counts the problems that need the node owner's attention. Problems with the same remedy count as one.
-    /// </summary>
+    /// <summary>Counts the problems that need the owner's attention. Those with one remedy count as one.</summary>
     public static int CountActionable(IEnumerable<TroubleInfo> diagnostics) => ProblemGrouper.Group(diagnostics).Count;
 
     /// <summary>Returns the summary line. For a single problem, it includes the problem and the next step.</summary>
@@ -33,9 +31,7 @@ internal static class DiagnosticReport
         text.Line(Summarise(diagnostics), style);
     }
 
-    /// <summary>
-    /// Adds <c>--state</c> to the suggested commands if the user passed it, so they reach the same daemon.
-    /// </summary>
+    /// <summary>Adds the user's <c>--state</c>, if any, to suggested commands so they reach the same daemon.</summary>
     public static TroubleInfo WithStateOption(Session session, TroubleInfo diagnostic)
     {
         const string program = "weightswarm ";
@@ -63,10 +59,10 @@ internal static class DiagnosticReport
             item.WriteOptional("brief", diagnostic.Brief);
         });
 
-    /// <summary>Writes each problem that needs attention with its remedy, numbered if there are several.</summary>
-    /// <param name="text">The output.</param>
-    /// <param name="diagnostics">All diagnostics.</param>
-    /// <param name="now">The current time; null omits each diagnostic's name and age.</param>
+    /// <summary>
+    /// Writes each problem that needs attention with its remedy, numbered if there are several. A null
+    /// <paramref name="now"/> omits their names and ages.
+    /// </summary>
     public static void WriteActionable(TextOutput text, IEnumerable<TroubleInfo> diagnostics, DateTimeOffset? now)
     {
         var needs = ProblemGrouper.Group(diagnostics);

@@ -1,18 +1,14 @@
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Formats values for display.</summary>
 internal static class DisplayText
 {
-    /// <summary>
-    /// Replaces control characters, so that names from other machines cannot move the cursor or change colours.
-    /// </summary>
+    /// <summary>Replaces control characters, so that remote names cannot move the cursor or change colours.</summary>
     public static string ToPrintable(string text) =>
         text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? '\uFFFD' : c)) : text;
 
     /// <summary>Shortens an id or hash to a prefix that users can pass back to commands.</summary>
     public static string Abbreviate(string id) => id.Length <= 12 ? id : id[..12];
 
-    /// <summary>Returns a dash for empty text.</summary>
     public static string OrDash(string text) => text.Length == 0 ? "-" : text;
 
     /// <summary>Formats Unix milliseconds as ISO 8601 in UTC.</summary>

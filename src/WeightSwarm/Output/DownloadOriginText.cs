@@ -16,14 +16,10 @@ internal static class DownloadOriginText
         $"{model.Origin.Words}, first seen {DisplayText.FormatAge(model.Origin.SinceMs, now)}. Its target is now " +
         $"{model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
 
-    /// <summary>
-    /// Formats the model's status at its download origin for a table cell, or a dash if it is unknown.
-    /// </summary>
+    /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>
     public static string FormatState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
 
-    /// <summary>
-    /// Writes the model's status at its download origin as the JSON field <c>origin</c>; null if unknown.
-    /// </summary>
+    /// <summary>Writes the model's status at its download origin as the field "origin"; null if unknown.</summary>
     public static void Write(Utf8JsonWriter json, OriginInfo? origin)
     {
         if (origin is null)

@@ -2,9 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>
-/// Prints the replicas being handed over before deletion, and the trash, for <c>drain</c> and <c>donations</c>.
-/// </summary>
+/// <summary>Prints pending handovers of replicas and the trash, for <c>drain</c> and <c>donations</c>.</summary>
 internal static class DrainReport
 {
     public static void WriteFields(

@@ -3,9 +3,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Formats times for use in sentences.</summary>
 internal static class FriendlyTime
 {
-    /// <summary>
-    /// Formats Unix milliseconds in local time: "14:05", "tomorrow 14:05", "Tuesday 14:05", "3 May 2027".
-    /// </summary>
+    /// <summary>Formats Unix ms as local time: "14:05", "tomorrow 14:05", "Tuesday 14:05", "3 May 2027".</summary>
     public static string Format(ulong unixMs, TimeProvider clock)
     {
         var at = TimeZoneInfo.ConvertTime(

@@ -51,9 +51,7 @@ internal sealed class HealthText
         if (text.IsWide) WriteBasis(text);
     }
 
-    /// <summary>
-    /// Lists the models whose status at their download origin (such as Hugging Face) has changed, most recent first.
-    /// </summary>
+    /// <summary>Lists the models whose status at their download origin has changed, most recent first.</summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
         var changed = _reply.Models.Where(DownloadOriginText.HasChanged).OrderByDescending(m => m.Origin.SinceMs)
@@ -85,9 +83,7 @@ internal sealed class HealthText
         return summary + missingNote;
     }
 
-    /// <summary>
-    /// Returns the model's risk level, but "not safe" instead of "safe" if its annual probability of loss is high.
-    /// </summary>
+    /// <summary>Returns the model's risk level; "safe" becomes "not safe" if annual loss is too likely.</summary>
     private static string GetRisk(ModelHealth model) =>
         model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
             ? "not safe" : model.Risk;

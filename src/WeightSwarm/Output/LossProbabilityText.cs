@@ -7,9 +7,7 @@ internal static class LossProbabilityText
 {
     private const double MinProbability = 1e-9;
 
-    /// <summary>
-    /// Formats a model's annual probability of loss, such as "1 in 40,000", or a dash if there is no estimate.
-    /// </summary>
+    /// <summary>Formats the annual probability of loss, such as "1 in 40,000"; a dash if not estimated.</summary>
     public static string Format(ModelHealth model) =>
         !model.HasLossWithinAYear ? "-" : model.Risk == "lost" ? "lost now" : Format(model.LossWithinAYear);
 

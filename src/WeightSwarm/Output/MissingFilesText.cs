@@ -27,9 +27,7 @@ internal static class MissingFilesText
 
     private const int MaxListed = 3;
 
-    /// <summary>
-    /// Writes the JSON fields "incomplete" and "missing" (the names of the missing files, where known).
-    /// </summary>
+    /// <summary>Writes the JSON fields "incomplete" and "missing" (the file names, where known).</summary>
     public static void Write(Utf8JsonWriter writer, MissingFiles? missing)
     {
         writer.WriteBoolean("incomplete", missing is not null);
@@ -40,9 +38,10 @@ internal static class MissingFilesText
     public static string AppendLabel(string state, MissingFiles? missing) =>
         missing is null ? state : $"{state}, {IncompleteLabel}";
 
-    /// <summary>Returns text such as "missing: a.safetensors and 2 more".</summary>
-    /// <param name="count">Number of missing files; at least 1.</param>
-    /// <param name="names">The names that are known.</param>
+    /// <summary>
+    /// Returns text such as "missing: a.safetensors and 2 more" from the known names. <paramref name="count"/> is at
+    /// least 1.
+    /// </summary>
     public static string FormatFiles(uint count, IEnumerable<string> names)
     {
         var named = names.Take(MaxListed).ToList();
@@ -50,7 +49,6 @@ internal static class MissingFilesText
         return $"missing: {string.Join(", ", named)}{(count > named.Count ? $" and {count - named.Count} more" : "")}";
     }
 
-    /// <summary>Writes a line about a model's missing files, if it has any.</summary>
     public static void WriteLine(TextOutput text, string name, string revision, MissingFiles? missing)
     {
         if (missing is null) return;

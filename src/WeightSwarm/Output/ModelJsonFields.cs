@@ -36,7 +36,6 @@ internal static class ModelJsonFields
         writer.WriteOptional("sha256", file.Sha256);
     }
 
-    /// <summary>Writes a model's fields as a nested JSON object named "model".</summary>
     public static void WriteObject(Utf8JsonWriter writer, ModelInfo model)
     {
         writer.WriteStartObject("model");

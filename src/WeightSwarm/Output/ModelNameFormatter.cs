@@ -1,7 +1,8 @@
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Formats model names, adding the revision only where a name is ambiguous.</summary>
-/// <param name="models">All models that are shown together.</param>
+/// <summary>
+/// Formats model names, adding the revision only where a name is ambiguous among the models shown together.
+/// </summary>
 internal sealed class ModelNameFormatter(IEnumerable<(string Name, string Revision)> models)
 {
     private readonly HashSet<string> _ambiguous =

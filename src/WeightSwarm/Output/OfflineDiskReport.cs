@@ -3,9 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>
-/// Prints the models found on donated disks that are read without a daemon, and their missing byte ranges.
-/// </summary>
+/// <summary>Prints the models and missing byte ranges found on donated disks, read without a daemon.</summary>
 internal static class OfflineDiskReport
 {
     public static void Print(

@@ -6,7 +6,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Shows a progress bar with rate and remaining time on stderr, if stderr is a terminal.</summary>
 internal static class ProgressDisplay
 {
-    /// <summary>Reports the current phase, the bytes done and the total bytes.</summary>
     public delegate void ProgressCallback(string phase, ulong done, ulong total);
 
     /// <summary>Runs the work and shows its progress. The bar is cleared when the work ends.</summary>

@@ -5,9 +5,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints settings, their sources and their errors for <c>config</c>.</summary>
 internal static class SettingsReport
 {
-    /// <param name="session">The session to print to.</param>
-    /// <param name="reply">The effective settings.</param>
-    /// <param name="isRunning">Whether they come from a running daemon.</param>
     public static void Print(Session session, SettingsReply reply, bool isRunning) => session.Print(
         "config", json => WriteFields(json, reply, isRunning), text =>
         {
@@ -25,10 +22,10 @@ internal static class SettingsReport
             foreach (var fault in reply.Faults) text.Line($"  {FormatFault(fault)}");
         });
 
-    /// <summary>Prints a configuration file's errors, and whether the running daemon has loaded it.</summary>
-    /// <param name="session">The session to print to.</param>
-    /// <param name="read">The settings as read by this command.</param>
-    /// <param name="running">The settings of the daemon that uses this file; null if there is none.</param>
+    /// <summary>
+    /// Prints the errors in the configuration file as read by this command, and whether the running daemon has loaded
+    /// it. <paramref name="running"/> is null if no daemon uses this file.
+    /// </summary>
     public static ExitCode PrintCheck(Session session, SettingsReply read, SettingsReply? running)
     {
         var isNewer = running is not null && read.HasFile
@@ -67,7 +64,6 @@ internal static class SettingsReport
             WritePendingRestart(text, reply);
         });
 
-    /// <summary>Formats an error as one line.</summary>
     public static string FormatFault(SettingFaultInfo fault) => fault.Setting.Length == 0 || fault.Line == 0
         ? $"{fault.Place}: {fault.Message}" : $"{fault.Place}: {fault.Setting}: {fault.Message}";
 

@@ -2,7 +2,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Writes the JSON fields of <c>status</c>.</summary>
 internal static class StatusJsonFields
 {
     public static void Write(Utf8JsonWriter json, StatusReply reply)

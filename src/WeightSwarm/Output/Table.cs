@@ -11,7 +11,6 @@ internal sealed class Table
 
     public IReadOnlyList<Column> Columns { get; }
 
-    /// <summary>The rows, with one cell per column.</summary>
     public IReadOnlyList<Cell[]> Rows => _rows;
 
     public void Add(params Cell[] cells)

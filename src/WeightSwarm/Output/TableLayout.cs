@@ -34,7 +34,6 @@ internal sealed class TableLayout
         _widths = FitWidths(MinWidth);
     }
 
-    /// <summary>Headings of the columns that do not fit.</summary>
     public IEnumerable<string> HiddenHeadings =>
         _table.Columns.Where((_, i) => !_shown.Contains(i)).Select(column => column.Heading);
 
@@ -97,9 +96,7 @@ internal sealed class TableLayout
         yield return Gap;
     }
 
-    /// <summary>
-    /// Formats a row that is too wide for the terminal as a block: its name, then each value with its label.
-    /// </summary>
+    /// <summary>Formats a row too wide for the terminal as its name followed by labelled values.</summary>
     private IEnumerable<IReadOnlyList<Cell>> BuildBlock(Cell[] row)
     {
         var (column, first) = (_table.Columns[_shown[0]], row[_shown[0]]);

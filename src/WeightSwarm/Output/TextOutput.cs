@@ -65,7 +65,6 @@ internal sealed class TextOutput
             else Fact("Note", note);
     }
 
-    /// <summary>Writes a sentence, wrapping it if necessary.</summary>
     public void Sentence(string text) => Line(text);
 
     /// <summary>Writes a prefix followed by text with a hanging indent.</summary>

@@ -4,15 +4,12 @@ using Spectre.Console;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Wraps text to the terminal width.</summary>
 internal static partial class TextWrapper
 {
     // A long name, path or URL may be broken after these characters.
     private static readonly SearchValues<char> _breakChars = SearchValues.Create("/-_.,;:&?=@");
 
-    /// <summary>
-    /// Returns the width in terminal columns. CJK characters and emoji take two, combining marks none.
-    /// </summary>
+    /// <summary>Returns the width in columns. CJK characters and emoji take two, combining marks none.</summary>
     public static int GetWidth(string text) => Ascii.IsValid(text) ? text.Length : text.GetCellWidth();
 
     /// <summary>
@@ -53,9 +50,7 @@ internal static partial class TextWrapper
         yield return word;
     }
 
-    /// <summary>
-    /// Returns the index at which to break a word so that it fits the width. Always keeps at least one character.
-    /// </summary>
+    /// <summary>Returns the index at which to break a word to fit the width, keeping at least one character.</summary>
     private static int FindFittingEnd(string word, int columns)
     {
         var end = StringInfo.GetNextTextElementLength(word);

@@ -11,9 +11,7 @@ internal static class UncataloguedModelHints
         $"{Plural.Format(count, "model")} on this node {(count == 1 ? "is" : "are")} not in the catalogue, so no "
         + "copies are tracked or repaired: `weightswarm ls`";
 
-    /// <summary>
-    /// Explains the state of each uncatalogued model in a list; writes nothing if all are catalogued.
-    /// </summary>
+    /// <summary>Explains the state of each uncatalogued model in a list, if there are any.</summary>
     public static void WriteHint(TextOutput text, IReadOnlyCollection<ModelInfo> models)
     {
         var states = models.Select(UnlistedModelText.Explain).Where(state => state.Length > 0).Distinct().ToList();

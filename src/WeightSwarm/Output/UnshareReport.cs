@@ -2,7 +2,6 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The output of <c>unshare</c>.</summary>
 internal static class UnshareReport
 {
     public static void WriteJson(Utf8JsonWriter json, UnshareReply reply)

@@ -3,9 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>The exit code and output of an external program.</summary>
-/// <param name="Code">The exit code.</param>
-/// <param name="Output">Stdout followed by stderr, trimmed.</param>
+/// <summary>The exit code and trimmed output (stdout, then stderr) of an external program.</summary>
 internal sealed record ExternalProgramResult(int Code, string Output);
 
 /// <summary>The machine that the service is installed on. Tests substitute their own.</summary>
@@ -22,7 +20,6 @@ internal sealed record HostMachine
     /// <summary>The folder of the .NET installation in use; null for a self-contained build.</summary>
     public required string? DotnetFolder { get; init; }
 
-    /// <summary>Runs a program with its arguments.</summary>
     public required Func<string, IReadOnlyList<string>, CancellationToken, Task<ExternalProgramResult>> Run
     { get; init; }
 
@@ -36,9 +33,7 @@ internal sealed record HostMachine
         Run = RunProgramAsync,
     };
 
-    /// <summary>
-    /// Prefixes an absolute path with the file system root that tests substitute; unchanged in production.
-    /// </summary>
+    /// <summary>Prefixes an absolute path with <see cref="Root"/>, which only tests set.</summary>
     public string ResolvePath(string path) => Root + path;
 
     /// <summary>Whether systemd is the init system, using the same test as sd_booted(3).</summary>

@@ -1,8 +1,6 @@
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>
-/// The installed program: either a package's files, or a copy of this build with a <c>weightswarm</c> launcher.
-/// </summary>
+/// <summary>The installed program: a package's files, or a copy of this build with its launcher.</summary>
 internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> log)
 {
     /// <summary>Folder that <c>service install</c> copies the program to.</summary>
@@ -69,9 +67,7 @@ internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> 
             File.CreateSymbolicLink(command, machine.ResolvePath(program));
     }
 
-    /// <summary>
-    /// Whether the <c>weightswarm</c> launcher starts the copy that was installed here, rather than another program.
-    /// </summary>
+    /// <summary>Whether the <c>weightswarm</c> launcher starts the copy installed here, not another program.</summary>
     private bool IsOurs(FileInfo command)
     {
         if (command.LinkTarget is { } target)

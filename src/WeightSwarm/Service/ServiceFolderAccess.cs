@@ -3,10 +3,9 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>A folder that the service will write to.</summary>
-/// <param name="Path">The folder, owned by the service's user.</param>
-/// <param name="Exists">Whether it already exists.</param>
-/// <param name="Line">Its directive in the drop-in.</param>
+/// <summary>
+/// A folder that the service's user owns and will write to. <c>Line</c> is its directive in the systemd drop-in.
+/// </summary>
 internal sealed record ServiceWritableFolder(string Path, bool Exists, string Line);
 
 /// <summary>
@@ -73,9 +72,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         log($"the service may write to {folder.Path}");
     }
 
-    /// <summary>
-    /// Returns the systemd directives that let the service read a path and the targets of its symbolic links.
-    /// </summary>
+    /// <summary>Returns systemd directives that let the service read a path and its symbolic links' targets.</summary>
     /// <exception cref="CliException">The path does not exist or is not readable.</exception>
     public async Task<IReadOnlyList<string>> GetReadGrantsAsync(string path)
     {
@@ -135,9 +132,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         return found.Output.Split('\n').FirstOrDefault(line => line.StartsWith('/'));
     }
 
-    /// <summary>
-    /// Finds the folders that symbolic links under the path point to, as in a Hugging Face cache snapshot.
-    /// </summary>
+    /// <summary>Finds the folders that symbolic links under the path point to, as in a Hugging Face cache.</summary>
     private async Task<IReadOnlyList<string>> FindLinkedFoldersAsync(string path)
     {
         var links = await machine.Run("find",

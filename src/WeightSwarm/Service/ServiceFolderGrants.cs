@@ -20,16 +20,13 @@ internal sealed class ServiceFolderGrants
 
     private ServiceFolderGrants(List<string> lines) => _lines = lines;
 
-    /// <summary>Whether no folders are granted.</summary>
     public bool IsEmpty => _lines.Count == 0;
 
     /// <summary>Parses the drop-in; empty text grants no folders.</summary>
     public static ServiceFolderGrants Parse(string text) =>
         new([.. text.TrimEnd().Split('\n').Where(l => l.Length > 0)]);
 
-    /// <summary>
-    /// Returns the systemd directive that lets the service write to a folder, subject to its permissions.
-    /// </summary>
+    /// <summary>Returns the directive that lets the service write to a folder, subject to its permissions.</summary>
     public static string FormatWritable(string path) =>
         (ServicePathRules.IsHome(path) ? "BindPaths=" : "ReadWritePaths=") + SystemdPathQuoting.Quote("-" + path);
 

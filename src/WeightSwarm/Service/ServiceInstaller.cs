@@ -16,20 +16,17 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
     private readonly InstalledProgramFiles _program = new(machine, log);
     private readonly ServiceFolderAccess _folders = new(machine, log, cancellation);
 
-    /// <summary>
-    /// Path of the systemd unit in effect: the one written by <c>service install</c>, otherwise the package's.
-    /// </summary>
+    /// <summary>Path of the unit in effect: the one written by <c>service install</c>, else the package's.</summary>
     public string UnitPath => !FileExists(SystemdServiceUnit.Path) && FileExists(SystemdServiceUnit.PackagedPath)
         ? SystemdServiceUnit.PackagedPath
         : SystemdServiceUnit.Path;
 
-    /// <summary>Whether a unit file exists.</summary>
     public bool IsInstalled => FileExists(UnitPath);
 
-    /// <summary>Returns what would be installed, without changing anything.</summary>
-    /// <param name="writable">Absolute paths to grant write access to, as for <see cref="InstallAsync"/>.</param>
-    /// <param name="readable">Absolute paths to grant read access to.</param>
-    /// <returns>The unit and the folder drop-in, which is empty if no folders are granted.</returns>
+    /// <summary>
+    /// Returns the unit and the folder drop-in (empty if no folders are granted) that <see cref="InstallAsync"/> would
+    /// write for the given absolute paths, without changing anything.
+    /// </summary>
     public async Task<(string Unit, string Folders)> PreviewAsync(
         IReadOnlyCollection<string> writable, IReadOnlyCollection<string> readable)
     {
@@ -39,10 +36,10 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         return (await GetUnitAsync(), grants.ToString());
     }
 
-    /// <summary>Installs the program, creates the user, grants the folders, writes the unit and starts it.</summary>
-    /// <param name="writable">Absolute paths at which the service gets a writable folder.</param>
-    /// <param name="readable">Absolute paths of folders or files that the service may read.</param>
-    /// <param name="start">Whether to enable and start the service.</param>
+    /// <summary>
+    /// Installs the program, creates the user, grants access to the given absolute paths and writes the unit. If
+    /// <paramref name="start"/> is set, also enables and starts the service.
+    /// </summary>
     public async Task InstallAsync(
         IReadOnlyCollection<string> writable, IReadOnlyCollection<string> readable, bool start)
     {
@@ -140,7 +137,6 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         }
     }
 
-    /// <summary>Reads the folders already granted to the service.</summary>
     private async Task<ServiceFolderGrants> ReadGrantsAsync()
     {
         var grants = ServiceFolderGrants.Parse(FileExists(ServiceFolderGrants.Path)

@@ -15,9 +15,7 @@ internal static class ServicePathRules
 
     private static readonly string[] _temporary = ["/tmp", "/var/tmp"];
 
-    /// <summary>
-    /// Whether a path is in a home folder, which systemd hides from the service unless access is granted.
-    /// </summary>
+    /// <summary>Whether a path is in a home folder, which systemd hides from the service by default.</summary>
     public static bool IsHome(string path) => _homes.Any(home => IsWithin(path, home));
 
     /// <summary>Whether a path is the folder or is inside it.</summary>

@@ -1,8 +1,6 @@
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>
-/// Quotes paths for systemd units. See systemd.syntax(7) for escapes; '%' starts a specifier anywhere.
-/// </summary>
+/// <summary>Quotes paths for systemd units (see systemd.syntax(7)); '%' starts a specifier anywhere.</summary>
 internal static class SystemdPathQuoting
 {
     /// <summary>Quotes a value as a single word.</summary>

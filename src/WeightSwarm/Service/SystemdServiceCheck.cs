@@ -5,10 +5,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>Diagnoses an unreachable daemon and its systemd service from the CLI. Changes nothing.</summary>
-/// <param name="machine">The machine that the daemon should run on.</param>
-/// <param name="folder">The daemon's state folder.</param>
-/// <param name="cancellation">Cancels the external commands.</param>
+/// <summary>Diagnoses an unreachable daemon, given its state folder, and its service. Changes nothing.</summary>
 internal sealed class SystemdServiceCheck(HostMachine machine, string folder, CancellationToken cancellation)
 {
     private readonly ServiceInstaller _installer = new(machine, _ => { }, cancellation);
@@ -24,8 +21,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
                 "To enable it: `sudo systemctl enable weightswarm`")]
             : [];
 
-    /// <summary>Determines why the daemon is unreachable.</summary>
-    /// <param name="error">The connection error.</param>
+    /// <summary>Determines from the connection error why the daemon is unreachable.</summary>
     public async Task<Diagnostic> DiagnoseUnreachableAsync(CliException error)
     {
         if (error.Code == DaemonConnection.NotPermitted)

@@ -1,8 +1,6 @@
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>
-/// The service's systemd unit file: the same one that packages ship, with the program's path filled in.
-/// </summary>
+/// <summary>The systemd unit file that packages also ship, with the program's path filled in.</summary>
 internal static class SystemdServiceUnit
 {
     public const string Name = "weightswarm.service";
@@ -13,9 +11,7 @@ internal static class SystemdServiceUnit
     /// <summary>Where a package installs the unit.</summary>
     public const string PackagedPath = "/usr/lib/systemd/system/" + Name;
 
-    /// <summary>
-    /// The service's state folder. It is also root's default, so that root's commands find the service.
-    /// </summary>
+    /// <summary>The service's state folder. Also root's default, so that root's commands find the service.</summary>
     public const string StateFolder = Node.State.Store.StateFolder.SystemPath;
 
     private const string PackagedProgram = "/usr/bin/weightswarm";

@@ -31,9 +31,9 @@ internal static class WorldReadableFiles
         File.Move(temporary, path, overwrite: true);
     }
 
-    /// <summary>Copies a folder recursively, following links.</summary>
-    /// <param name="from">Absolute source path.</param>
-    /// <param name="to">Absolute target path, which must not exist yet.</param>
+    /// <summary>
+    /// Copies a folder recursively, following links. Both paths are absolute, and the target must not exist yet.
+    /// </summary>
     public static void CopyFolder(string from, string to)
     {
         CreateFolder(to);

@@ -1,6 +1,5 @@
 namespace WeightSwarm.Cli.Usage;
 
-/// <summary>Generates the bash completion script.</summary>
 internal static class BashCompletion
 {
     /// <summary>Returns the bash completion script, for the shell to source.</summary>

@@ -3,13 +3,11 @@ using System.CommandLine.Help;
 
 namespace WeightSwarm.Cli.Usage;
 
-/// <summary>Describes a command and its syntax, as input for the completion scripts and the manual page.</summary>
-/// <param name="CommandPath">The command path with a space before each word, such as <c> network create</c>; empty for
-/// the root.</param>
-/// <param name="Description">One sentence without a full stop.</param>
-/// <param name="Options">This command's own options.</param>
-/// <param name="Arguments">The arguments, in order.</param>
-/// <param name="Subcommands">The subcommands.</param>
+/// <summary>
+/// Describes a command for the completion scripts and the manual page. <c>CommandPath</c> has a space before each word,
+/// as in <c> network create</c>, and is empty for the root. <c>Description</c> is one sentence without a full stop,
+/// <c>Options</c> are the command's own, and <c>Arguments</c> are in order.
+/// </summary>
 internal sealed record CommandUsage(
     string CommandPath, string Description, IReadOnlyList<OptionUsage> Options,
     IReadOnlyList<ArgumentValueUsage> Arguments, IReadOnlyList<CommandUsage> Subcommands)
@@ -47,9 +45,7 @@ internal sealed record OptionUsage(
         CommandUsage.TrimFullStop(option.Description), option.Recursive);
 }
 
-/// <summary>
-/// Describes a positional argument or an option's value for the completion scripts and the manual page.
-/// </summary>
+/// <summary>Describes a positional argument or option value for completion scripts and the manual page.</summary>
 /// <param name="Name">The placeholder shown in the help, such as <c>SIZE</c>.</param>
 /// <param name="Description">One sentence without a full stop.</param>
 /// <param name="Choices">The allowed values; empty if unrestricted.</param>

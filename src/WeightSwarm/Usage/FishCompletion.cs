@@ -5,7 +5,6 @@ internal static class FishCompletion
 {
     private const string Complete = "complete --command weightswarm --condition";
 
-    /// <summary>Returns the fish completion script, for the shell to source.</summary>
     public static string Generate(CommandUsage program)
     {
         var commands = string.Join(' ', program.All.Skip(1).Select(command => Quote(command.CommandPath)));

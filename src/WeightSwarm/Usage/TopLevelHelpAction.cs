@@ -3,9 +3,7 @@ using System.CommandLine.Invocation;
 
 namespace WeightSwarm.Cli.Usage;
 
-/// <summary>The top-level help, which lists the commands grouped by task.</summary>
-/// <param name="terminal">The terminal to print to.</param>
-/// <param name="others">The default help action, used for subcommands.</param>
+/// <summary>The top-level help, which groups commands by task. Subcommands use the default help action.</summary>
 internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) : SynchronousCommandLineAction
 {
     private static readonly (string Heading, string[] Verbs)[] _groups =

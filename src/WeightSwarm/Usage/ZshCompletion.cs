@@ -3,9 +3,7 @@ namespace WeightSwarm.Cli.Usage;
 /// <summary>Generates the zsh completion script, with descriptions.</summary>
 internal static class ZshCompletion
 {
-    /// <summary>
-    /// Returns the script, to be sourced or saved as <c>_weightswarm</c> in a folder on <c>fpath</c>.
-    /// </summary>
+    /// <summary>Returns the script, to source or save as <c>_weightswarm</c> in a folder on <c>fpath</c>.</summary>
     public static string Generate(CommandUsage program)
     {
         var script = new StringBuilder($$"""

@@ -42,7 +42,6 @@ internal sealed partial class ReplicaReconciler(
             await ReconcileAsync(model, await listings.FindAsync(model, stopping), stopping);
     }
 
-    /// <summary>Reconciles a model whose folders have changed.</summary>
     public Task RefreshAsync(Hash256 model, CancellationToken stopping)
     {
         _applied.Remove(model);
@@ -68,9 +67,7 @@ internal sealed partial class ReplicaReconciler(
         await RefreshAsync(key.Model, stopping);
     }
 
-    /// <summary>
-    /// Switches the local replicas to another network; see <see cref="FetchQueue.ReplaceNetworkAsync"/>.
-    /// </summary>
+    /// <summary>Moves local replicas to a new network; see <see cref="FetchQueue.ReplaceNetworkAsync"/>.</summary>
     public async Task ReplaceNetworkAsync(FetchQueue.ReplaceNetwork work, CancellationToken stopping)
     {
         foreach (var model in store.Models.ListIds())
@@ -105,9 +102,7 @@ internal sealed partial class ReplicaReconciler(
             listing, store.Entries.Get(model), isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
 
-    /// <summary>
-    /// Applies a model's catalogue status to its local replica. Returns false if this must be retried.
-    /// </summary>
+    /// <summary>Applies a model's catalogue status to its replica. Returns false if a retry is needed.</summary>
     private async Task<bool> ApplyAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
     {
         var replica = table.Models.GetValueOrDefault(model);

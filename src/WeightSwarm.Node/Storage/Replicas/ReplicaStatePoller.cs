@@ -25,7 +25,6 @@ internal sealed class ReplicaStatePoller(
     private Timings? _timings;
     private bool _isClockSuspect;
 
-    /// <summary>Polls all replica state once.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await volumes.UpdateAsync(stopping);
@@ -51,9 +50,7 @@ internal sealed class ReplicaStatePoller(
         holdings.PublishCapacity();
     }
 
-    /// <summary>
-    /// Updates the local replicas after changes to the catalogue or the locally stored catalogue entries.
-    /// </summary>
+    /// <summary>Updates the local replicas after the catalogue or a stored catalogue entry changes.</summary>
     public Task ReconcileAsync(CancellationToken stopping)
     {
         returns.MarkHandovers();
@@ -70,10 +67,7 @@ internal sealed class ReplicaStatePoller(
         return trash.RestoreDrained();
     }
 
-    /// <summary>
-    /// Tells the swarm core how much space to free, empties the trash, and then removes donations that have been given
-    /// back.
-    /// </summary>
+    /// <summary>Tells the swarm core how much to free, empties the trash, then removes returned donations.</summary>
     private async Task ReleaseAsync(CancellationToken stopping)
     {
         (var timings, _isClockSuspect) = await inbox.QueryAsync(

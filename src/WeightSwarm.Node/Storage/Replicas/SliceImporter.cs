@@ -22,9 +22,7 @@ internal sealed class SliceImporter(
     private readonly Lock _writing = new();
     private bool _isCopying;
 
-    /// <summary>
-    /// Starts copying a model's slices from its next additional folder, if that is due and no other import is running.
-    /// </summary>
+    /// <summary>Starts copying from a model's next additional folder, if due and no import is running.</summary>
     public void Update(LocalReplica replica, CancellationToken stopping)
     {
         if (_isCopying || replica.Imports.Count == 0 || replica.IsScanningForStrays || replica.IsBusy) return;
@@ -52,9 +50,7 @@ internal sealed class SliceImporter(
         await ledger.RecountAsync(replica.Donation!.Value, stopping);
     }
 
-    /// <summary>
-    /// Waits for any write in progress, after which nothing is written to the folders of unloaded models.
-    /// </summary>
+    /// <summary>Waits for any write in progress; after that, unloaded models' folders are not written to.</summary>
     public void WaitForWrite() => _writing.EnterScope().Dispose();
 
     /// <summary>Copies the missing slices, and returns the free bytes needed before a retry is worthwhile.</summary>

@@ -38,9 +38,7 @@ internal sealed class TorrentEngineEventHandler(
         foreach (var piece in pieces) await OnPieceVerifiedAsync(replica, piece, stopping);
     }
 
-    /// <summary>
-    /// Handles the success or failure of a slice's flush. Ignored if the slice has since been cancelled.
-    /// </summary>
+    /// <summary>Handles the outcome of a slice's flush, unless the slice has since been cancelled.</summary>
     public async Task OnFlushedAsync(FetchQueue.SliceFlushed flushed, CancellationToken stopping)
     {
         var (replica, slice) = (flushed.Replica, flushed.Slice);

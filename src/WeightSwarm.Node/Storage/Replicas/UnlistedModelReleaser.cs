@@ -17,11 +17,10 @@ internal sealed class UnlistedModelReleaser(ReplicaTable table, HoldingTracker h
         demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
     /// <summary>
-    /// Records, for each replica, the slices that cannot be freed without the owner's command, and moves those past the
-    /// deadline to the trash.
+    /// Records the slices that cannot be freed without the owner's command, and trashes those past the deadline.
+    /// <paramref name="demands"/> must be all current demands; <paramref name="nowMs"/> is Unix time, or null if the
+    /// clock is suspect.
     /// </summary>
-    /// <param name="demands">All current demands.</param>
-    /// <param name="nowMs">Unix milliseconds; null if the clock is suspect.</param>
     public void Update(IEnumerable<SpaceReleaseRequest> demands, long? nowMs)
     {
         Dictionary<LocalReplica, BlockedSliceRelease> blocked = [];

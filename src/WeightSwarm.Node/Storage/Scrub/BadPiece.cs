@@ -21,11 +21,10 @@ public enum PieceFault
     AccessDenied,
 }
 
-/// <summary>A piece that failed verification.</summary>
-/// <param name="Piece">Its index in the model.</param>
-/// <param name="Fault">The kind of failure.</param>
-/// <param name="Path">Its file, relative to the model's folder.</param>
-/// <param name="Detail">A description that includes the full path.</param>
+/// <summary>
+/// A piece that failed verification. <c>Piece</c> is its index in the model, <c>Path</c> is relative to the model's
+/// folder, and <c>Detail</c> includes the full path.
+/// </summary>
 internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string Detail);
 
 /// <summary>
@@ -41,8 +40,6 @@ internal sealed record SliceVerificationResult(
     /// </summary>
     public int? Repairs { get; init; }
 
-    /// <summary>
-    /// The slice size, in pieces, under which <see cref="Slice"/> is numbered; null for the current size.
-    /// </summary>
+    /// <summary>Slice size in pieces that <see cref="Slice"/> refers to; null for the current size.</summary>
     public int? PiecesPerSlice { get; init; }
 }

@@ -13,9 +13,7 @@ internal sealed partial class CorruptPieceQuarantine(
 {
     private const long MaxBytes = 256L << 20;
 
-    /// <summary>
-    /// Copies corrupt bytes to the quarantine folder, and moves there any entry that is not a regular file.
-    /// </summary>
+    /// <summary>Copies corrupt bytes to quarantine, and moves any entry that is not a regular file there.</summary>
     public void Add(HeldModel model, IEnumerable<BadPiece> bad)
     {
         if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)

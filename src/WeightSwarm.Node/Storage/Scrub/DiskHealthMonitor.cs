@@ -14,18 +14,13 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal sealed partial class DiskHealthMonitor(
     ScrubStateStore store, DonationLedger ledger, Clock clock, ILogger<DiskHealthMonitor> log)
 {
-    /// <summary>
-    /// Number of bad pieces within a day after which a disk is considered to be failing and is emptied.
-    /// </summary>
+    /// <summary>Number of bad pieces within a day after which a disk counts as failing and is emptied.</summary>
     public const int MaxBadPieces = 3;
 
     /// <summary>
-    /// Records the result of verifying a slice, and returns whether the volume is now being drained because of it.
+    /// Records a slice's bad pieces (there must be some), and returns whether they cause the volume to be drained. They
+    /// count only once the slice has been read in full, because only then is a replaced file recognisable.
     /// </summary>
-    /// <param name="model">The affected model.</param>
-    /// <param name="finding">Must have bad pieces. They are counted only once the slice has been read in full, because
-    /// only then is a replaced file recognisable.</param>
-    /// <param name="timings">The timing profile that defines a day.</param>
     public bool RecordFinding(HeldModel model, SliceVerificationResult finding, Timings timings)
     {
         var folder = model.Donation is { } id ? ledger.GetStatus(id)?.Donation.Path ?? model.Root : model.Root;

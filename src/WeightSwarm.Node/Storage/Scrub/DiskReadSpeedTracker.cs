@@ -18,7 +18,6 @@ internal sealed class DiskReadSpeedTracker
         _read.Where(read => read.Value.Bytes >= MinTotalBytes)
         .Select(read => (read.Key, read.Value.Bytes * 1000 / Math.Max(1, read.Value.Ms)));
 
-    /// <summary>Records the size and duration of a piece read.</summary>
     public void Add(HeldModel model, long bytes, long ms)
     {
         // A model's folder is two levels below its donation.
@@ -26,7 +25,6 @@ internal sealed class DiskReadSpeedTracker
         Add(donation ?? model.Key.Folder, bytes, ms);
     }
 
-    /// <summary>Records the size and duration of a read in a folder.</summary>
     internal void Add(string folder, long bytes, long ms)
     {
         if (bytes < MinSampleBytes) return;

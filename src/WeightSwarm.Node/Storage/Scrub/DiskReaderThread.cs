@@ -2,16 +2,12 @@ using System.Collections.Concurrent;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>
-/// A dedicated reader thread, because I/O priority is per thread and a slow disk must not block others.
-/// </summary>
+/// <summary>A dedicated thread, because I/O priority is per thread and a slow disk must not block others.</summary>
 internal sealed class DiskReaderThread : IDisposable
 {
     private readonly BlockingCollection<Action> _work = [];
 
-    /// <summary>
-    /// Starts the thread. If <paramref name="idle"/> is set, it gets disk time only when nothing else needs it.
-    /// </summary>
+    /// <summary>Starts the thread. An <paramref name="idle"/> thread reads only when the disk is free.</summary>
     public DiskReaderThread(string name, bool idle) => new Thread(() =>
     {
         ScrubSyscalls.LowerPriority(idle);

@@ -3,9 +3,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>
-/// Finds held pieces that have no data by checking file sizes, with one stat call per file and no reads.
-/// </summary>
+/// <summary>Finds held pieces that have no data from file sizes alone: one stat call per file, no reads.</summary>
 internal static class FileSizeCheck
 {
     /// <summary>Returns one result for each slice with pieces in missing or truncated files, in slice order.</summary>

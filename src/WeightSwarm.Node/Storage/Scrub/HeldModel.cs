@@ -20,7 +20,6 @@ internal sealed record HeldModel(
     /// <summary>The number of slice repairs so far, used to detect findings that predate a repair.</summary>
     public int Repairs { get; init; }
 
-    /// <summary>Whether no slice is held, suspect or being repaired.</summary>
     public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Repairing.IsEmpty;
 
     /// <summary>Whether the model is served from the owner's own files, which are never written to.</summary>
@@ -30,7 +29,6 @@ internal sealed record HeldModel(
 /// <summary>Lists the models on this node's disks for verification, and receives the results.</summary>
 internal interface IHeldModelSource
 {
-    /// <summary>Returns the models currently on disk.</summary>
     IReadOnlyList<HeldModel> List();
 
     /// <summary>

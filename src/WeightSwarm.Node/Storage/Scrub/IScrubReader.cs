@@ -1,6 +1,5 @@
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>The kind of entry at a path.</summary>
 internal enum PathEntryKind
 {
     Nothing,
@@ -21,11 +20,9 @@ internal interface IScrubReader
     /// </summary>
     (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks);
 
-    /// <summary>Opens a file for reading.</summary>
     IScrubFile Open(string path, bool followLinks);
 }
 
-/// <summary>A file opened for verification.</summary>
 internal interface IScrubFile : IDisposable
 {
     /// <summary>

@@ -66,7 +66,6 @@ internal sealed class OnDemandModelVerifier(
         return results;
     }
 
-    /// <summary>Requests repair of slices that have been read in full.</summary>
     private async Task RepairAsync(Queue<SliceVerificationResult> damaged)
     {
         while (damaged.TryDequeue(out var finding)) await held.ReportFindingAsync(finding);

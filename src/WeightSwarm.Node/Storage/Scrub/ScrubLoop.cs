@@ -80,7 +80,6 @@ internal sealed partial class ScrubLoop(
         RebuildLanes(models, timings);
     }
 
-    /// <summary>Lists the models to scrub, skipping those on unavailable volumes.</summary>
     private List<(HeldModel Model, string Folder, string Volume)> ListAvailableModels()
     {
         var donations = ledger.GetStatus().Where(d => d.State != DonationState.Away)

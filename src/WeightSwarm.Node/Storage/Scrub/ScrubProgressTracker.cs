@@ -34,7 +34,6 @@ internal sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider t
         lock (_lock) return _cursors.GetValueOrDefault(key) is { } cursor && cursor.Slice == slice ? cursor : null;
     }
 
-    /// <summary>Records the position of a read.</summary>
     public void SetCursor(ScrubCursor cursor)
     {
         lock (_lock)

@@ -57,9 +57,7 @@ internal static class ScrubSchedule
         return first;
     }
 
-    /// <summary>
-    /// Whether a slice's scrub is so overdue that it runs faster and no longer pauses when the machine is busy.
-    /// </summary>
+    /// <summary>Whether a scrub is so overdue that it runs faster and does not pause for a busy machine.</summary>
     public static bool IsLate(long dueMs, long periodMs, long nowMs) => dueMs > 0 && nowMs - dueMs > periodMs / 24;
 
     /// <summary>Returns the read rate for a volume of the given size, in bytes per second.</summary>

@@ -16,9 +16,7 @@ internal static class ScrubSyscalls
 
     private static int IoprioSetNumber => IsArm ? 30 : 251;
 
-    /// <summary>
-    /// Opens a file for reading. On failure, returns null and sets <paramref name="error"/> to errno.
-    /// </summary>
+    /// <summary>Opens a file for reading. Returns null on failure, with errno in <paramref name="error"/>.</summary>
     public static SafeFileHandle? Open(string path, bool followLinks, bool bypassCache, out int error)
     {
         var flags = LinuxOpenFlags.CloseOnExec | LinuxOpenFlags.NonBlocking | (bypassCache

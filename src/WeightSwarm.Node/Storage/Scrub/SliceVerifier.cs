@@ -40,7 +40,6 @@ internal sealed class SliceVerifier
 
     public HeldModel Model => _model;
     public int Slice { get; }
-    /// <summary>The next piece to read.</summary>
     public int Piece { get; private set; }
     /// <summary>The time of the first read, in Unix milliseconds.</summary>
     public long StartedMs { get; }

@@ -1,6 +1,5 @@
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>Detects when the machine is too busy to scrub.</summary>
 internal interface ISystemLoadGauge
 {
     /// <summary>Whether tasks are waiting for the disk or the CPU. Thread-safe.</summary>
@@ -20,14 +19,11 @@ internal sealed class SystemLoadGauge : ISystemLoadGauge
     private readonly string _loads;
     private readonly int _processors;
 
-    /// <summary>Reads this machine's /proc files.</summary>
     public SystemLoadGauge() : this("/proc/pressure/io", "/proc/loadavg", Environment.ProcessorCount)
     {
     }
 
-    /// <summary>
-    /// Reads I/O pressure and load average from the given files, which have the same formats as those in /proc.
-    /// </summary>
+    /// <summary>Reads I/O pressure and load average from files formatted like those in /proc.</summary>
     public SystemLoadGauge(string pressure, string loads, int processors) =>
         (_pressure, _loads, _processors) = (pressure, loads, processors);
 

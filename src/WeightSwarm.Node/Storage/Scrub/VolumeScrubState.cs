@@ -8,10 +8,8 @@ internal sealed class VolumeScrubState
     public Dictionary<(LocalModelKey Key, int Slice), HeldModel> Models { get; } = [];
     public List<ScrubItem> Items { get; } = [];
 
-    /// <summary>The total size of the slices on this volume, in bytes.</summary>
     public long Bytes => Items.Sum(item => item.Bytes);
 
-    /// <summary>Whether the volume had faults recently.</summary>
     public bool IsSuspect { get; set; }
 
     public SliceVerifier? Reading { get; set; }
@@ -42,7 +40,6 @@ internal sealed class VolumeScrubState
         return Items.Count > 0;
     }
 
-    /// <summary>Records that a slice was read in full and is intact.</summary>
     public void MarkIntact(SliceVerifier reading)
     {
         var at = Items.FindIndex(item => item.Key == reading.Model.Key && item.Slice == reading.Slice);

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
-/// <summary>A model to announce in the DHT.</summary>
-/// <param name="Key">The engine's key for its torrent.</param>
-/// <param name="V1Key">The key of its v1 torrent; empty if there is none.</param>
-/// <param name="Holders">The number of nodes that hold any of it.</param>
+/// <summary>
+/// A model to announce in the DHT. <c>V1Key</c> is empty if it has no v1 torrent; <c>Holders</c> counts the nodes that
+/// hold any of it.
+/// </summary>
 internal sealed record DhtAnnouncedModel(string Key, string V1Key, int Holders);
 
 /// <summary>

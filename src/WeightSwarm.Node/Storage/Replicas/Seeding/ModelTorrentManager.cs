@@ -83,9 +83,7 @@ internal sealed partial class ModelTorrentManager(
         FailFetches(replica);
     }
 
-    /// <summary>
-    /// Re-adds a model with exactly its intact pieces, after some were found corrupt or discovered on disk.
-    /// </summary>
+    /// <summary>Re-adds a model with exactly its intact pieces, after some proved corrupt or were found.</summary>
     public async Task ReloadAsync(LocalReplica replica, CancellationToken stopping)
     {
         await CloseAsync(replica, stopping);
@@ -112,7 +110,6 @@ internal sealed partial class ModelTorrentManager(
         await ReopenAsync(replica, trustedPieces: null, stopping);
     }
 
-    /// <summary>Cancels the fetches of a model and unloads it.</summary>
     public Task CancelAndUnloadAsync(LocalReplica replica, CancellationToken stopping)
     {
         FailFetches(replica);
@@ -144,9 +141,7 @@ internal sealed partial class ModelTorrentManager(
     public Task<bool[]?> GetPiecesAsync(LocalReplica replica, CancellationToken stopping) =>
         Engine.GetPiecesAsync(replica.Key, stopping);
 
-    /// <summary>
-    /// Connects to every online holder and to peers fetching the same model. The engine ignores known peers.
-    /// </summary>
+    /// <summary>Connects to all online holders and fetchers of a model. The engine ignores known peers.</summary>
     public async Task ConnectAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (!replica.IsShared) return;

@@ -39,7 +39,6 @@ internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1
         }
     }
 
-    /// <summary>Removes a model's v1 torrent from the engine.</summary>
     public Task DropAsync(LocalReplica replica, CancellationToken stopping) =>
         DropAsync(replica, Timeout.InfiniteTimeSpan, stopping);
 
