@@ -13,10 +13,10 @@ public static class DaemonHost
 {
     private static readonly TimeSpan _shutdownTimeout = TimeSpan.FromSeconds(4);
 
-    /// <summary>Runs the daemon until it is stopped, and returns the process exit code.</summary>
-    /// <param name="options">The startup options.</param>
-    /// <param name="settings">The owner's settings, from which <paramref name="options"/> were derived.</param>
-    /// <param name="cancellation">Stops the daemon cleanly, like SIGTERM and SIGINT.</param>
+    /// <summary>
+    /// Runs the daemon until SIGTERM, SIGINT or cancellation stops it cleanly, and returns the process exit code. The
+    /// options must be derived from the settings.
+    /// </summary>
     /// <exception cref="DaemonSetupException">The configuration prevents the daemon from starting.</exception>
     /// <exception cref="NodeStoreException">The database is unusable.</exception>
     public static Task<int> RunAsync(

@@ -40,9 +40,7 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>
-/// Registers the daemon's services, one method per layer. Background services are in <see cref="StartupOrder"/>.
-/// </summary>
+/// <summary>Registers the daemon's services, except the background ones in <see cref="StartupOrder"/>.</summary>
 internal static class DaemonServices
 {
     public static IServiceCollection AddPlatform(this IServiceCollection services, DaemonOptions options) => services

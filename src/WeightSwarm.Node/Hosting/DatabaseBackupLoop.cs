@@ -46,9 +46,7 @@ internal sealed partial class DatabaseBackupLoop(
         }
     }
 
-    /// <summary>
-    /// Clears the notice of a past database recovery if it has expired. Returns the maximum time until the next check.
-    /// </summary>
+    /// <summary>Clears an expired database recovery notice. Returns the maximum time until the next check.</summary>
     private async Task<TimeSpan> ExpireRecoveryNoticeAsync(CancellationToken stopping)
     {
         if (store.Rescue is not { } rescue) return _maxInterval;

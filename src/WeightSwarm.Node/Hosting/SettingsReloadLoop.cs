@@ -6,9 +6,7 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>
-/// Reloads the settings on SIGHUP. If the signal comes from a closed terminal, stops the daemon instead.
-/// </summary>
+/// <summary>Reloads the settings on SIGHUP, or stops the daemon if the signal is from a closed terminal.</summary>
 internal sealed class SettingsReloadLoop(
     LiveSettings settings, IHostApplicationLifetime lifetime, BackgroundFailureHandler failure)
     : BackgroundLoop(failure)

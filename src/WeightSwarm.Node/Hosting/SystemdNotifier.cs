@@ -2,10 +2,8 @@ using System.Net.Sockets;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>The result of sending a notification to systemd.</summary>
 internal enum SystemdNotifyResult
 {
-    /// <summary>The datagram was sent to the service manager.</summary>
     Sent,
     /// <summary>No service manager requested notifications.</summary>
     Disabled,
@@ -32,7 +30,6 @@ internal sealed class SystemdNotifier
     public static SystemdNotifier FromEnvironment() =>
         FromEnvironment(Environment.GetEnvironmentVariable, Environment.ProcessId);
 
-    /// <summary>Creates a notifier for the given environment and process.</summary>
     public static SystemdNotifier FromEnvironment(Func<string, string?> environment, int processId)
     {
         TimeSpan? watchdog = null;
@@ -55,10 +52,8 @@ internal sealed class SystemdNotifier
     /// <summary>Sends STATUS=, the line shown by `systemctl status`.</summary>
     public SystemdNotifyResult NotifyStatus(string status) => Send($"STATUS={ToSingleLine(status)}");
 
-    /// <summary>Sends STOPPING=1.</summary>
     public SystemdNotifyResult NotifyStopping() => Send("STOPPING=1");
 
-    /// <summary>Sends WATCHDOG=1.</summary>
     public SystemdNotifyResult PingWatchdog() => Send("WATCHDOG=1");
 
     private SystemdNotifyResult Send(string message)

@@ -43,9 +43,7 @@ public static class ToolCacheLayoutBuilder
             [], model.Model.Name);
     }
 
-    /// <summary>
-    /// Builds Ollama's layout, blobs plus a manifest, for one GGUF file and an optional GGUF vision projector.
-    /// </summary>
+    /// <summary>Builds Ollama's blobs and manifest for a GGUF file and an optional GGUF vision projector.</summary>
     public static ToolCacheLayout CreateForOllama(
         LocateReply model, LocatedFileInfo weights, LocatedFileInfo? projector)
     {

@@ -15,9 +15,7 @@ internal sealed class GossipFrameRouter(
     PossessionProofServer possessionProofs,
     TimedChallengeServer timed, FetchProgressProofServer progress, FetchQueue fetches)
 {
-    /// <summary>
-    /// Passes a frame to its handler. A response that was not requested counts as a protocol violation.
-    /// </summary>
+    /// <summary>Passes a frame to its handler. An unrequested response counts as a protocol violation.</summary>
     public void Route(SessionId session, Frame frame)
     {
         var stream = sessions.Find(session);

@@ -117,9 +117,7 @@ internal sealed class SwarmEventLoop(
     private static bool ChangesCatalogue(CoreOutput output) =>
         output is CoreOutput.Persist { Record.Kind: RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal };
 
-    /// <summary>
-    /// Filters out unchanged free-space reports, which arrive every second, so that the core can sleep.
-    /// </summary>
+    /// <summary>Filters out unchanged free-space reports (one arrives every second) so the core can sleep.</summary>
     private bool IsChanged(CoreInput input)
     {
         if (input is not CoreInput.CapacityChanged space) return true;
@@ -152,9 +150,7 @@ internal sealed class SwarmEventLoop(
         store.Reputation.SaveScores([.. core.BadScores], now.UnixMs);
     }
 
-    /// <summary>
-    /// Persists records before any output is performed, so that nothing is sent that a crash could lose.
-    /// </summary>
+    /// <summary>Persists records before any output runs, so that nothing is sent that a crash could lose.</summary>
     private void Persist(List<CoreOutput> outputs)
     {
         // Claims are short-lived and are made again after a restart, so they are not stored.

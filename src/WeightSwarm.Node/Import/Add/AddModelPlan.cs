@@ -17,10 +17,8 @@ namespace WeightSwarm.Node.Import.Add;
 internal sealed record AddModelPlan(
     ModelName? Name, string Revision, string Licence, FolderScanResult Scan, IReadOnlyList<string> Notes)
 {
-    /// <summary>The scanned file or folder.</summary>
     public required string Path { get; init; }
 
-    /// <summary>The include and exclude patterns.</summary>
     public required ModelFileFilter Choice { get; init; }
 
     /// <summary>
@@ -29,16 +27,13 @@ internal sealed record AddModelPlan(
     /// </summary>
     public Extent Extent { get; init; }
 
-    /// <summary>
-    /// The model name inferred from the folder's path, which may lack the organisation; empty if there is none.
-    /// </summary>
+    /// <summary>The name inferred from the path, possibly without an organisation; empty if there is none.</summary>
     public string PartialName { get; init; } = "";
 
     /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
     public string CardProblem { get; init; } = "";
 
-    /// <summary>Validates the request without touching the disk.</summary>
-    /// <exception cref="ControlException">The name, licence, revision or a pattern is invalid.</exception>
+    /// <summary>Validates the name, licence, revision and patterns without touching the disk.</summary>
     public static void Validate(AddModelRequest request)
     {
         if (request.Name.Length > 0) _ = ParseName(request.Name);
@@ -49,7 +44,6 @@ internal sealed record AddModelPlan(
     }
 
     /// <summary>Builds the plan by scanning the path; reads no weights.</summary>
-    /// <exception cref="ControlException">The request is invalid, or the path is not a model.</exception>
     public static AddModelPlan Create(AddModelRequest request, CancellationToken cancellation)
     {
         var given = ParseLicence(request.Licence);
@@ -80,11 +74,9 @@ internal sealed record AddModelPlan(
         };
     }
 
-    /// <summary>Rescans the same path with the same patterns.</summary>
     public FolderScanResult Rescan(CancellationToken cancellation) =>
         ModelFolderScanner.Run(Path, Choice, cancellation);
 
-    /// <summary>Creates the error for a model without a name.</summary>
     public ControlException CreateNoNameError() => CreateUsageError(
         "no-name",
         PartialName.Length == 0

@@ -13,8 +13,6 @@ namespace WeightSwarm.Node.Import.Add;
 internal sealed record AddModelPreview(
     string Path, AddModelPlan? Plan, bool IsHeld, Entry? Match, ControlException? Problem)
 {
-    /// <summary>
-    /// Other models named in this model's card and configuration files; null if this model cannot be added.
-    /// </summary>
+    /// <summary>Other models named in the card and configuration files; null if this one cannot be added.</summary>
     public RelatedModels? Related { get; init; }
 }

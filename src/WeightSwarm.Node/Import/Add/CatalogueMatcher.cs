@@ -20,7 +20,6 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
     // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;
 
-    /// <summary>Finds the entries that match the folder by name or by size.</summary>
     public Task<CatalogueCandidates> FindCandidatesAsync(
         ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation) => inbox.QueryAsync(
         core =>
@@ -97,9 +96,7 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
         return null;
     }
 
-    /// <summary>
-    /// Finds the catalogue entry that has the same info hash or the same manifest hash as a local model.
-    /// </summary>
+    /// <summary>Finds the catalogue entry with the same info hash or manifest hash as a local model.</summary>
     public Task<Entry?> FindExactAsync(HashedModel model, CancellationToken cancellation) => inbox.QueryAsync(
         core => GetEntries(core).FirstOrDefault(
             e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
@@ -134,9 +131,6 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
             : null;
     }
 
-    /// <summary>
-    /// Creates the error that explains why a folder cannot be shared as a copy of a catalogued model.
-    /// </summary>
     public async Task<ControlException> CreateMismatchErrorAsync(
         AddModelRequest request, string cardProblem, ImmutableArray<Entry> named,
         Func<Manifest, IReadOnlyList<string>> differences, CancellationToken cancellation)
@@ -150,7 +144,6 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
             $"that model (or add them as another --revision, with its --licence)");
     }
 
-    /// <summary>Creates the error for a new model with no known licence.</summary>
     public static ControlException CreateNoLicenceError(string name, string cardProblem) => new(
         ControlExit.Usage, "no-licence",
         $"{name} is not catalogued yet: specify its licence to add it, such as --licence Apache-2.0"

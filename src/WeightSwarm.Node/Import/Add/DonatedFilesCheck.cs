@@ -14,12 +14,9 @@ namespace WeightSwarm.Node.Import.Add;
 internal static class DonatedFilesCheck
 {
     /// <summary>
-    /// Throws if the scanned files are, or appear to be, from donated storage. Only returns a warning if a file is
-    /// sparse but otherwise looks normal.
+    /// Throws if the files of a complete scan come from donated storage, or, unless forced, if they resemble a copy of
+    /// such files. Only returns a warning if a file is sparse but otherwise looks normal.
     /// </summary>
-    /// <param name="scan">A complete scan.</param>
-    /// <param name="force">Accept files that only resemble a copy of donated ones.</param>
-    /// <exception cref="ControlException">The files are, or resemble, those of a donation.</exception>
     public static IEnumerable<string> Run(FolderScanResult scan, bool force)
     {
         var paths = scan.Files.Select(file => ModelLocation.Resolve(file.FullPath)).ToList();
@@ -43,7 +40,6 @@ internal static class DonatedFilesCheck
     /// Throws if the piece hashes show zero-filled gaps, as when a partial replica is copied with <c>rsync -a</c> or
     /// <c>scp</c>. The files are not read again.
     /// </summary>
-    /// <exception cref="ControlException">The files resemble those of a donation.</exception>
     public static void CheckHashes(string root, HashedModel model)
     {
         if (IsHubSnapshot(root)) return;

@@ -23,9 +23,7 @@ internal static class ExcludedFileNotes
             yield return $"left out: {FormatNames(junk, MaxListed)}; use --include GLOB to add them";
     }
 
-    /// <summary>
-    /// Warns if a catalogued model contains files that look like keys or access tokens, which <c>add</c> now excludes.
-    /// </summary>
+    /// <summary>Warns if a catalogued model has likely keys or access tokens, which <c>add</c> excludes.</summary>
     public static IEnumerable<string> WarnOfPublishedSecrets(Entry entry, IEnumerable<string> paths)
     {
         var secrets = paths.Where(ModelFileFilter.IsSecret).Select(path => new SkippedPath(path, FileSkipReason.Secret))

@@ -12,8 +12,7 @@ internal sealed class FolderChangeCheck(Clock clock)
     // An active writer that the system cannot report is expected to write again within this time.
     private static readonly TimeSpan _pause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Rejects files that another program has open for writing.</summary>
-    /// <exception cref="ControlException">A file is open for writing.</exception>
+    /// <summary>Throws if another program has one of the files open for writing.</summary>
     public static void CheckWriters(FolderScanResult scan)
     {
         foreach (var file in scan.Files)
@@ -25,7 +24,6 @@ internal sealed class FolderChangeCheck(Clock clock)
     /// Rejects a folder in which a file was added, removed or changed since the scan. If a file was just modified and
     /// open writers cannot be detected, waits briefly first.
     /// </summary>
-    /// <exception cref="ControlException">The folder changed.</exception>
     public async Task CheckAsync(FolderScanResult scan, Func<FolderScanResult> rescan, CancellationToken cancellation)
     {
         CheckWriters(scan);

@@ -11,7 +11,6 @@ internal static class GitCloneReader
 {
     private const int FixedBytes = 62;
 
-    /// <summary>Returns the URL of the origin remote, or null if it is unknown.</summary>
     public static string? ReadRemote(string folder)
     {
         if (FindGitFolder(folder) is not { } git) return null;
@@ -36,9 +35,7 @@ internal static class GitCloneReader
             : null;
     }
 
-    /// <summary>
-    /// Lists the paths in the Git index, whether checked out or not; null if the folder is not a clone.
-    /// </summary>
+    /// <summary>Lists the paths in the Git index, checked out or not; null if the folder is not a clone.</summary>
     public static IEnumerable<string>? ListFiles(string folder) =>
         FindGitFolder(folder) is { } git ? ReadIndex(Path.Combine(git, "index"))?.Keys : null;
 

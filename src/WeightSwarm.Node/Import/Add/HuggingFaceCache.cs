@@ -24,9 +24,7 @@ internal static class HuggingFaceCache
     /// <summary>Relative path of the file that contains the commit of the main branch.</summary>
     public static string MainRef => "refs/main";
 
-    /// <summary>
-    /// Lists the model repositories in a Hugging Face cache, given its <c>hub</c> folder or that folder's parent.
-    /// </summary>
+    /// <summary>Lists a cache's model repositories, given its <c>hub</c> folder or that folder's parent.</summary>
     public static ImmutableArray<string> ListRepositories(string folder)
     {
         foreach (var cache in new[] { folder, Path.Combine(folder, "hub") })
@@ -72,11 +70,9 @@ internal static class HuggingFaceCache
     }
 
     /// <summary>
-    /// Throws if the Hugging Face cache has an unfinished download that may belong to the snapshot, which is the only
-    /// sign that the snapshot lacks a file. Files from later downloads are ignored.
+    /// Throws if the cache has an unfinished download that may belong to the snapshot, which is the only sign that the
+    /// snapshot lacks a file. Files from later downloads are ignored. Any path other than a snapshot folder passes.
     /// </summary>
-    /// <param name="path">A snapshot folder. Any other path, including a single file, always passes.</param>
-    /// <exception cref="ControlException">A download is unfinished.</exception>
     public static void CheckComplete(string path)
     {
         if (ListUnfinished(path).FirstOrDefault() is { } unfinished)
@@ -87,10 +83,9 @@ internal static class HuggingFaceCache
     }
 
     /// <summary>
-    /// Lists unfinished downloads that may belong to a snapshot. If the commit's file list is known, lists only
-    /// downloads of those files.
+    /// Lists unfinished downloads that may belong to a snapshot folder; any other path yields nothing. If the commit's
+    /// file list is known, lists only downloads of those files.
     /// </summary>
-    /// <param name="path">A snapshot folder; any other path yields nothing.</param>
     public static IEnumerable<string> ListUnfinished(string path)
     {
         if (!Directory.Exists(path) || FindRepository(path) is not { } repository) return [];

@@ -11,11 +11,9 @@ namespace WeightSwarm.Node.Import.Add;
 internal sealed record HuggingFaceCommitFile(string Path, string Blob, string Sha256);
 
 /// <summary>
-/// The file list of a commit, which newer Hugging Face clients store as trees/COMMIT.json. Used to distinguish a
-/// selection of files from the complete commit.
+/// The unordered file list of a commit, which newer Hugging Face clients store as trees/COMMIT.json. Distinguishes a
+/// selection of files from the complete commit. The commit id is 40 hexadecimal digits.
 /// </summary>
-/// <param name="Commit">40 hexadecimal digits.</param>
-/// <param name="Files">Unordered.</param>
 internal sealed record HuggingFaceCommitFileList(string Commit, ImmutableArray<HuggingFaceCommitFile> Files)
 {
     // Relative to a cache snapshot, and to a download folder.

@@ -13,9 +13,7 @@ internal static class HuggingFaceDownloadMetadata
     /// <summary>Whether the Hugging Face client has downloaded into a folder.</summary>
     public static bool ExistsIn(string folder) => _folders.Any(name => Directory.Exists(Path.Combine(folder, name)));
 
-    /// <summary>
-    /// Returns the commit that all scanned files come from, if none was modified since; otherwise null.
-    /// </summary>
+    /// <summary>Returns the commit that all scanned files come from; null if none, or if any was modified.</summary>
     public static string? FindCommit(FolderScanResult scan)
     {
         var folder = _folders.Select(name => Path.Combine(scan.Root, name)).FirstOrDefault(Directory.Exists);

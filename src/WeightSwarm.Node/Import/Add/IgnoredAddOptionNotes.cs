@@ -3,17 +3,14 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>
-/// Reports the options of <c>add</c> that had no effect because the model is already in the catalogue.
-/// </summary>
+/// <summary>Reports the <c>add</c> options that had no effect because the model is already catalogued.</summary>
 internal static class IgnoredAddOptionNotes
 {
-    /// <summary>Returns a note for each requested setting that differs from the existing entry.</summary>
-    /// <param name="existing">The catalogued entry.</param>
-    /// <param name="networkCopies">The target number of replicas for entries that specify none.</param>
-    /// <param name="requestedCopies">The requested number of replicas; 0 for none.</param>
-    /// <param name="origin">The requested origin, normalised; empty for none.</param>
-    /// <param name="licence">The requested licence as an SPDX identifier; empty for none.</param>
+    /// <summary>
+    /// Returns a note for each requested setting that differs from the existing entry. The origin is normalised and the
+    /// licence is an SPDX identifier; 0 or empty means not requested. <paramref name="networkCopies"/> is the target
+    /// number of replicas for entries that specify none.
+    /// </summary>
     public static IReadOnlyList<string> Format(
         Entry existing, int networkCopies, int requestedCopies, string origin, string licence = "")
     {

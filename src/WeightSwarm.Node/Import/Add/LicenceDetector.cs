@@ -11,9 +11,7 @@ internal static class LicenceDetector
 {
     private static readonly string[] _names = ["LICENSE", "LICENSE.txt", "LICENSE.md", "LICENCE"];
 
-    /// <summary>
-    /// Returns the SPDX identifier from a licence file beside the weights or from a GGUF header, or null.
-    /// </summary>
+    /// <summary>Returns the SPDX id from a licence file beside the weights or from a GGUF header, or null.</summary>
     public static string? Detect(FolderScanResult scan, CancellationToken cancellation) =>
         _names.Select(name => FromTextFile(Path.Combine(scan.Root, name)))
             .FirstOrDefault(licence => licence is not null)

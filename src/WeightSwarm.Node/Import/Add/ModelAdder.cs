@@ -30,9 +30,7 @@ namespace WeightSwarm.Node.Import.Add;
 internal sealed record AddModelRequest(
     string Path, string Name, string Licence, string Revision, int Copies, bool Force = false, string Origin = "")
 {
-    /// <summary>
-    /// Patterns of files to include that would otherwise be left out; see <see cref="ModelFileFilter"/>.
-    /// </summary>
+    /// <summary>Patterns of files to include that would otherwise be left out.</summary>
     public IReadOnlyCollection<string> Include { get; init; } = [];
 
     /// <summary>Patterns of files to leave out.</summary>
@@ -66,11 +64,10 @@ internal sealed record AddModelRequest(
     internal Func<string, IReadOnlyList<string>, CancellationToken, Task<GitCommitProof>>? FetchProof { get; init; }
 }
 
-/// <summary>The result of an <c>add</c>.</summary>
-/// <param name="Entry">The entry, new or existing.</param>
-/// <param name="Existing">Whether the same content was already catalogued.</param>
-/// <param name="Notes">Messages for the owner.</param>
-/// <param name="Paths">The model's files.</param>
+/// <summary>
+/// The result of an <c>add</c>: the entry, whether the same content was already catalogued, notes for the owner, and
+/// the model's files.
+/// </summary>
 internal sealed record AddModelResult(
     Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
 {
@@ -165,9 +162,7 @@ internal sealed class ModelAdder(
         return CreateExistingOutcome(entry, scan, add.Charter, add.Request, add.Origin, add.Plan);
     }
 
-    /// <summary>
-    /// Rejects, before any hashing, a folder that matches no catalogue entry and cannot be added as a new model.
-    /// </summary>
+    /// <summary>Rejects, before hashing, a folder that matches no entry and cannot become a new model.</summary>
     private async Task CheckNewModelAsync(
         PendingModelAdd add, bool mayAdd, CatalogueSigningKey? key, CancellationToken cancellation)
     {
@@ -429,9 +424,7 @@ internal sealed class ModelAdder(
         _ => new ControlException(ControlExit.Usage, "unsuitable", hashed.Reason),
     };
 
-    /// <summary>
-    /// The state of an <c>add</c> command in progress, after the folder is scanned and the model's name is known.
-    /// </summary>
+    /// <summary>The state of a running <c>add</c>, once the folder is scanned and the model's name is known.</summary>
     private sealed record PendingModelAdd(
         AddModelRequest Request, AddModelPlan Plan, ModelName Name, CatalogueCandidates Candidates, Charter Charter,
         NetworkId? StartedIn, string Origin, IProgress<FileHashProgress> Progress, Action<string> Phase)

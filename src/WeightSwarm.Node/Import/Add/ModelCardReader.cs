@@ -3,7 +3,6 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>Finds and reads the model card in a folder.</summary>
 internal static class ModelCardReader
 {
     private const string Name = "README.md";

@@ -9,14 +9,13 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Commit">The commit that the files come from; empty if unknown.</param>
 internal sealed record ModelLocation(string Path, string Name, string Commit)
 {
-    /// <summary>
-    /// Whether the commit was picked from a Hugging Face cache by the revision that the user requested.
-    /// </summary>
+    /// <summary>Whether the requested revision selected this commit from a Hugging Face cache.</summary>
     public bool IsChosen { get; init; }
 
-    /// <summary>Finds the model at a path, or every model if the path is a Hugging Face cache.</summary>
-    /// <param name="path">An absolute path.</param>
-    /// <param name="revision">The requested revision; may be empty.</param>
+    /// <summary>
+    /// Finds the model at an absolute path, or every model if the path is a Hugging Face cache. The revision may be
+    /// empty.
+    /// </summary>
     /// <exception cref="ControlException">The revision is ambiguous.</exception>
     public static ImmutableArray<ModelLocation> FindAll(string path, string revision)
     {

@@ -12,9 +12,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// </summary>
 internal sealed class PublishedFileGuard(StateFolder state, NodeStore store, LiveSettings settings)
 {
-    /// <summary>
-    /// Checks every file of a scan against the requesting user, who is null for the daemon's own downloads.
-    /// </summary>
+    /// <summary>Checks each scanned file against the requesting user (null for the daemon's own downloads).</summary>
     /// <exception cref="ControlException">A file must not be published, or has changed.</exception>
     internal void Check(FolderScanResult scan, UnixUser? caller)
     {

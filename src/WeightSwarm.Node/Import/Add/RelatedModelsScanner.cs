@@ -8,9 +8,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// <summary>Finds the related models, such as a base model, named in a folder's model card and configuration.</summary>
 internal static class RelatedModelsScanner
 {
-    /// <summary>
-    /// Reads related models from the card and configuration files of a scanned model, skipping unreadable files.
-    /// </summary>
+    /// <summary>Reads the related models of a scanned model, skipping unreadable files.</summary>
     public static RelatedModels Read(FolderScanResult scan, string name)
     {
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
@@ -36,7 +34,6 @@ internal static class RelatedModelsScanner
         }
     }
 
-    /// <summary>Returns the inspection result with the related models found in the scanned folder added.</summary>
     public static ModelInspectionResult AddTo(ModelInspectionResult facts, FolderScanResult scan, string name) =>
         facts with { Facts = facts.Facts with { Related = Read(scan, name) } };
 }

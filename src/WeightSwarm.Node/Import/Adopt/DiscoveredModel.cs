@@ -4,11 +4,10 @@ using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>A file of a model found on this machine.</summary>
-/// <param name="Path">Relative path within the model, separated by '/'.</param>
-/// <param name="FullPath">Absolute path on disk.</param>
-/// <param name="Bytes">Size in bytes.</param>
-/// <param name="Sha256">Hexadecimal, as recorded by the program that stores the file; empty if unknown.</param>
+/// <summary>
+/// A file of a model found on this machine. <c>Path</c> is relative to the model and separated by '/'. The SHA-256 is
+/// in hexadecimal, as recorded by the program that stores the file; empty if unknown.
+/// </summary>
 public sealed record DiscoveredModelFile(string Path, string FullPath, long Bytes, string Sha256);
 
 /// <summary>A folder in which another program, such as Ollama or LM Studio, stores models.</summary>
@@ -60,9 +59,7 @@ public sealed record DiscoveredModel
     /// <summary>Whether the model is known to have every file of the commit named by <see cref="Revision"/>.</summary>
     public bool IsCompleteCommit { get; init; }
 
-    /// <summary>
-    /// Why the model may be the user's private work, worded to follow its name; empty if nothing suggests so.
-    /// </summary>
+    /// <summary>Why the model may be the user's private work, as a phrase to follow its name; may be empty.</summary>
     public string PrivateReason { get; init; } = "";
 
     /// <summary>Total size of the files.</summary>

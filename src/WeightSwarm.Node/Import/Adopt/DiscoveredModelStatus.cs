@@ -7,11 +7,8 @@ internal enum SharingStatus
 {
     /// <summary>The network has no complete replica.</summary>
     Missing,
-    /// <summary>There are fewer replicas than the target.</summary>
     Few,
-    /// <summary>There are enough replicas.</summary>
     Safe,
-    /// <summary>This node shares the model.</summary>
     Shared,
     /// <summary>This node shares the model, but no curator has accepted it yet.</summary>
     Proposed,

@@ -10,10 +10,8 @@ public static class KnownModelFolders
 
     /// <summary>
     /// Lists the programs' model folders, both those set by environment variables and the defaults, because moving a
-    /// cache often leaves models behind. Does not check that they exist.
+    /// cache often leaves models behind. Does not check that they exist. The home path is absolute or empty.
     /// </summary>
-    /// <param name="environment">Reads an environment variable.</param>
-    /// <param name="home">Absolute path of the user's home folder; may be empty.</param>
     public static ImmutableArray<ToolModelFolder> List(Func<string, string?> environment, string home) =>
     [
         .. ListLocations(environment, home).Select(location => new ToolModelFolder(location.Tool, location.Path))
@@ -21,13 +19,10 @@ public static class KnownModelFolders
     ];
 
     /// <summary>
-    /// Returns the model folder that a program currently uses: the one set by an environment variable, else the first
-    /// default that exists, else the default it would create.
+    /// Returns the absolute path of the model folder that a known program currently uses: the one set by an environment
+    /// variable, else the first default that exists, else the default it would create. Null if no variable is set and
+    /// <paramref name="home"/> is empty.
     /// </summary>
-    /// <param name="tool">A program with a known store location.</param>
-    /// <param name="environment">Reads an environment variable.</param>
-    /// <param name="home">Absolute path of the user's home folder; may be empty.</param>
-    /// <returns>An absolute path; null if there is neither a variable nor a home folder.</returns>
     public static string? FindActive(string tool, Func<string, string?> environment, string home)
     {
         var locations = ListLocations(environment, home).Where(location => location.Tool == tool).ToList();

@@ -16,12 +16,11 @@ internal sealed class KnownPrivateModelCheck(
     private const int MaxParallel = 8;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Returns for each model why it is private, as a phrase to follow its name, or an empty string.</summary>
-    /// <param name="models">The models; null for one that needs no check.</param>
-    /// <param name="endpoint">The user's HF_ENDPOINT; may be empty.</param>
-    /// <param name="token">Without a token the hub is not queried, because to anonymous clients a private model looks
-    /// deleted.</param>
-    /// <param name="cancellation">Cancels the requests.</param>
+    /// <summary>
+    /// Returns for each model why it is private, as a phrase to follow its name, or an empty string. Null models are
+    /// not checked. The endpoint is the user's HF_ENDPOINT and may be empty. Without a token Hugging Face is not
+    /// queried, because to anonymous clients a private model looks deleted.
+    /// </summary>
     public async Task<string[]> ExplainAsync(
         IReadOnlyList<DiscoveredModel?> models, string endpoint, string token, CancellationToken cancellation)
     {

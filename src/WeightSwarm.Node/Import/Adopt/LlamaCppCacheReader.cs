@@ -23,14 +23,11 @@ internal static class LlamaCppCacheReader
 
     private sealed record CachedFile(string FullPath, Name Name);
 
-    /// <summary>Whether a folder is a llama.cpp cache.</summary>
     public static bool IsCache(string folder) => Directory.EnumerateFiles(folder).Any(file =>
         Path.GetFileName(file).StartsWith(ManifestPrefix, StringComparison.Ordinal)
         || Array.Exists(_suffixes, suffix => file.EndsWith(suffix, StringComparison.Ordinal)));
 
-    /// <summary>
-    /// Reads the models in a cache folder. A model is one file or a set of shards, plus its image projector.
-    /// </summary>
+    /// <summary>Reads a cache's models. A model is one file or a set of shards, plus its image projector.</summary>
     public static IEnumerable<DiscoveredModel> Read(ToolModelFolder store, string folder)
     {
         var names = Directory.EnumerateFiles(folder, ManifestPrefix + "*").SelectMany(ReadManifest)

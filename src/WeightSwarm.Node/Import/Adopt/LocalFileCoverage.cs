@@ -5,24 +5,19 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// The files of a catalogued model that are present locally, judging by names, sizes and known hashes.
+/// The files of a catalogued model that are present locally, judging by names, sizes and known hashes. They are keyed
+/// by their path in the catalogued model; empty files are excluded.
 /// </summary>
-/// <param name="Content">The catalogued model.</param>
-/// <param name="Files">Local files keyed by their path in the catalogued model, excluding empty files.</param>
 internal sealed record LocalFileCoverage(
     ModelContent Content, ImmutableSortedDictionary<string, DiscoveredModelFile> Files)
 {
     public Entry Entry => Content.Entry;
 
-    /// <summary>Total size of the files that are present.</summary>
     public long Bytes { get; } = Files.Values.Sum(file => file.Bytes);
 
-    /// <summary>Whether the entire model is present.</summary>
     public bool IsComplete => Bytes == Entry.Bytes;
 
-    /// <summary>
-    /// Whether the catalogued model includes every file of the local model, so that sharing it omits nothing.
-    /// </summary>
+    /// <summary>Whether the catalogued model includes every local file, so that sharing it omits nothing.</summary>
     public bool Covers(DiscoveredModel model)
     {
         var (commit, entryCommit) =
@@ -54,9 +49,7 @@ internal sealed record LocalFileCoverage(
         }));
     }
 
-    /// <summary>
-    /// Matches files by SHA-256 if the program that stores them recorded it, otherwise by path and size.
-    /// </summary>
+    /// <summary>Matches files by SHA-256 if the storing program recorded it, otherwise by path and size.</summary>
     public static LocalFileCoverage Compute(ModelContent content, DiscoveredModel model)
     {
         var byHash = model.Files.Where(file => file.Sha256.Length > 0).ToLookup(file => file.Sha256);

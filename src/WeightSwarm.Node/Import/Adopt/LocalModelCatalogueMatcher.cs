@@ -23,13 +23,9 @@ internal sealed class LocalModelCatalogueMatcher(
     /// <param name="Held">Number of its slices that this node holds.</param>
     private sealed record CatalogueItem(Entry Entry, ModelHealth? Health, int Held);
 
-    /// <param name="Entry">The matching catalogued model, or null.</param>
-    /// <param name="Partial">The local coverage, if it is only partial.</param>
     private sealed record Match(Entry? Entry, LocalFileCoverage? Partial = null);
 
-    /// <summary>
-    /// Returns the sharing status of each model found on this machine, such as shared or missing from the network.
-    /// </summary>
+    /// <summary>Returns the sharing status of each model found on this machine.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     public async Task<ImmutableArray<DiscoveredModelStatus>> RunAsync(
         IReadOnlyCollection<DiscoveredModel> models, CancellationToken cancellation)
@@ -51,9 +47,7 @@ internal sealed class LocalModelCatalogueMatcher(
     public Task<bool> IsHeldAsync(Entry entry, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => CountHeldSlices(core, entry.ModelId) == entry.Slices, cancellation);
 
-    /// <summary>
-    /// Whether the catalogue has a model of the same name and revision whose files are known to differ.
-    /// </summary>
+    /// <summary>Whether a catalogued model has the same name and revision but is known to have other files.</summary>
     public async Task<bool> HasDifferentFilesAsync(DiscoveredModel model, CancellationToken cancellation)
     {
         foreach (var listed in await ListAsync(cancellation))
@@ -63,9 +57,7 @@ internal sealed class LocalModelCatalogueMatcher(
         return false;
     }
 
-    /// <summary>
-    /// Finds the catalogued model of which the most is present in the local files, or null if none matches.
-    /// </summary>
+    /// <summary>Finds the catalogued model best covered by the local files; null if none matches.</summary>
     public async Task<LocalFileCoverage?> FindBestCoverageAsync(DiscoveredModel model, CancellationToken cancellation)
     {
         var catalogue = await ListAsync(cancellation);
@@ -124,9 +116,7 @@ internal sealed class LocalModelCatalogueMatcher(
         return best;
     }
 
-    /// <summary>
-    /// Compares the local files with a catalogue entry; returns null if its manifest cannot be fetched.
-    /// </summary>
+    /// <summary>Compares the local files with a catalogue entry; null if its manifest cannot be fetched.</summary>
     private async Task<LocalFileCoverage?> CompareAsync(
         Entry entry, DiscoveredModel model, CancellationToken cancellation)
     {

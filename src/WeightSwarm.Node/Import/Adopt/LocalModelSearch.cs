@@ -3,14 +3,12 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>A program's model folder that was searched for models, and any problem that occurred.</summary>
-/// <param name="Store">The store.</param>
-/// <param name="Problem">Why it could not be read; empty if it was read or does not exist.</param>
+/// <summary>
+/// A program's model folder that was searched. The problem is empty if the folder was read or does not exist.
+/// </summary>
 public sealed record SearchedModelFolder(ToolModelFolder Store, string Problem);
 
-/// <summary>The result of searching this machine for models.</summary>
-/// <param name="Models">The models found, store by store.</param>
-/// <param name="Stores">Every store that was searched.</param>
+/// <summary>The models found on this machine, folder by folder, and every folder that was searched.</summary>
 public sealed record LocalModelSearchResult(
     ImmutableArray<DiscoveredModel> Models, ImmutableArray<SearchedModelFolder> Stores);
 
@@ -20,10 +18,7 @@ public sealed record LocalModelSearchResult(
 /// </summary>
 public static class LocalModelSearch
 {
-    /// <summary>
-    /// Searches the given model folders. A folder that is reachable by several paths is searched once.
-    /// </summary>
-    /// <exception cref="OperationCanceledException">The search was cancelled.</exception>
+    /// <summary>Searches the given model folders. One that is reachable by several paths is searched once.</summary>
     public static LocalModelSearchResult Run(
         IEnumerable<ToolModelFolder> stores, CancellationToken cancellation = default)
     {

@@ -15,14 +15,9 @@ internal sealed class ModelAdopter(
     ModelAdder adder, LocalModelCatalogueMatcher survey, PartialModelAdopter parts, NodeStore store, StateFolder state)
 {
     /// <summary>
-    /// Starts sharing a model that another program stores. The result is on disk when the call returns.
+    /// Starts sharing a model; the result is on disk on return. The caller must be able to read the files. A non-empty
+    /// licence overrides the model's own. If cancelled, nothing is shared.
     /// </summary>
-    /// <param name="model">The model to share.</param>
-    /// <param name="licence">Overrides the model's own licence; may be empty.</param>
-    /// <param name="caller">The requesting user, who must be able to read the files.</param>
-    /// <param name="progress">Receives hashing progress.</param>
-    /// <param name="phase">Called with the name of each phase.</param>
-    /// <param name="cancellation">If cancelled, nothing is shared.</param>
     /// <exception cref="ControlException">The model cannot be shared; nothing was changed.</exception>
     public async Task<AddModelResult> AdoptAsync(
         DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
@@ -67,9 +62,7 @@ internal sealed class ModelAdopter(
         Hash256.Compute(Encoding.ASCII.GetBytes(string.Concat(model.Files.Select(file => file.Sha256))))
             .ToString()[..8];
 
-    /// <summary>
-    /// Whether the local layout matches the catalogued model's, so the folder can be shared directly.
-    /// </summary>
+    /// <summary>Whether the local layout matches the catalogue's, so the folder can be shared directly.</summary>
     private static bool MatchesCataloguedLayout(LocalFileCoverage coverage, DiscoveredModel model) => model.IsPlain
         && coverage.Entry.Files == model.Files.Length && coverage.Files.All(file => file.Key == file.Value.Path);
 

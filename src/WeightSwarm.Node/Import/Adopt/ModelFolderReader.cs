@@ -13,9 +13,7 @@ internal static class ModelFolderReader
     // Hugging Face keeps files of up to 10 MB in git, and a cache knows no SHA-256 for those.
     private const int MaxHashedBytes = 16 << 20;
 
-    /// <summary>
-    /// Reads the model in a folder or single file. If it is incomplete or unreadable, the result says why.
-    /// </summary>
+    /// <summary>Reads the model in a folder or file. If it is incomplete or unreadable, the result says why.</summary>
     public static DiscoveredModel Read(ToolModelFolder store, string path, CancellationToken cancellation)
     {
         var found = new DiscoveredModel { Store = store, Name = "", Path = path };

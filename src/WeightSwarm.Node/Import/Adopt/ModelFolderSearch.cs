@@ -14,9 +14,7 @@ internal static class ModelFolderSearch
     // Any of these names marks a folder and its subfolders as a single model.
     private static readonly string[] _modelMarkers = ["model_index.json", "config.json", "README.md", ".git"];
 
-    /// <summary>
-    /// Lists the models in path order. Skips links to folders, hidden folders and anything unreadable.
-    /// </summary>
+    /// <summary>Lists the models in path order. Skips folder links, hidden folders and anything unreadable.</summary>
     public static IEnumerable<DiscoveredModel> FindModels(ToolModelFolder store, CancellationToken cancellation) =>
         Directory.Exists(store.Path)
             ? SearchFolder(store, store.Path, 0, cancellation)

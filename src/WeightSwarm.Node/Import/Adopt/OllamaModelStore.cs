@@ -18,16 +18,13 @@ internal static class OllamaModelStore
 
     private sealed record Layer(string Kind, string Name, string Sha256, long Bytes, bool IsDerived);
 
-    /// <summary>Whether a folder is an Ollama store.</summary>
     public static bool IsStore(string folder) =>
         Directory.Exists(Path.Combine(folder, "manifests")) && Directory.Exists(Path.Combine(folder, "blobs"));
 
     /// <summary>
-    /// Returns Ollama's name, hf.co/ORG/MODEL:TAG, for a file of a Hugging Face model. The tag is the file name without
-    /// the model's name.
+    /// Returns Ollama's name, hf.co/ORG/MODEL:TAG, for the path of a GGUF file in the Hugging Face model ORG/MODEL. The
+    /// tag is the file name without the model's name.
     /// </summary>
-    /// <param name="model">ORG/MODEL.</param>
-    /// <param name="file">The path of the GGUF file.</param>
     public static string FormatName(string model, string file)
     {
         var name = Path.GetFileNameWithoutExtension(file);
@@ -90,9 +87,7 @@ internal static class OllamaModelStore
         };
     }
 
-    /// <summary>
-    /// Builds ORG/MODEL from an Ollama name. Ollama-only models get an ORG that cannot clash with Hugging Face.
-    /// </summary>
+    /// <summary>Builds ORG/MODEL. Ollama-only models get an ORG that cannot clash with Hugging Face.</summary>
     private static string FormatName(string host, string space, string model)
     {
         var organisation = host != DefaultRegistry ? space : space == "library" ? "ollama" : $"ollama.{space}";
@@ -144,9 +139,7 @@ internal static class OllamaModelStore
         _ => $"layer-{layer.Sha256[..12]}",
     };
 
-    /// <summary>
-    /// Guesses the Hugging Face file name for an Ollama tag by convention: Tiny-1B-GGUF has Tiny-1B-Q4_K_M.gguf.
-    /// </summary>
+    /// <summary>Guesses the Hugging Face file name for a tag, as in Tiny-1B-Q4_K_M.gguf for Tiny-1B-GGUF.</summary>
     private static string GuessHubFileName(string model, string tag) =>
         tag == DefaultTag ? $"{GetStem(model)}.gguf" : $"{GetStem(model)}-{tag}.gguf";
 
@@ -173,9 +166,7 @@ internal static class OllamaModelStore
         return !File.Exists(path) && File.Exists(older) ? older : path;
     }
 
-    /// <summary>
-    /// Detects the licence from the model's licence layers or, if there are none, from the GGUF header.
-    /// </summary>
+    /// <summary>Detects the licence from the licence layers or, if there are none, from the GGUF header.</summary>
     private static string DetectLicence(List<DiscoveredModelFile> files, string weights)
     {
         var licences = files.Where(file => file.Path == "LICENSE")

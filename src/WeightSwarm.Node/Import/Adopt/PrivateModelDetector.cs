@@ -10,9 +10,7 @@ internal static class PrivateModelDetector
     private static readonly string[] _trainingFiles =
         ["trainer_state.json", "training_args.bin", "optimizer.pt", "optimizer.bin", "scheduler.pt"];
 
-    /// <summary>
-    /// Explains why a model may be private, as a phrase to follow its name; empty if nothing suggests it.
-    /// </summary>
+    /// <summary>Returns why a model may be private, as a phrase to follow its name, or an empty string.</summary>
     public static string Explain(AddModelPlan plan)
     {
         var (root, files) = (plan.Scan.Root, plan.Scan.Files);
@@ -30,7 +28,6 @@ internal static class PrivateModelDetector
         return root.Contains("/imported-models/", StringComparison.Ordinal) ? "was imported into LM Studio" : "";
     }
 
-    /// <summary>Whether a host is a public model hub.</summary>
     public static bool IsPublicHost(string host) => Array.Exists(_publicHosts, known =>
         host.Equals(known, StringComparison.OrdinalIgnoreCase)
             || host.EndsWith($".{known}", StringComparison.OrdinalIgnoreCase));

@@ -17,9 +17,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 internal sealed class CommitCatalogueMatcher(
     SwarmInbox inbox, ModelMetadataProvider contents, CatalogueKeySelector keys, CatalogueService catalogue)
 {
-    /// <summary>
-    /// Adds to the download plan the catalogue entry that has all of its files, if any, and those that lack some.
-    /// </summary>
+    /// <summary>Adds to the plan the entry that has all of its files, if any, and those that lack some.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
@@ -53,9 +51,8 @@ internal sealed class CommitCatalogueMatcher(
 
     /// <summary>
     /// Records in the matching catalogue entries that this node authored whether each covers the entire commit or only
-    /// some of its files.
+    /// some of its files. Returns the plan with its known entry updated.
     /// </summary>
-    /// <returns>The plan with its known entry updated.</returns>
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, Extent.Selection, cancellation);

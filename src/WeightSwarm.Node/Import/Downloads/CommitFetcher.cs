@@ -21,15 +21,11 @@ internal sealed class CommitFetcher(DaemonOptions options, DownloadOriginTracker
 
     private readonly GitCommitFetcher _source = new(clock);
 
-    /// <summary>Fetches the commit and the trees that lead to the files.</summary>
-    /// <param name="hub">The hub to fetch from.</param>
-    /// <param name="model">ORG/MODEL, as named on the hub.</param>
-    /// <param name="token">The access token for this hub; may be empty.</param>
-    /// <param name="commit">40 hexadecimal digits.</param>
-    /// <param name="paths">The model's files.</param>
-    /// <param name="folder">Scratch folder for git, on a disk with free space; deleted afterwards.</param>
-    /// <param name="onRetry">Called with the reason for each retry.</param>
-    /// <param name="cancellation">Cancels the fetch.</param>
+    /// <summary>
+    /// Fetches the commit (40 hexadecimal digits) and the trees that lead to the files. The model is ORG/MODEL as named
+    /// on the server, and the token may be empty. <paramref name="folder"/> is scratch space for git, on a disk with
+    /// free space, and is deleted afterwards.
+    /// </summary>
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk error occurred, or the hub's address is not allowed.</exception>
     public async Task<GitCommitProof> FetchAsync(

@@ -13,7 +13,6 @@ internal sealed class DownloadJob(StoredDownloadJob stored) : IDisposable
 
     private readonly CancellationTokenSource _cancelled = new();
 
-    /// <summary>The persisted state.</summary>
     public StoredDownloadJob Stored { get; set; } = stored;
 
     public int Number => Stored.Number;
@@ -25,15 +24,11 @@ internal sealed class DownloadJob(StoredDownloadJob stored) : IDisposable
     /// <summary>Completes with the added model, or fails with the reason.</summary>
     public Task<AddModelResult> Done => _done.Task;
 
-    /// <summary>Signalled when the job is cancelled.</summary>
     public CancellationToken Cancelled => _cancelled.Token;
 
-    /// <summary>
-    /// The Hugging Face access token. If there is none yet, a later <c>add</c> command can supply it.
-    /// </summary>
+    /// <summary>The Hugging Face access token. If there is none yet, a later <c>add</c> can supply it.</summary>
     public Task<string> Token => _token.Task;
 
-    /// <summary>Whether the job is waiting for a Hugging Face access token.</summary>
     public bool NeedsToken { get; set; }
 
     public bool HasToken => _token.Task.IsCompleted;

@@ -72,11 +72,9 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     public IEnumerable<DownloadJobWarning> Warnings => _jobs.Values.Select(GetWarning).OfType<DownloadJobWarning>();
 
     /// <summary>
-    /// Queries Hugging Face and plans which files to add, without downloading anything or starting a job.
+    /// Queries Hugging Face and plans which files to add, without downloading or starting a job.
+    /// <paramref name="ownPort"/> is the port of this daemon's local HTTP server.
     /// </summary>
-    /// <param name="request">The model to add.</param>
-    /// <param name="ownPort">Port of this daemon's local HTTP server.</param>
-    /// <param name="cancellation">Cancels the queries.</param>
     /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
     internal async Task<HuggingFaceAddPlan> PlanAsync(
         HuggingFaceAddRequest request, int ownPort, CancellationToken cancellation)
@@ -103,9 +101,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             .ReadAsync(plan.Model, cancellation);
     }
 
-    /// <summary>
-    /// Gets a torrent's metadata from peers and plans the add, without downloading files or starting a job.
-    /// </summary>
+    /// <summary>Plans the add from a torrent's metadata, fetched from peers. Starts no download or job.</summary>
     /// <exception cref="ControlException">The torrent is unavailable or may not be added.</exception>
     internal async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
     {
@@ -140,9 +136,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         StartAsync(CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.List), token: "",
             cancellation);
 
-    /// <summary>
-    /// Cancels a job, identified by number or model name, and deletes its download. Forgets a finished job.
-    /// </summary>
+    /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
     /// <exception cref="ControlException">There is no such job.</exception>
     internal async Task CancelAsync(string name)
     {
@@ -278,9 +272,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
                 + (wanted.IsTorrent ? "" : ", or download only some files with --files"));
     }
 
-    /// <summary>
-    /// Returns the total size of the given files that a donated folder already stores for other models.
-    /// </summary>
+    /// <summary>Returns the total size of the given files that the donation already has for other models.</summary>
     private long CountHeldBytes(IReadOnlyList<HuggingFaceFile> files, Donation donation)
     {
         var held = _identical.GetHeldFiles(donation.Id);
@@ -359,9 +351,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         }
     }
 
-    /// <summary>
-    /// Runs a job while the node is not paused. A pause interrupts it like a shutdown, and it resumes afterwards.
-    /// </summary>
+    /// <summary>Runs a job unless the node is paused. A pause interrupts it like a shutdown, until resumed.</summary>
     private async Task<AddModelResult> RunUnlessPausedAsync(DownloadJob job, CancellationToken cancellation)
     {
         while (true)

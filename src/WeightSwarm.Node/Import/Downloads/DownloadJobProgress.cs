@@ -14,37 +14,34 @@ internal sealed class DownloadJobProgress
         }
     }
 
-    /// <summary>Starts a new phase.</summary>
     public void StartPhase(string phase, long totalBytes)
     {
         lock (_lock) _current = new DownloadProgressSnapshot(phase, "", 0, totalBytes);
     }
 
-    /// <summary>Adds to the count of completed bytes. The amount is negative if work has to be repeated.</summary>
-    /// <param name="bytes">The change in bytes done.</param>
-    /// <param name="isFetched">Whether the bytes were just received, which clears the wait reason.</param>
+    /// <summary>
+    /// Adds to the count of completed bytes; the amount is negative if work has to be repeated. Bytes that were just
+    /// received (<paramref name="isFetched"/>) clear the wait reason.
+    /// </summary>
     public void Add(long bytes, bool isFetched)
     {
         lock (_lock) _current =
             _current with { Done = _current.Done + bytes, WaitReason = isFetched ? "" : _current.WaitReason };
     }
 
-    /// <summary>Sets the phase and its progress.</summary>
     public void Set(string phase, long bytes, long totalBytes)
     {
         lock (_lock) _current = new DownloadProgressSnapshot(phase, "", bytes, totalBytes);
     }
 
-    /// <summary>Records why the job is waiting.</summary>
     public void SetWaiting(string reason)
     {
         lock (_lock) _current = _current with { WaitReason = reason };
     }
 }
 
-/// <summary>A snapshot of a job's progress.</summary>
-/// <param name="Phase">The current phase.</param>
-/// <param name="WaitReason">Why the job is waiting; empty if it is not.</param>
-/// <param name="Done">Bytes done in this phase.</param>
-/// <param name="Total">Total bytes of this phase; 0 if not applicable.</param>
+/// <summary>
+/// A job's progress in its current phase, in bytes. The total is 0 if not applicable, and the wait reason is empty if
+/// the job is not waiting.
+/// </summary>
 internal sealed record DownloadProgressSnapshot(string Phase, string WaitReason, long Done, long Total);

@@ -37,7 +37,6 @@ internal sealed class DownloadJobRunner(
 
     /// <summary>Downloads and adds the model, waiting while the disk is offline or full.</summary>
     /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
-    /// <exception cref="IOException">A disk error occurred.</exception>
     public async Task<AddModelResult> RunAsync(DownloadJob job, CancellationToken cancellation)
     {
         while (true)
@@ -90,7 +89,6 @@ internal sealed class DownloadJobRunner(
     }
 
     /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
-    /// <exception cref="IOException">A disk error occurred.</exception>
     public async Task DiscardAsync(StoredDownloadJob stored)
     {
         if (ledger.GetStatus(stored.Donation) is not { State: not DonationState.Away } status) return;
@@ -151,9 +149,7 @@ internal sealed class DownloadJobRunner(
         return outcome;
     }
 
-    /// <summary>
-    /// Finds the downloaded files if an earlier run moved them but stopped before it finished adding the model.
-    /// </summary>
+    /// <summary>Finds files that an earlier run downloaded and moved, but did not finish adding as a model.</summary>
     private string? FindMovedFolder(Donation donation, string torrent) =>
         ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation.Id)
             ? store.Models.List().Where(local => local.Donation == donation.Id)

@@ -1,7 +1,4 @@
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A warning for the node's owner about a download job.</summary>
-/// <param name="Number">The job's number.</param>
-/// <param name="Model">The model being added.</param>
-/// <param name="Text">A sentence without a final full stop.</param>
+/// <summary>A warning for the owner about a download job. The text is a sentence without a full stop.</summary>
 internal sealed record DownloadJobWarning(int Number, string Model, string Text);

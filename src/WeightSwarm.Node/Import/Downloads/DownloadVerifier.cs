@@ -19,10 +19,7 @@ internal sealed class DownloadVerifier(ImportHashCache ingest, ImportHashCacheKe
     private readonly ModelHasher _hasher = new();
     private readonly FileHashJournal _journal = new(ingest, key);
 
-    /// <summary>
-    /// Returns null if the file matches the hash listed by Hugging Face, otherwise a description of the mismatch.
-    /// </summary>
-    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <summary>Returns null if the file matches its Hugging Face hash, otherwise describes the mismatch.</summary>
     public async Task<string?> VerifyAsync(HuggingFaceFile file, string path, CancellationToken cancellation)
     {
         var sha256 = await HashAsync(file, path, cancellation);

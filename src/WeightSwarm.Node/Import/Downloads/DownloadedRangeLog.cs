@@ -12,7 +12,6 @@ internal sealed class DownloadedRangeLog : IDisposable
     private readonly HashSet<(int File, int Range)> _done = [];
     private readonly FileStream _stream;
 
-    /// <summary>Opens or creates the log.</summary>
     public DownloadedRangeLog(string path)
     {
         var validLength = 0L;

@@ -14,8 +14,6 @@ internal sealed record HuggingFaceAddRequest(
     string Model, string Revision, string Hub, string Endpoint, IReadOnlyCollection<string> Files, string Licence,
     int Copies, bool Force, string Token)
 {
-    /// <summary>
-    /// Returns only the model name, because the compiler-generated method would print the access token.
-    /// </summary>
+    /// <summary>Returns only the model name, because the default method would print the access token.</summary>
     public override string ToString() => Model;
 }

@@ -31,11 +31,9 @@ internal sealed class ModelDownload(
     private long _written;
 
     /// <summary>
-    /// Checks what is already downloaded and creates the other files. Returns the number of bytes left to download.
+    /// Checks what is already downloaded, creates the other files, and returns the number of bytes left to download.
+    /// Files in <paramref name="held"/> (paths of other models' files in the donation, by SHA-256) are linked instead.
     /// </summary>
-    /// <param name="held">Paths of other models' files in the donation, by SHA-256; these are linked instead of
-    /// downloaded.</param>
-    /// <exception cref="IOException">A disk error occurred.</exception>
     public long Prepare(ILookup<string, string> held)
     {
         progress.StartPhase("downloading", model.Bytes);
@@ -51,7 +49,6 @@ internal sealed class ModelDownload(
     /// <summary>Runs until every file is downloaded and verified, writing into the reserved space.</summary>
     /// <exception cref="ControlException">The hub permanently rejects a file, or repeatedly sends corrupt
     /// data.</exception>
-    /// <exception cref="IOException">A disk error occurred.</exception>
     public async Task RunAsync(SpaceReservation reservation, CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

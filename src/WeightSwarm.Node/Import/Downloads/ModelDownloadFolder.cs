@@ -7,10 +7,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// The folder in donated storage that holds a model during its download: the files, the expected file list and the byte
-/// ranges received. It is named after the model, so any later download of that model resumes it.
+/// The folder (an absolute path) in donated storage that holds a model during its download: the files, the expected
+/// file list and the byte ranges received. It is named after the model, so any later download of that model resumes it.
 /// </summary>
-/// <param name="Path">Absolute path.</param>
 internal sealed record ModelDownloadFolder(string Path)
 {
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
@@ -37,7 +36,6 @@ internal sealed record ModelDownloadFolder(string Path)
             .Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
 
     /// <summary>Creates or reuses the folder. Empties it if it was created for a different file list.</summary>
-    /// <exception cref="IOException">A disk error occurred.</exception>
     public void Prepare(HuggingFaceModel model)
     {
         var list = JsonSerializer.SerializeToUtf8Bytes(model, DownloadJobJsonContext.Default.HuggingFaceModel);
@@ -52,7 +50,6 @@ internal sealed record ModelDownloadFolder(string Path)
     /// Creates or reuses the folder for a torrent download. Existing data is kept, because the folder's name identifies
     /// the files.
     /// </summary>
-    /// <exception cref="IOException">A disk error occurred.</exception>
     public void PrepareTorrent(StoredTorrentSource torrent)
     {
         Directory.CreateDirectory(Files);
@@ -78,7 +75,6 @@ internal sealed record ModelDownloadFolder(string Path)
         }
     }
 
-    /// <summary>Deletes the folder and its contents.</summary>
     public void Delete()
     {
         if (Directory.Exists(Path)) Directory.Delete(Path, recursive: true);

@@ -31,15 +31,12 @@ internal sealed record StoredDownloadJob(
     /// <summary>The exit code; 0 unless the job failed.</summary>
     public int Exit { get; init; }
 
-    /// <summary>Whether the download uses BitTorrent rather than Hugging Face.</summary>
     [JsonIgnore]
     public bool IsTorrent => MagnetLink.IsMagnetLink(Hub);
 
     // Identifies the download: the revision, or for a torrent the hash at the end of its link.
     private string Key => IsTorrent ? Hub[(Hub.LastIndexOf(':') + 1)..] : Revision;
 
-    /// <summary>Parses the model's name.</summary>
-    /// <exception cref="ControlException">The stored name is invalid.</exception>
     public ModelName ParseName() => ModelName.Parse(Model, out var fault)
         ?? throw new ControlException(ControlExit.Failure, "bad-job", fault);
 

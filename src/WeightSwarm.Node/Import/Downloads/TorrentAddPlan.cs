@@ -6,24 +6,21 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A torrent's metainfo, trackers and peers, saved so that its download can resume.</summary>
-/// <param name="Metainfo">The .torrent.</param>
-/// <param name="Trackers">Tracker URLs.</param>
-/// <param name="Peers">Known peers as ADDRESS:PORT; trackers and the DHT supply more.</param>
+/// <summary>
+/// A torrent's .torrent file, tracker URLs and known peers (ADDRESS:PORT), saved so that its download can resume.
+/// Trackers and the DHT supply more peers.
+/// </summary>
 internal sealed record StoredTorrentSource(
     byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers);
 
-/// <summary>The plan for adding a third-party torrent.</summary>
-/// <param name="Name">The model name given by the owner.</param>
-/// <param name="Licence">SPDX identifier; empty to use the model card in the torrent.</param>
-/// <param name="Magnet">A magnet link with only the hash, which identifies the torrent.</param>
-/// <param name="List">The data persisted for the download.</param>
-/// <param name="Files">The torrent's files.</param>
+/// <summary>
+/// The plan for adding a third-party torrent. The licence is an SPDX identifier, or empty to use the torrent's model
+/// card. The magnet link has only the identifying hash. <c>List</c> is the data persisted for the download.
+/// </summary>
 internal sealed record TorrentAddPlan(
     ModelName Name, string Licence, string Magnet, StoredTorrentSource List,
     ImmutableArray<ThirdPartyTorrentFile> Files)
 {
-    /// <summary>Total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>
@@ -33,7 +30,6 @@ internal sealed record TorrentAddPlan(
     public Entry? Preserved { get; init; }
 
     /// <summary>Validates the request before any peer is contacted.</summary>
-    /// <exception cref="ControlException">The name is missing, or an argument is invalid.</exception>
     public static void Validate(TorrentAddRequest request, string torrentName)
     {
         if (request.Name.Length == 0)

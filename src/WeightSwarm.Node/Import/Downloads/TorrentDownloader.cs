@@ -6,9 +6,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>
-/// Downloads third-party torrents. Each gets its own engine, so the daemon's seeding is not affected.
-/// </summary>
+/// <summary>Downloads third-party torrents, each with its own engine so that seeding is not affected.</summary>
 internal sealed class TorrentDownloader(
     ITorrentEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock)
 {
@@ -35,13 +33,11 @@ internal sealed class TorrentDownloader(
         return TorrentAddPlan.Create(request, found, link.Trackers, peers, options);
     }
 
-    /// <summary>Downloads until every piece is durably on disk, reusing existing data.</summary>
-    /// <param name="torrent">The torrent and its sources.</param>
-    /// <param name="folder">Receives the torrent's top folder or single file.</param>
-    /// <param name="progress">Receives progress updates.</param>
-    /// <param name="checkCanContinue">Throws if the download must stop.</param>
-    /// <param name="cancellation">Stops the download and keeps its data.</param>
-    /// <exception cref="IOException">A disk error occurred.</exception>
+    /// <summary>
+    /// Downloads the torrent's top folder or single file into <paramref name="folder"/> until every piece is durably on
+    /// disk. Reuses existing data, and keeps it if cancelled. <paramref name="checkCanContinue"/> throws if the
+    /// download must stop.
+    /// </summary>
     internal async Task RunAsync(
         StoredTorrentSource torrent, string folder, DownloadJobProgress progress, Action checkCanContinue,
         CancellationToken cancellation)

@@ -47,9 +47,9 @@ internal sealed class NetworkMembershipManager(
     }
 
     /// <summary>
-    /// Joins the network named in an invite. An invite to the current network only adds its peer addresses.
+    /// Joins the network named in an invite. An invite to the current network only adds its peer addresses. Returns
+    /// whether the network changed; if not, <paramref name="offer"/> was not applied.
     /// </summary>
-    /// <returns>Whether the node changed its network; if not, <paramref name="offer"/> was not applied.</returns>
     public async Task<bool> JoinAsync(
         string text, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
     {
@@ -68,7 +68,6 @@ internal sealed class NetworkMembershipManager(
         return true;
     }
 
-    /// <summary>Leaves the current network.</summary>
     public async Task LeaveAsync(CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);

@@ -13,9 +13,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 internal sealed class NetworkRuleEditor(
     NetworkService network, CatalogueKeySelector keys, CatalogueService catalogue, SwarmInbox inbox)
 {
-    /// <summary>
-    /// Signs a new charter (the network's rules) with the changed policy, and returns the previous policy.
-    /// </summary>
+    /// <summary>Signs a new charter (network rules) with the changed policy, and returns the old policy.</summary>
     /// <exception cref="ControlException">This node does not have the founder's key.</exception>
     public async Task<Policy> SetPolicyAsync(Func<Policy, Policy> change, CancellationToken cancellation)
     {
@@ -30,11 +28,9 @@ internal sealed class NetworkRuleEditor(
     }
 
     /// <summary>
-    /// Signs a model's catalogue entry with a new replica target, and returns the model's previous state.
+    /// Signs a model's catalogue entry with a new replica target (1 to 64, or 0 for the network's default), and returns
+    /// the model's previous state. <paramref name="find"/> runs on the swarm core's thread.
     /// </summary>
-    /// <param name="find">Finds the model, on the core's thread.</param>
-    /// <param name="copies">1 to 64, or 0 for the network's default.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="ControlException">This node has no key with authority over the model.</exception>
     public async Task<ModelView> SetCopiesAsync(
         Func<SwarmCore, ModelView> find, int copies, CancellationToken cancellation)

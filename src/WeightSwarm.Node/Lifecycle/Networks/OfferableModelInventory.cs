@@ -7,16 +7,13 @@ using OfferSelection = WeightSwarm.V1.OfferSelection;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
-/// <summary>A model with files on this node, which the owner may offer to a network.</summary>
-/// <param name="Entry">The stored entry.</param>
-/// <param name="Slices">The number of verified slices here.</param>
-/// <param name="Restriction">The reason why "all models" does not include it.</param>
-/// <param name="IsUnshared">Whether the owner has unshared it.</param>
+/// <summary>
+/// A model with files on this node, which the owner may offer to a network. <c>Slices</c> counts the verified slices
+/// here, and <c>Restriction</c> is the reason why "all models" does not include it.
+/// </summary>
 internal sealed record OfferableModel(Entry Entry, int Slices, ModelOfferRestriction Restriction, bool IsUnshared);
 
-/// <summary>
-/// Lists the models stored on this node and resolves which of them the owner chose to offer to a network.
-/// </summary>
+/// <summary>Lists this node's models and resolves which of them the owner chose to offer to a network.</summary>
 internal static class OfferableModelInventory
 {
     /// <summary>Lists all local models, ordered by name.</summary>
@@ -54,9 +51,7 @@ internal static class OfferableModelInventory
     public static IReadOnlyList<Entry> SelectNamed(IReadOnlyList<OfferableModel> models, OfferSelection selection) =>
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
 
-    /// <summary>
-    /// Returns the catalogue entries of the models that are selected by choosing "all" rather than by name.
-    /// </summary>
+    /// <summary>Returns the entries of the models that are selected by choosing "all" rather than by name.</summary>
     public static IEnumerable<Entry> SelectAll(IReadOnlyList<OfferableModel> models, OfferSelection selection) => models
         .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
             && (model.Restriction == ModelOfferRestriction.None

@@ -13,17 +13,14 @@ public sealed record DiskModelListing(
     string Id, CatalogueEntrySummary? Entry, IReadOnlyList<string> Folders, IReadOnlyList<MissingFileRange>? Missing,
     string Problem)
 {
-    /// <summary>
-    /// Number of the model's bytes that are present on the disks; null if its recovery metadata is unusable.
-    /// </summary>
+    /// <summary>Number of the model's bytes on the disks; null if its recovery metadata is unusable.</summary>
     public long? PresentBytes => Entry?.Bytes - Missing?.Sum(range => range.Bytes);
 
-    /// <summary>Lists the models on disks, ordered by name.</summary>
-    /// <param name="disks">At least one path.</param>
-    /// <param name="verify">Hash every piece. Otherwise any piece with allocated blocks counts as present.</param>
-    /// <param name="report">Receives progress while pieces are hashed.</param>
-    /// <param name="warn">Receives read errors and damage.</param>
-    /// <param name="cancellation">Stops within one piece.</param>
+    /// <summary>
+    /// Lists the models on one or more disks, ordered by name. With <paramref name="verify"/>, hashes every piece and
+    /// reports progress; otherwise any piece with allocated blocks counts as present. Read errors and damage go to
+    /// <paramref name="warn"/>. Cancellation takes effect within one piece.
+    /// </summary>
     /// <exception cref="ControlException">A path is wrong, or no disk has a donation.</exception>
     public static IReadOnlyList<DiskModelListing> List(
         IReadOnlyList<string> disks, bool verify, Action<RestoreProgress> report, Action<string> warn,

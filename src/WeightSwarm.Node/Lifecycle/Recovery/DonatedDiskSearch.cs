@@ -4,9 +4,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>
-/// Finds model folders, starting from a donated folder, a folder above one, or a folder inside one. Read-only.
-/// </summary>
+/// <summary>Finds model folders from a path at, above or inside a donated folder. Read-only.</summary>
 internal sealed class DonatedDiskSearch
 {
     // Deep enough for home/USER/.local/state/weightswarm/donation on the system disk of a dead machine.

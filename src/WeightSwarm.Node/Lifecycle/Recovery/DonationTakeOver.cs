@@ -12,14 +12,11 @@ internal sealed class DonationTakeOver(
     Clock clock)
 {
     /// <summary>
-    /// Takes over a donated folder. If this node already uses it as a working donation, only sets the quota.
+    /// Takes over a donated folder (an absolute path, or empty for the default), or only sets the positive quota if it
+    /// is already a working donation of this node. Warns of models that cannot be adopted now. If cancelled, the folder
+    /// keeps its owner.
     /// </summary>
-    /// <param name="quotaBytes">More than 0.</param>
-    /// <param name="path">Absolute; empty for the default folder.</param>
-    /// <param name="warnings">Receives the models that cannot be adopted now.</param>
-    /// <param name="cancellation">Cancels the call; the folder then keeps its owner.</param>
     /// <exception cref="ControlException">A running daemon uses the folder.</exception>
-    /// <exception cref="IOException">The disk or the state folder fails.</exception>
     public async Task<DonateResult> RunAsync(
         long quotaBytes, string path, ICollection<string> warnings, CancellationToken cancellation)
     {

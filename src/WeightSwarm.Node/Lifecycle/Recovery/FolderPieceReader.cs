@@ -5,11 +5,9 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Reads unverified torrent pieces from one model folder, whether its files are sparse or split into slices.
+/// Reads unverified torrent pieces from one model folder, whether its files are sparse or split into slices of
+/// <c>slicePieces</c> pieces (at least 1).
 /// </summary>
-/// <param name="metainfo">The model.</param>
-/// <param name="folder">The save folder.</param>
-/// <param name="slicePieces">Pieces per slice in split files; at least 1.</param>
 internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int slicePieces) : IDisposable
 {
     private (MetainfoFile? File, int Slice) _position;

@@ -2,12 +2,10 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>A byte range of a model file that none of the disks being restored from contains.</summary>
-/// <param name="Path">The file, as in the manifest.</param>
-/// <param name="Offset">The zero-based offset of the first missing byte.</param>
-/// <param name="Bytes">The length; at least 1.</param>
-/// <param name="FirstSlice">The slice of the first byte.</param>
-/// <param name="LastSlice">The slice of the last byte.</param>
+/// <summary>
+/// A non-empty byte range of a model file that none of the disks being restored from contains. The path is as in the
+/// manifest, the offset is zero-based, and the slices are those of the first and last byte.
+/// </summary>
 public sealed record MissingFileRange(string Path, long Offset, long Bytes, int FirstSlice, int LastSlice)
 {
     /// <summary>Merges missing torrent pieces, given in ascending order, into byte ranges of files.</summary>

@@ -33,11 +33,8 @@ internal sealed class OfflineDiskRestorer(
             "this model to --from, or use `weightswarm donate --take-over` on a node of its network");
     }
 
-    /// <summary>
-    /// Restores all selected files to the target folder, or none of them if any byte range is missing.
-    /// </summary>
+    /// <summary>Restores all selected files to the target folder, or none if any byte range is missing.</summary>
     /// <exception cref="ControlException">A file is in the way, space is short, or verification fails.</exception>
-    /// <exception cref="IOException">The target's disk fails.</exception>
     public async Task<(RestoreOutcome? Outcome, IReadOnlyList<MissingFileRange> Missing)> RestoreAsync(
         string target, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
@@ -128,9 +125,7 @@ internal sealed class OfflineDiskRestorer(
                 "restore onto another volume, or choose fewer files with --files");
     }
 
-    /// <summary>
-    /// Copies every needed piece that is not yet in the staging folder; returns the pieces that no disk has.
-    /// </summary>
+    /// <summary>Copies each needed piece not yet in the staging folder; returns those that no disk has.</summary>
     private List<int> Assemble(
         RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
     {

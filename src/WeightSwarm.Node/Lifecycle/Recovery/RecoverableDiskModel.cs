@@ -9,31 +9,23 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// One model's folders on any number of donated disks. Their recovery metadata is untrusted: reads are bounded, and
-/// each metadata file is taken from the first disk on which it matches the hash in the catalogue entry. Signatures are
-/// not checked.
+/// One model's folders (absolute paths) on any number of donated disks, identified by info-hash. Their recovery
+/// metadata is untrusted: reads are bounded, and each metadata file is taken from the first disk on which it matches
+/// the hash in the catalogue entry. Signatures are not checked.
 /// </summary>
-/// <param name="Id">The info-hash.</param>
-/// <param name="Folders">The absolute paths of its save folders.</param>
 internal sealed record RecoverableDiskModel(Hash256 Id, IReadOnlyList<string> Folders)
 {
-    /// <summary>
-    /// Every readable catalogue entry stored on the disks for this model; empty if they have no recovery metadata.
-    /// </summary>
+    /// <summary>The model's readable catalogue entries on the disks; empty without recovery metadata.</summary>
     public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
 
-    /// <summary>
-    /// Reads a folder's unsigned catalogue entry, and also the signed one in case the former is damaged.
-    /// </summary>
+    /// <summary>Reads both the unsigned and the signed entry of a folder, in case the former is damaged.</summary>
     public static IEnumerable<Entry> ReadEntries(string folder) =>
         Read(folder, RecoveryMetadataFiles.Entry, RecordEnvelopeCodec.MaxBytes)
             .Select(bytes => RecordBodies.ParseEntry(bytes))
             .Concat(Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Select(ParseEnvelope))
             .OfType<Entry>();
 
-    /// <summary>
-    /// Loads the first consistent set of entry, manifest and .torrent, or returns null and the reason.
-    /// </summary>
+    /// <summary>Loads the first consistent entry, manifest and .torrent, or returns null and the reason.</summary>
     public (ModelContent? Content, string Problem) Load()
     {
         var problem = "its recovery metadata is missing or unreadable";
@@ -50,9 +42,7 @@ internal sealed record RecoverableDiskModel(Hash256 Id, IReadOnlyList<string> Fo
         return (null, problem);
     }
 
-    /// <summary>
-    /// Whether the model came from a private network: a folder has a signed catalogue entry but no network id.
-    /// </summary>
+    /// <summary>Whether the model is from a private network: a folder has a signed entry but no network id.</summary>
     public bool IsFromPrivateNetwork() => Folders.Any(folder =>
         Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Any()
         && !Read(folder, RecoveryMetadataFiles.Network, RecordEnvelopeCodec.MaxBytes).Any());

@@ -11,9 +11,10 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed class RecoveryMetadataImporter(NodeStore store)
 {
-    /// <summary>Imports the recovery metadata that the node's database does not have yet. Idempotent.</summary>
-    /// <returns>The models for which neither the store nor the disk has usable metadata.</returns>
-    /// <exception cref="IOException">The donation or the state folder fails.</exception>
+    /// <summary>
+    /// Imports the recovery metadata that the database lacks, and returns the models for which neither the database nor
+    /// the disk has usable metadata. Idempotent.
+    /// </summary>
     public IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)
     {
         List<Hash256> unknown = [];

@@ -5,9 +5,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>
-/// Updates one model's recovery metadata folder, respecting the donation's quota and free-space reserve.
-/// </summary>
+/// <summary>Updates a model's recovery metadata within the donation's quota and free-space reserve.</summary>
 internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger ledger)
 {
     private const long MinBlockBytes = 4096;

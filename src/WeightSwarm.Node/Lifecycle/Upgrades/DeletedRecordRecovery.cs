@@ -19,9 +19,7 @@ internal static class DeletedRecordRecovery
     // An envelope starts with its author: the field's tag and length, then the DER header of a P-256 key.
     private static ReadOnlySpan<byte> EnvelopeStart => [0x0A, 0x5B, 0x30, 0x59, 0x30, 0x13];
 
-    /// <summary>
-    /// Opens the node's database and, if version 0.1 wrote it, restores the deleted records that can be recovered.
-    /// </summary>
+    /// <summary>Opens the database and, if version 0.1 wrote it, restores recoverable deleted records.</summary>
     /// <exception cref="NodeStoreException">The store cannot be opened or written.</exception>
     public static NodeStore OpenStore(string stateFolder, TimeProvider time)
     {
@@ -89,9 +87,7 @@ internal static class DeletedRecordRecovery
             }
     }
 
-    /// <summary>
-    /// Returns the length in bytes of a serialised record, including its signature; null if its fields are damaged.
-    /// </summary>
+    /// <summary>Returns a serialised record's length in bytes, with its signature; null if it is damaged.</summary>
     private static int? MeasureEnvelope(byte[] buffer, int start, int maxLength)
     {
         using var input = new CodedInputStream(buffer, start, maxLength);

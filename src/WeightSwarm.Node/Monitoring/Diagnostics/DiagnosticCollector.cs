@@ -11,9 +11,7 @@ internal sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources
     private readonly Lock _lock = new();
     private Dictionary<(string Kind, string About), long> _since = [];
 
-    /// <summary>
-    /// Runs all checks. Results are ordered by severity, highest first, and then by age, oldest first.
-    /// </summary>
+    /// <summary>Runs all checks. Results are ordered most severe first, and then oldest first.</summary>
     public async Task<IReadOnlyList<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         var found = new List<Diagnostic>();

@@ -1,11 +1,9 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>A kind of problem, as listed in the manual.</summary>
-/// <param name="Name">A stable kebab-case name that programs compare.</param>
-/// <param name="Severity">The severity.</param>
-/// <param name="Brief">A summary of at most 40 characters that can continue a sentence.</param>
-/// <param name="Meaning">The description for the manual.</param>
-/// <param name="Remedy">How to fix the problem, with commands in backticks.</param>
+/// <summary>
+/// A kind of problem, as listed in the manual. The name is stable and in kebab-case, because programs compare it.
+/// <c>Brief</c> has at most 40 characters and can continue a sentence. The remedy puts commands in backticks.
+/// </summary>
 public sealed record DiagnosticKind(string Name, Severity Severity, string Brief, string Meaning, string Remedy)
 {
     /// <summary>

@@ -40,9 +40,7 @@ internal sealed partial class DiagnosticMonitor(
         }
     }
 
-    /// <summary>
-    /// Waits a minute, or only a second in a demo network (with fast timings), even one joined during the wait.
-    /// </summary>
+    /// <summary>Waits a minute, or a second in a demo network, even one joined during the wait.</summary>
     private async Task WaitForNextCheckAsync(CancellationToken stopping)
     {
         var started = clock.Now;

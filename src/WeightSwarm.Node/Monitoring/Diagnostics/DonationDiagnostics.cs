@@ -65,9 +65,7 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
             };
     }
 
-    /// <summary>
-    /// Reports a donated folder that is below its quota but whose volume has only the owner's reserved space left.
-    /// </summary>
+    /// <summary>Reports a folder below its quota whose volume has only the owner's reserved space left.</summary>
     private static Diagnostic? CheckFreeSpace(DonationStatus status)
     {
         var (path, reserve) = (status.Donation.Path, status.Donation.ReserveBytes);

@@ -3,9 +3,7 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>
-/// Reports requested models that could not be added, and download origins (URLs) that serve wrong data.
-/// </summary>
+/// <summary>Reports requested models that could not be added, and download URLs that serve wrong data.</summary>
 internal sealed class DownloadDiagnostics(DownloadJobManager jobs, DownloadOriginTracker origins) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>

@@ -11,7 +11,6 @@ internal sealed class LatestDiagnostics
     /// <summary>Raised with the result of each check.</summary>
     public event Action<IReadOnlyList<Diagnostic>>? Checked;
 
-    /// <summary>Records the result of a check.</summary>
     internal void Set(IReadOnlyList<Diagnostic> diagnostics)
     {
         _all = diagnostics;

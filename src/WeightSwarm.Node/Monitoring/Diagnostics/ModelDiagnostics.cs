@@ -20,7 +20,6 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
         return view is null ? [] : CheckModels(OwnDonationViewUpdater.ApplyTo(view, ledger), clock.Now);
     }
 
-    /// <summary>Returns the problems with models in the given view of the network.</summary>
     internal static IEnumerable<Diagnostic> CheckModels(SwarmView view, Instant now)
     {
         if (CheckAtRisk(view, now) is { } risk) yield return risk;

@@ -10,7 +10,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
 internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger, Clock clock) : IDiagnosticSource
 {
-    /// <summary>The remedy for a network with too few nodes.</summary>
     public const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
 
     // When a stream to another node was last seen open, monotonic milliseconds.
@@ -75,9 +74,7 @@ internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger
             (view.Policy.Domains == FailureDomainRule.Subnet ? ". Nodes in one home count as one" : ""), InviteRemedy);
     }
 
-    /// <summary>
-    /// Whether there are more independent nodes than required replicas, so that one could replace another.
-    /// </summary>
+    /// <summary>Whether there are more independent nodes than required replicas, leaving one to spare.</summary>
     public static bool HasSpareNode(SwarmView view, Instant now) =>
         CountIndependentNodes(view, now) > view.Policy.Copies;
 

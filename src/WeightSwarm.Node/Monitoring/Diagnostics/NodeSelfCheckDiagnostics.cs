@@ -12,7 +12,6 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmInbox inbox) : IDiagnosticSo
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckCore(core)], cancellation);
 
-    /// <summary>Returns the problems evident from the current state of the swarm core.</summary>
     internal static IEnumerable<Diagnostic> CheckCore(SwarmCore core)
     {
         if (core.PeersAheadMs is not 0 and var ahead)

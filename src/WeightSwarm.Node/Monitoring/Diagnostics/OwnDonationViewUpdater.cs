@@ -3,7 +3,6 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Updates a view of the network with the space that this node currently donates.</summary>
 internal static class OwnDonationViewUpdater
 {
     /// <summary>

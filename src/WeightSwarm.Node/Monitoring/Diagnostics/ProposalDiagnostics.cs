@@ -5,9 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>
-/// Reports models that other nodes have proposed for the catalogue and that this node's owner may accept.
-/// </summary>
+/// <summary>Reports models that other nodes have proposed and that this node's owner may accept.</summary>
 internal sealed class ProposalDiagnostics(SwarmInbox inbox, NetworkService network) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)

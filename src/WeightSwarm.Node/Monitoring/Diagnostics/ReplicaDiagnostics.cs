@@ -3,7 +3,6 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports problems with local replicas.</summary>
 internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedger ledger) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)

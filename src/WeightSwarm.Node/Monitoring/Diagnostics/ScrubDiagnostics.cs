@@ -23,12 +23,9 @@ internal sealed class ScrubDiagnostics(IHeldModelSource held, ScrubProgressTrack
     }
 
     /// <summary>
-    /// Reports slices whose scrub is overdue by at least 1/30 of the scrub period (a day, for a 30-day period).
+    /// Reports slices whose scrub is overdue by at least 1/30 of the scrub period, the approximate time within which
+    /// every byte is re-read. <paramref name="nowMs"/> is in Unix milliseconds.
     /// </summary>
-    /// <param name="reads">The read times of each held slice.</param>
-    /// <param name="getName">Returns a model's display name.</param>
-    /// <param name="periodMs">The approximate time within which every byte is re-read.</param>
-    /// <param name="nowMs">Unix milliseconds.</param>
     internal static IEnumerable<Diagnostic> FindOverdue(
         IEnumerable<SliceScrubTime> reads, Func<LocalModelKey, string> getName, long periodMs, long nowMs)
     {

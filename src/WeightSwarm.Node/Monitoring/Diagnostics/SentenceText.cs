@@ -1,9 +1,7 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Helpers for building sentences.</summary>
 internal static class SentenceText
 {
-    /// <summary>Capitalises the first character.</summary>
     public static string Capitalise(string text) =>
         text.Length == 0 ? "" : char.ToUpperInvariant(text[0]) + text[1..];
 

@@ -5,9 +5,10 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports a configuration that the daemon rejected on its last reload.</summary>
 public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSource
 {
-    /// <summary>Summarises configuration errors in one diagnostic; returns none if there are no errors.</summary>
-    /// <param name="faults">All errors in the configuration.</param>
-    /// <param name="outcome">The consequence, as a clause that follows "so".</param>
+    /// <summary>
+    /// Summarises all configuration errors in one diagnostic, or none if there are no errors.
+    /// <paramref name="outcome"/> is the consequence, as a clause that follows "so".
+    /// </summary>
     public static IEnumerable<Diagnostic> FromFaults(IReadOnlyList<SettingError> faults, string outcome)
     {
         if (faults.Count == 0) yield break;

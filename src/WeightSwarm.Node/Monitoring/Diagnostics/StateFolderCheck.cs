@@ -10,8 +10,7 @@ public static class StateFolderCheck
     private const UnixFileMode GroupOrOtherAccess =
         UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
-    /// <summary>Returns all problems with the folder and its volume.</summary>
-    /// <param name="folder">Absolute path of an existing folder.</param>
+    /// <summary>Returns all problems with an existing folder, given by absolute path, and with its volume.</summary>
     /// <exception cref="UnauthorizedAccessException">The current user may not read the folder.</exception>
     /// <exception cref="IOException">The disk could not be queried.</exception>
     public static IEnumerable<Diagnostic> FindProblems(string folder)

@@ -2,9 +2,10 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>A problem, or one item affected by it, about which the owner is notified once.</summary>
-/// <param name="Diagnostic">The problem in its current state.</param>
-/// <param name="About">The affected folder, model or node; empty for this node.</param>
+/// <summary>
+/// A problem, or one item affected by it, about which the owner is notified once. <c>About</c> is the affected folder,
+/// model or node; empty for this node.
+/// </summary>
 internal sealed record Alert(Diagnostic Diagnostic, string About)
 {
     /// <summary>The identity of the alert across checks.</summary>

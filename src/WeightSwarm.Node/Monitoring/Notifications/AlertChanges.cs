@@ -2,9 +2,9 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>The changes in alerts that a notification receiver has not been sent yet.</summary>
-/// <param name="Raised">New alerts, most severe first.</param>
-/// <param name="Resolved">Alerts that have been resolved.</param>
-/// <param name="OtherCount">Number of other alerts that still need attention.</param>
+/// <summary>
+/// The changes that a notification receiver has not been sent yet: new alerts (most severe first), resolved alerts, and
+/// the number of others that still need attention.
+/// </summary>
 internal sealed record AlertChanges(
     ImmutableArray<Alert> Raised, ImmutableArray<NotifiedProblem> Resolved, int OtherCount);

@@ -9,10 +9,10 @@ internal sealed class AlertTracker
     private readonly Dictionary<(string Name, string About), (long FirstMs, long LastMs)> _seen = [];
     private long? _firstCheckMs;
 
-    /// <summary>Records the current alerts.</summary>
-    /// <param name="present">All current alerts.</param>
-    /// <param name="nowMs">Monotonic time.</param>
-    /// <param name="quietMs">An alert that recurs after this long counts as new.</param>
+    /// <summary>
+    /// Records all current alerts at the given monotonic time. An alert that recurs after <paramref name="quietMs"/>
+    /// counts as new.
+    /// </summary>
     public void Record(IEnumerable<Alert> present, long nowMs, long quietMs)
     {
         _firstCheckMs ??= nowMs;
@@ -25,9 +25,7 @@ internal sealed class AlertTracker
     public long GetDurationMs((string Name, string About) alert, long nowMs) =>
         _seen.TryGetValue(alert, out var seen) ? nowMs - seen.FirstMs : 0;
 
-    /// <summary>
-    /// Returns the milliseconds since an alert was last seen, or since the first check if it never was.
-    /// </summary>
+    /// <summary>Returns the milliseconds since an alert was last seen or, if never, since the first check.</summary>
     public long GetAbsenceMs((string Name, string About) alert, long nowMs) =>
         nowMs - (_seen.TryGetValue(alert, out var seen) ? seen.LastMs : _firstCheckMs ?? nowMs);
 

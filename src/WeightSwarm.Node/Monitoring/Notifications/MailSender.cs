@@ -8,7 +8,6 @@ internal static class MailSender
 {
     private const string Host = "127.0.0.1";
 
-    /// <summary>Sends a notification to one address through the given local SMTP port.</summary>
     public static async Task<NotificationDeliveryResult> SendAsync(
         string to, Notification notice, int port, CancellationToken cancellation)
     {

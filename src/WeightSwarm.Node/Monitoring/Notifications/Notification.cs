@@ -3,15 +3,14 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>A message to the node's owner about new and resolved problems. Immutable.</summary>
-/// <param name="Title">A one-line summary, short enough for a phone's lock screen.</param>
-/// <param name="Body">Each alert with its remedy.</param>
-/// <param name="Changes">The changes being reported; empty for a test or a heartbeat.</param>
+/// <summary>
+/// An immutable message to the node's owner: a one-line title short enough for a phone's lock screen, and each alert
+/// with its remedy. The changes are empty for a test or a heartbeat.
+/// </summary>
 internal sealed record Notification(string Title, string Body, AlertChanges Changes)
 {
     private const int MaxNamed = 3, MaxItems = 10, MaxItemLength = 1000;
 
-    /// <summary>The notification's title and body as one text.</summary>
     public string Text => $"{Title}\n\n{Body}";
 
     /// <summary>The highest severity among the new alerts, "danger" or "attention"; empty if there are none.</summary>
@@ -35,12 +34,10 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
             SanitiseLine($"WeightSwarm on {machine}: {FormatSubject(changes)}"), body.ToString().TrimEnd(), changes);
     }
 
-    /// <summary>Creates a test notification.</summary>
     public static Notification CreateTest(string machine) => new(
         $"WeightSwarm on {machine}: test message", "You will be notified here when something needs your attention.",
         new AlertChanges([], [], 0));
 
-    /// <summary>Creates a heartbeat notification.</summary>
     public static Notification CreateHeartbeat(string machine) => new(
         $"WeightSwarm on {machine}: running",
         "This heartbeat is sent every few minutes. If it stops, the node is down.", new AlertChanges([], [], 0));
@@ -72,9 +69,7 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
         : $"Resolved for {SentenceText.JoinFirst([.. resolved.Select(diagnostic => diagnostic.About)])}: " +
             $"{resolved.Key.Replace('-', ' ')}.";
 
-    /// <summary>
-    /// Sanitises text to one line. It may come from other machines, and must not end a header or start a paragraph.
-    /// </summary>
+    /// <summary>Makes one line of text from other machines, so it cannot end a header or start a paragraph.</summary>
     private static string SanitiseLine(string text)
     {
         var line = string.Concat(text.Select(c => IsPlain(c) ? c : '\uFFFD'));

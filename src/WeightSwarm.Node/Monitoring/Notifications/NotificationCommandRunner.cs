@@ -10,7 +10,6 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// </summary>
 internal static class NotificationCommandRunner
 {
-    /// <summary>The file that lists the login shells.</summary>
     private const string Shells = "/etc/shells";
 
     /// <summary>Returns null if the program can be run; otherwise the reason and a remedy.</summary>

@@ -4,13 +4,11 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>The state of a notification receiver to which deliveries are failing.</summary>
-/// <param name="Name">The receiver's display name.</param>
-/// <param name="SinceMs">Time of the first failed attempt, in Unix milliseconds.</param>
-/// <param name="Tries">Number of consecutive failed attempts.</param>
-/// <param name="NextMs">Time of the next attempt.</param>
-/// <param name="Problem">The error of the last attempt.</param>
-/// <param name="IsDiagnostic">Whether deliveries have failed long enough to be reported as a problem.</param>
+/// <summary>
+/// The state of a notification receiver to which deliveries are failing: its display name, the times of the first
+/// failed and the next attempt (Unix milliseconds), the number of consecutive failures and the last error.
+/// <c>IsDiagnostic</c> is set once the failures have lasted long enough to be reported as a problem.
+/// </summary>
 internal sealed record NotificationFailure(
     string Name, long SinceMs, int Tries, long NextMs, string Problem, bool IsDiagnostic);
 

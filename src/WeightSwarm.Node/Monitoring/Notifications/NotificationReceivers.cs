@@ -10,7 +10,6 @@ internal sealed class NotificationReceivers(NodeStore store, LiveSettings settin
     public IReadOnlyList<NotificationRecipient> GetAll() =>
         [.. GetConfigured().Concat(store.Notices.ListReceivers()).DistinctBy(receiver => receiver.Address)];
 
-    /// <summary>Returns the receivers from the configuration.</summary>
     public IEnumerable<NotificationRecipient> GetConfigured() =>
     [
         .. settings.Latest.GetAll<NotificationRecipient>(SettingTable.NotifyTo),

@@ -10,13 +10,11 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// </summary>
 internal static class NotificationScheduler
 {
-    /// <summary>Returns the alert changes that are due to be sent to a receiver now; null if there are none.</summary>
-    /// <param name="history">What has already been sent to the receiver.</param>
-    /// <param name="present">All current alerts.</param>
-    /// <param name="seen">When each alert was first and last seen.</param>
-    /// <param name="times">The notification timings.</param>
-    /// <param name="monotonicMs">The current time on the clock used by <paramref name="seen"/>.</param>
-    /// <param name="nowMs">Unix milliseconds.</param>
+    /// <summary>
+    /// Returns the alert changes that are due to be sent to a receiver now; null if there are none.
+    /// <paramref name="monotonicMs"/> is on the clock of <paramref name="seen"/>; <paramref name="nowMs"/> is Unix
+    /// time.
+    /// </summary>
     public static AlertChanges? GetDueChanges(
         NotificationHistory history, IReadOnlyList<Alert> present, AlertTracker seen, NotificationTimings times,
         long monotonicMs, long nowMs)

@@ -9,7 +9,6 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// <param name="DayMs">Maximum time a recurring problem must be absent to count as resolved.</param>
 internal sealed record NotificationTimings(long SettleMs, long GapMs, long DayMs)
 {
-    /// <summary>Maximum gap between consecutive messages.</summary>
     public long MaxGapMs => 16 * GapMs;
 
     /// <summary>
@@ -18,9 +17,7 @@ internal sealed record NotificationTimings(long SettleMs, long GapMs, long DayMs
     /// </summary>
     public long TimeoutMs => 4 * GapMs;
 
-    /// <summary>
-    /// Interval at which danger alerts are repeated, and after which resolved problems are forgotten.
-    /// </summary>
+    /// <summary>Interval at which danger alerts repeat, and after which resolved problems are forgotten.</summary>
     public long WeekMs => 7 * DayMs;
 
     /// <summary>

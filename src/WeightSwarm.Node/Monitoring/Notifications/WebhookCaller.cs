@@ -29,7 +29,6 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
         !options.IsLoopbackOnly || new Uri(address).IsLoopback ? null
             : $"this daemon listens only on {options.Listen}, so it does not contact other machines";
 
-    /// <summary>Posts a notification and returns the outcome.</summary>
     public async Task<NotificationDeliveryResult> CallAsync(string address, byte[] json, CancellationToken cancellation)
     {
         if (GetFault(address) is { } fault) return new NotificationDeliveryResult(false, fault);

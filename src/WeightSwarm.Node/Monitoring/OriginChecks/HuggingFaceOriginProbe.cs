@@ -8,9 +8,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
-/// <summary>
-/// Checks anonymously, without an access token, what Hugging Face currently serves under a model's name.
-/// </summary>
+/// <summary>Checks, without an access token, what Hugging Face currently serves under a model's name.</summary>
 internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Clock clock)
 {
     /// <summary>Probes the model on Hugging Face and returns the most severe change since it was catalogued.</summary>
@@ -37,12 +35,10 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
         }
     }
 
-    /// <summary>Compares the catalogued model with the main branch of its Hugging Face repository.</summary>
-    /// <param name="name">The model's original name on the hub.</param>
-    /// <param name="licence">The licence in the catalogue.</param>
-    /// <param name="files">The preserved files.</param>
-    /// <param name="preserved">The preserved commit; null if the hub no longer has it.</param>
-    /// <param name="current">The main branch.</param>
+    /// <summary>
+    /// Compares the catalogued model, under its original name, with the current main branch of its Hugging Face
+    /// repository. <paramref name="preserved"/> is the preserved commit, or null if Hugging Face no longer has it.
+    /// </summary>
     internal static OriginProbeResult Compare(
         string name, string licence, IEnumerable<ManifestFile> files, HuggingFaceModel? preserved,
         HuggingFaceModel current)

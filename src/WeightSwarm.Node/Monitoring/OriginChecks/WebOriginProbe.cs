@@ -10,9 +10,7 @@ internal sealed class WebOriginProbe(DownloadOriginTracker origins, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
-    /// <summary>
-    /// Returns the state of a model's download origin (URL), judged by fetching a single torrent piece.
-    /// </summary>
+    /// <summary>Returns the state of a model's download URL, judged by fetching a single torrent piece.</summary>
     public async Task<OriginProbeResult> ProbeAsync(Origin origin, Metainfo metainfo, CancellationToken cancellation)
     {
         var file = metainfo.Files.MaxBy(file => file.Bytes)!;

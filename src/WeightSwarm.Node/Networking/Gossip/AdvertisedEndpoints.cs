@@ -4,9 +4,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>
-/// The endpoints this node advertises: the router's mapped ports for IPv4, and its own ports for IPv6.
-/// </summary>
+/// <summary>The endpoints this node advertises: the router's mapped ports for IPv4, its own for IPv6.</summary>
 internal sealed class AdvertisedEndpoints(
     DaemonOptions options, GossipServer server, TorrentEngineHost engine, ReachabilityTracker reach)
 {

@@ -20,10 +20,10 @@ internal sealed class DhtLookupSchedule
     private bool _wasAlone = true;
     private int _port;
 
-    /// <summary>Whether a DHT lookup is due.</summary>
-    /// <param name="nowMs">Monotonic time.</param>
-    /// <param name="alone">Whether the node has no neighbours.</param>
-    /// <param name="port">The port to announce; a change is announced immediately.</param>
+    /// <summary>
+    /// Whether a DHT lookup is due at the given monotonic time. A change of port is announced immediately.
+    /// <paramref name="alone"/> means that the node has no neighbours.
+    /// </summary>
     public bool IsDue(long nowMs, bool alone, int port)
     {
         if (alone && !_wasAlone || port != _port) (_waitMs, _dueMs) = (FirstWaitMs, nowMs);
@@ -31,9 +31,10 @@ internal sealed class DhtLookupSchedule
         return nowMs >= _dueMs;
     }
 
-    /// <summary>Records a completed DHT lookup.</summary>
-    /// <param name="nowMs">Monotonic time at which the round ended.</param>
-    /// <param name="nodes">Number of known DHT nodes; 0 means that the announcement reached nobody.</param>
+    /// <summary>
+    /// Records a DHT lookup that ended at the given monotonic time. Zero known DHT nodes means that the announcement
+    /// reached nobody.
+    /// </summary>
     public void OnRoundCompleted(long nowMs, long nodes)
     {
         var isConnected = !_wasAlone && nodes > 0;

@@ -29,7 +29,6 @@ internal sealed partial class DhtRendezvous(
     private NetworkId? _network;
     private bool _justBootstrapped = true;
 
-    /// <summary>Returns a network's DHT key.</summary>
     public static byte[] GetDhtKey(NetworkId network) => Sha1.Compute(network.Hash.ToArray());
 
     protected override async Task ExecuteAsync(CancellationToken stopping)

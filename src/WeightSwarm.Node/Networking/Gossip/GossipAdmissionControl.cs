@@ -29,25 +29,21 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
         public int Open;
     }
 
-    /// <summary>Adds a ban.</summary>
     public void AddBan(PeerBan ban)
     {
         lock (_lock) _bans.Put(ban, clock.Now.MonotonicMs);
     }
 
-    /// <summary>Lifts all bans.</summary>
     public void ClearBans()
     {
         lock (_lock) _bans = new BanList();
     }
 
-    /// <summary>Whether a peer is currently banned.</summary>
     public bool IsBanned(NodeId peer)
     {
         lock (_lock) return _bans.Find(peer, clock.Now.MonotonicMs) is not null;
     }
 
-    /// <summary>Whether an address is currently banned.</summary>
     public bool IsBanned(IPAddress address)
     {
         lock (_lock) return _bans.IsBanned(address, clock.Now.MonotonicMs);
@@ -106,7 +102,6 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
         }
     }
 
-    /// <summary>Records that a connection has closed.</summary>
     internal void Leave(IPAddress address)
     {
         lock (_lock)
@@ -116,9 +111,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
         }
     }
 
-    /// <summary>
-    /// Returns the key for per-host limits. IPv6 is masked to /64, since one host has 2^64 addresses.
-    /// </summary>
+    /// <summary>Returns the key for per-host limits. IPv6 is masked to /64, as a host has 2^64 addresses.</summary>
     internal static IPAddress GetHostKey(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6) return address.MapToIPv4();

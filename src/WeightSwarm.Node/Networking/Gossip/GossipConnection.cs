@@ -8,9 +8,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class GossipConnection : IDisposable
 {
-    /// <summary>
-    /// Maximum time to hold a handshake slot: a slower handshake is waiting for the peer, not the CPU.
-    /// </summary>
+    /// <summary>Time limit on a handshake slot. A slower handshake is waiting for the peer, not the CPU.</summary>
     private static readonly TimeSpan _maxSlotTime = TimeSpan.FromMilliseconds(100),
         _closeDelay = TimeSpan.FromSeconds(1);
 

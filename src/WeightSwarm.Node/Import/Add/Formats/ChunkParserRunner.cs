@@ -13,7 +13,6 @@ internal static class ChunkParserRunner
     /// Passes file data to a parser, starting at the parser's current offset, until it is done or reaches
     /// <paramref name="end"/> or the end of the file. Cancellation is checked after each chunk.
     /// </summary>
-    /// <exception cref="IOException">The file cannot be read.</exception>
     public static void Run(FileRangeReader bytes, StreamingFileParser parser, long end, CancellationToken cancellation)
     {
         var buffer = new byte[(int)Math.Clamp(end - parser.Offset, 1, FirstBytes)];

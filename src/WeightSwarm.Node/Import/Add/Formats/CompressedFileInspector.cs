@@ -12,10 +12,7 @@ internal sealed class CompressedFileInspector(string path, FileRangeReader bytes
 {
     private const long MaxInflated = 256 << 20;
 
-    /// <summary>Inspects the file.</summary>
-    /// <param name="head">The file's first bytes.</param>
-    /// <param name="isPickled">Whether the file name indicates a pickle.</param>
-    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <summary>Inspects the file, given its first bytes and whether its name indicates a pickle.</summary>
     public FileInspectionResult Inspect(ReadOnlySpan<byte> head, bool isPickled)
     {
         var compression = FileTypeSniffer.DetectCompression(head);

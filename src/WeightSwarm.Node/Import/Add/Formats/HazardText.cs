@@ -5,7 +5,6 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 /// <summary>Describes the security risks of loading a Python pickle file.</summary>
 internal static class PickleHazards
 {
-    /// <summary>Lists the security risks found in a parsed Python pickle.</summary>
     public static IEnumerable<FileSafetyWarning> List(string path, PickleParser parser)
     {
         yield return new FileSafetyWarning(ModelSafetyLabels.ContainsPickle, path, "is a pickle");

@@ -5,7 +5,6 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 /// <summary>Captures the first bytes of its input, enough to identify the format.</summary>
 internal sealed class LeadingBytesParser(string file) : StreamingFileParser(file, FileTypeSniffer.HeadBytes)
 {
-    /// <summary>The first bytes of the input, up to <see cref="FileTypeSniffer.HeadBytes"/>.</summary>
     public byte[] Bytes { get; private set; } = [];
 
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)

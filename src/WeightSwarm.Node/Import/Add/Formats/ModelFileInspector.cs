@@ -3,12 +3,11 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Inspects one file of a model: its name, its first bytes and its header, if any.</summary>
-/// <param name="path">Path relative to the model, or the name of an archive member.</param>
-/// <param name="bytes">The whole file.</param>
-/// <param name="packing">How the model's parameters are packed into its tensors.</param>
-/// <param name="depth">Archive nesting depth.</param>
-/// <param name="cancellation">Checked after each chunk.</param>
+/// <summary>
+/// Inspects one file of a model, or one archive member: its name, its first bytes and its header, if any. The path is
+/// relative to the model or archive, <c>packing</c> tells how parameters are packed into tensors, and <c>depth</c> is
+/// the archive nesting depth. Cancellation is checked after each chunk.
+/// </summary>
 internal sealed class ModelFileInspector(
     string path, FileRangeReader bytes, QuantisationConfig packing, int depth, CancellationToken cancellation)
 {
@@ -19,8 +18,6 @@ internal sealed class ModelFileInspector(
 
     private readonly List<FileSafetyWarning> _hazards = [];
 
-    /// <summary>Inspects the file.</summary>
-    /// <exception cref="IOException">The file cannot be read.</exception>
     public FileInspectionResult Inspect()
     {
         var head = bytes.Read(0, FileTypeSniffer.HeadBytes);

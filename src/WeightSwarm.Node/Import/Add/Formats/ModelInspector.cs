@@ -10,7 +10,6 @@ internal static class ModelInspector
     /// Inspects the files found by a folder scan. An unreadable file is not an error here, because the hashing step
     /// that follows reports it.
     /// </summary>
-    /// <exception cref="OperationCanceledException">The inspection was cancelled.</exception>
     public static ModelInspectionResult Inspect(FolderScanResult scan, CancellationToken cancellation = default)
     {
         var findings = new SortedDictionary<string, FileInspectionResult>(StringComparer.Ordinal);

@@ -17,8 +17,6 @@ internal sealed class TarInspector(string path, FileRangeReader bytes, int depth
     // The next member's size from a pax header, used when it does not fit in the member's own header.
     private long? _size;
 
-    /// <summary>Inspects the archive.</summary>
-    /// <exception cref="IOException">The archive cannot be read.</exception>
     public FileInspectionResult Inspect()
     {
         FormatError? fault = null;
@@ -64,9 +62,7 @@ internal sealed class TarInspector(string path, FileRangeReader bytes, int depth
             fault = FormatError.ForFile(path, $"its member {inner}");
     }
 
-    /// <summary>
-    /// Parses octal digits, or an 11-byte binary number if the first bit is set. Negative if invalid.
-    /// </summary>
+    /// <summary>Parses octal digits, or 11 binary bytes if the first bit is set. Negative if invalid.</summary>
     private static long ParseSize(ReadOnlySpan<byte> field)
     {
         if ((field[0] & 0x80) == 0)

@@ -9,11 +9,7 @@ internal static class WeightFileValidator
 {
     private const int MaxListed = 5;
 
-    /// <summary>
-    /// Inspects the files found by a folder scan, and throws if any is broken unless <paramref name="force"/> is set.
-    /// </summary>
-    /// <exception cref="ControlException">A weight file is broken and force is off.</exception>
-    /// <exception cref="OperationCanceledException">The check was cancelled.</exception>
+    /// <summary>Inspects the scanned files and, unless forced, throws if any is broken.</summary>
     public static ModelInspectionResult Run(FolderScanResult scan, bool force, CancellationToken cancellation = default)
     {
         var facts = ModelInspector.Inspect(scan, cancellation);
@@ -21,8 +17,6 @@ internal static class WeightFileValidator
         return facts;
     }
 
-    /// <summary>Rejects broken weights unless <paramref name="force"/> is set.</summary>
-    /// <exception cref="ControlException">A weight file is broken.</exception>
     public static void ThrowIfBroken(ModelInspectionResult facts, bool force)
     {
         if (facts.Errors.IsEmpty || force) return;

@@ -18,8 +18,6 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
     private readonly List<FileSafetyWarning> _hazards = [];
     private long _inflateBudget = MaxInflated;
 
-    /// <summary>Inspects the archive.</summary>
-    /// <exception cref="IOException">The archive cannot be read.</exception>
     public FileInspectionResult Inspect()
     {
         var tail = (int)Math.Min(ZipEndRecord.TailBytes, bytes.Length);

@@ -48,7 +48,6 @@ internal sealed class FileHashJournal
         }
     }
 
-    /// <summary>Writes the pending entries.</summary>
     public void Flush()
     {
         lock (_lock)

@@ -8,12 +8,9 @@ namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
 /// Hashing state of one file. One thread at a time reads the file sequentially and computes its SHA-256; any thread can
-/// hash its pieces, in any order.
+/// hash its pieces, in any order. The piece length is in bytes, <c>v1</c> receives each piece's SHA-1, and
+/// <c>padded</c> tells whether the last v1 piece is padded with zeros.
 /// </summary>
-/// <param name="file">The scanned file.</param>
-/// <param name="pieceLength">Piece length in bytes.</param>
-/// <param name="v1">Receives the SHA-1 of each piece.</param>
-/// <param name="padded">Whether the last v1 piece is padded with zeros.</param>
 internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<byte> v1, bool padded) : IDisposable
 {
     private readonly int _pieces = (int)PieceLength.CountPieces(file.Bytes, pieceLength);
@@ -23,7 +20,6 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
     private int _pendingHashes;
 
     public ScannedFile File => file;
-    /// <summary>The piece to read next.</summary>
     public int NextPiece { get; set; }
     /// <summary>Whether the file was read to its end without changing.</summary>
     public bool IsRead { get; private set; }
@@ -32,7 +28,6 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
     /// <summary>SHA-256 of the file; valid once it has been read.</summary>
     public Hash256 Sha256 { get; private set; }
 
-    /// <summary>Initialises the hash state for an opened file.</summary>
     public void Start(SafeFileHandle handle)
     {
         Handle = handle;
@@ -41,7 +36,6 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         _pendingHashes = _pieces + 1;
     }
 
-    /// <summary>Appends the next block to the file's SHA-256.</summary>
     public void AppendToFileHash(ReadOnlySpan<byte> block) => _fileHash!.AppendData(block);
 
     /// <summary>Finishes the file's SHA-256; true if all of the file's hashes are now known.</summary>
@@ -53,10 +47,7 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         return Interlocked.Decrement(ref _pendingHashes) == 0;
     }
 
-    /// <summary>
-    /// Stores the BitTorrent v1 and v2 hashes of a finished piece. Returns true if all of the file's hashes are now
-    /// known.
-    /// </summary>
+    /// <summary>Stores a piece's BitTorrent v1 and v2 hashes; true if all the file's hashes are now known.</summary>
     public bool FinishPiece(int index, PieceHasher hasher)
     {
         var leaves = hasher.Finish(padded, v1.Span.Slice(index * Sha1.Size, Sha1.Size));
@@ -65,16 +56,12 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         return Interlocked.Decrement(ref _pendingHashes) == 0;
     }
 
-    /// <summary>
-    /// Creates the journal entry that lets a later run reuse this file's hashes. Requires all hashes to be known.
-    /// </summary>
+    /// <summary>Creates the entry that lets a later run reuse the hashes. Requires all hashes to be known.</summary>
     public CachedFileHashes ToJournalEntry() => new(
         file.FullPath, file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode, Sha256, _root,
         v1.ToArray(), _layer);
 
-    /// <summary>
-    /// Restores the hashes from an earlier run instead of reading; false if their sizes do not match.
-    /// </summary>
+    /// <summary>Restores an earlier run's hashes instead of reading; false if their sizes do not match.</summary>
     public bool TryRestore(CachedFileHashes saved)
     {
         var layer = _pieces > 1 ? _pieces * Hash256.Size : 0;

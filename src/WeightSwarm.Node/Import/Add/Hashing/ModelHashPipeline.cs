@@ -75,7 +75,6 @@ internal sealed class ModelHashPipeline
     /// <summary>Returns each file's data for building the .torrent.</summary>
     public IReadOnlyList<HashedFile> GetHashedFiles() => [.. _files.Select(file => file.ToHashedFile())];
 
-    /// <summary>Returns the SHA-256 of each file.</summary>
     public IReadOnlyList<Hash256> GetSha256Hashes() => [.. _files.Select(file => file.Sha256)];
 
     /// <summary>Returns a journal entry for each file, which lets a later run reuse its hashes.</summary>

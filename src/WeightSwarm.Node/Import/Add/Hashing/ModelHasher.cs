@@ -21,15 +21,12 @@ internal sealed class ModelHasher
         _workers = Math.Clamp(workers == 0 ? Environment.ProcessorCount : workers, 1, 64);
     }
 
-    /// <summary>Hashes the files found by a folder scan, using at most 64 MiB of buffers per thread.</summary>
-    /// <param name="scan">A complete scan.</param>
-    /// <param name="torrentName">See <see cref="ModelName.GetTorrentName"/>.</param>
-    /// <param name="progress">Called by one thread at a time; the byte count never decreases.</param>
-    /// <param name="pieceLength">Piece length in bytes; null uses <see cref="PieceLength.Choose"/>.</param>
-    /// <param name="ingest">Store for the hashes of finished files; null disables resuming.</param>
-    /// <param name="cancellation">Checked after each piece.</param>
-    /// <exception cref="OperationCanceledException">Hashing was cancelled; the hashes of finished files are
-    /// saved.</exception>
+    /// <summary>
+    /// Hashes the files of a complete scan, using at most 64 MiB of buffers per thread. Cancellation is checked after
+    /// each piece. Progress is reported by one thread at a time and never decreases. The piece length is in bytes; null
+    /// uses <see cref="PieceLength.Choose"/>. Unless <paramref name="ingest"/> is null, the hashes of finished files
+    /// are saved there for resuming, even on cancellation.
+    /// </summary>
     public async Task<ModelHashResult> HashAsync(
         FolderScanResult scan, string torrentName, IProgress<FileHashProgress>? progress = null,
         long? pieceLength = null, ImportHashCache? ingest = null, CancellationToken cancellation = default)
@@ -50,14 +47,10 @@ internal sealed class ModelHasher
     }
 
     /// <summary>
-    /// Hashes one file of a model whose other files have not arrived yet, and saves the hashes so that the later
-    /// <c>add</c> does not read it again.
+    /// Hashes one file of a model whose other files have not arrived yet, and returns its SHA-256. Saves the hashes so
+    /// that the later <c>add</c> does not read the file again, provided it stays unchanged. The key and its journal
+    /// must be those of the complete model. Cancellation is checked after each piece.
     /// </summary>
-    /// <param name="file">Must not change before the <c>add</c>.</param>
-    /// <param name="key">The key with which the complete model will be hashed.</param>
-    /// <param name="journal">The journal for that key, including entries from earlier runs.</param>
-    /// <param name="cancellation">Checked after each piece.</param>
-    /// <returns>SHA-256 of the file.</returns>
     /// <exception cref="IOException">The file cannot be read or has changed.</exception>
     internal async Task<Hash256> HashFileAsync(
         ScannedFile file, ImportHashCacheKey key, FileHashJournal journal, CancellationToken cancellation)

@@ -17,9 +17,7 @@ internal sealed class PieceHasher(long pieceLength) : IDisposable
     private int _bytes;
     private int _leafBytes;
 
-    /// <summary>
-    /// Hashes the next block, which must be a whole number of 16 KiB Merkle leaves except at the end of the file.
-    /// </summary>
+    /// <summary>Hashes the next block: a whole number of 16 KiB Merkle leaves, except at the file's end.</summary>
     public void Add(ReadOnlySpan<byte> block)
     {
         _v1.AppendData(block);
@@ -34,10 +32,10 @@ internal sealed class PieceHasher(long pieceLength) : IDisposable
         }
     }
 
-    /// <summary>Finishes the piece.</summary>
-    /// <param name="padded">Whether to pad the v1 piece with zeros to its full length (BEP 47).</param>
-    /// <param name="v1">Receives the 20-byte SHA-1.</param>
-    /// <returns>The piece's leaves; valid until the next block.</returns>
+    /// <summary>
+    /// Finishes the piece and returns its Merkle leaves, which are valid until the next block. Writes the 20-byte SHA-1
+    /// to <paramref name="v1"/>, optionally padding the piece with zeros to its full length (BEP 47).
+    /// </summary>
     public ReadOnlySpan<byte> Finish(bool padded, Span<byte> v1)
     {
         for (var pad = padded ? pieceLength - _bytes : 0; pad > 0; pad -= _zeros.Length)

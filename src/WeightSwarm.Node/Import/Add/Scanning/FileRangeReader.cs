@@ -18,7 +18,6 @@ internal sealed class FileRangeReader : IDisposable
     public long Length => _segments.Sum(segment => segment.Bytes);
 
     /// <summary>Opens files as one sequence of bytes.</summary>
-    /// <exception cref="IOException">A file cannot be opened.</exception>
     public static FileRangeReader Open(params IEnumerable<(string FullPath, long Bytes)> files)
     {
         var segments = new List<Segment>();
@@ -50,7 +49,6 @@ internal sealed class FileRangeReader : IDisposable
     }
 
     /// <summary>Reads up to a buffer's worth of bytes; returns 0 at the end.</summary>
-    /// <exception cref="IOException">The file cannot be read.</exception>
     public int Read(Span<byte> buffer, long offset)
     {
         foreach (var segment in _segments)
@@ -66,7 +64,6 @@ internal sealed class FileRangeReader : IDisposable
     }
 
     /// <summary>Reads <paramref name="count"/> bytes, or fewer at the end.</summary>
-    /// <exception cref="IOException">The file cannot be read.</exception>
     public byte[] Read(long offset, int count)
     {
         var buffer = new byte[(int)Math.Clamp(Length - offset, 0, count)];

@@ -4,11 +4,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
-/// <summary>A file found by a scan.</summary>
-/// <param name="Path">Relative to the scanned folder, separated by '/'; valid according to
-/// <see cref="ModelPath"/>.</param>
-/// <param name="FullPath">Absolute path.</param>
-/// <param name="Stamp">The file's stamp at scan time, with symbolic links followed.</param>
+/// <summary>
+/// A file found by a scan. <c>Path</c> is a valid <see cref="ModelPath"/>, relative to the scanned folder and separated
+/// by '/'. The stamp is taken at scan time, with symbolic links followed.
+/// </summary>
 internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp Stamp)
 {
     /// <summary>Whether the file is in the model only because the owner included it explicitly.</summary>
@@ -20,18 +19,16 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
     internal InPlaceFileStamp InPlace => InPlaceFileStamp.FromStamp(Path, Stamp);
 }
 
-/// <summary>A file or folder tree that is not part of the model.</summary>
-/// <param name="Path">Relative to the scanned folder.</param>
-/// <param name="Kind">Why it was left out.</param>
-/// <param name="Content">Description of its content, shown after its name; empty if the name alone was the
-/// reason.</param>
+/// <summary>
+/// A file or folder tree that is not part of the model, with its path relative to the scanned folder. <c>Content</c> is
+/// a description shown after the name; empty if the name alone was the reason for skipping it.
+/// </summary>
 internal sealed record SkippedPath(string Path, FileSkipReason Kind, string Content = "");
 
 internal enum FolderScanOutcome
 {
     /// <summary>The scan succeeded and listed every file.</summary>
     Complete,
-    /// <summary>The path does not exist.</summary>
     Missing,
     /// <summary>The folder, or something in it, cannot be read.</summary>
     Unreadable,
@@ -51,7 +48,6 @@ internal sealed record FolderScanResult(
     FolderScanOutcome Outcome, string Reason, string Root, ImmutableArray<ScannedFile> Files,
     ImmutableArray<SkippedPath> SkippedPaths)
 {
-    /// <summary>Total size of all files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>
@@ -60,9 +56,7 @@ internal sealed record FolderScanResult(
     /// </summary>
     public ImmutableArray<ScannedFile> Spare { get; init; } = [];
 
-    /// <summary>
-    /// Whether the scan found all of the given files, not counting those skipped by default or as secrets.
-    /// </summary>
+    /// <summary>Whether the scan found all the given files, except those skipped by default or as secrets.</summary>
     internal bool HasAll(IEnumerable<string> paths)
     {
         var present = Files.Select(file => file.Path)
@@ -71,9 +65,7 @@ internal sealed record FolderScanResult(
         return paths.All(path => present.Contains(path) || ModelFileFilter.IsSkippedByDefault(path));
     }
 
-    /// <summary>
-    /// Returns a copy of the scan in which the model consists of the given paths, as far as they exist.
-    /// </summary>
+    /// <summary>Returns a copy of the scan whose model consists of those of the given paths that exist.</summary>
     internal FolderScanResult WithFiles(IReadOnlySet<string> paths)
     {
         var all = Files.Concat(Spare).OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare))

@@ -22,15 +22,16 @@ internal sealed class ModelFolderScanner
 
     private ModelFolderScanner(string root, ModelFileFilter choice) => (_root, _choice) = (root, choice);
 
-    /// <summary>A folder waiting to be listed.</summary>
-    /// <param name="Path">Relative; empty for the root.</param>
-    /// <param name="IsLeftOut">Whether only explicitly included files are taken from this folder.</param>
+    /// <summary>
+    /// A folder waiting to be listed. Its path is relative, and empty for the root. If it is left out, only explicitly
+    /// included files are taken from it.
+    /// </summary>
     private readonly record struct PendingFolder(string Path, bool IsLeftOut);
 
-    /// <summary>Scans a folder, or a single file with its folder as the root.</summary>
-    /// <param name="path">Absolute, or relative to the working directory.</param>
-    /// <param name="choice">Selects the model's files; null uses <see cref="ModelFileFilter.Default"/>.</param>
-    /// <param name="cancellation">Checked before each folder.</param>
+    /// <summary>
+    /// Scans a folder, or a single file with its folder as the root. The path may be relative to the working directory.
+    /// A null filter means <see cref="ModelFileFilter.Default"/>. Cancellation is checked before each folder.
+    /// </summary>
     public static FolderScanResult Run(
         string path, ModelFileFilter? choice = null, CancellationToken cancellation = default)
     {
@@ -125,9 +126,7 @@ internal sealed class ModelFolderScanner
     private static bool IsWithin(string path, string folder) =>
         path == folder || path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
-    /// <summary>
-    /// Like <see cref="VisitEntry"/>, but ignores errors; for a file or folder that is excluded from the model.
-    /// </summary>
+    /// <summary>Like <see cref="VisitEntry"/>, but for an excluded file or folder; ignores errors.</summary>
     private PendingFolder? VisitLeftOut(string full, string path)
     {
         // A clone's .git folder is as large as the model and was never part of one.
@@ -150,9 +149,7 @@ internal sealed class ModelFolderScanner
         return null;
     }
 
-    /// <summary>
-    /// Removes the files that contain secrets. Runs once the names and number of the files have been accepted.
-    /// </summary>
+    /// <summary>Removes files that contain secrets. Runs after the file names and count are accepted.</summary>
     private void RemoveSecrets(CancellationToken cancellation)
     {
         var kept = 0;
