@@ -219,6 +219,8 @@ def mount(mountpoint):
 
 def main(folder, mountpoint):
     device = mount(mountpoint)
+    # A request is withdrawn when its caller is killed, possibly after select() has reported it.
+    os.set_blocking(device, False)
     disk, hangs = Disk(folder, device), False
     print("ready", flush=True)
     try:
@@ -231,7 +233,10 @@ def main(folder, mountpoint):
                 hangs, disk.fault = command == "hang", errno.ESTALE if command == "stale" else None
                 print(f"now: {command}", flush=True)
             elif device in ready:
-                disk.answer_one()
+                try:
+                    disk.answer_one()
+                except BlockingIOError:
+                    pass
     finally:
         LIBC.umount2(os.fsencode(mountpoint), DETACH)
 
