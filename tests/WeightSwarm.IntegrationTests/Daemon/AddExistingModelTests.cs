@@ -69,7 +69,8 @@ public sealed class AddExistingModelTests
         (await swarm[1].RunAsync("add", missing, "--name", Model)).Failed(6, "differs", "'config.json' is missing");
         var extra = CreateModel(swarm, "extra");
         ModelFolder.Write(extra, "more.bin", 10, seed: 1);
-        (await swarm[1].RunAsync("add", extra, "--name", Model)).Failed(6, "differs", "'more.bin' is not part of it");
+        (await swarm[1].RunAsync("add", extra, "--name", Model))
+            .Failed(6, "differs", "'more.bin' is not part of the model");
         (await swarm[1].RunAsync("add", extra, "--name", "org/other")).Failed(2, "no-licence", "org/other");
         AssertBetween(0, Bytes / 50, await GetBytesReadAsync(swarm[1]) - before);
 

@@ -42,7 +42,7 @@ public sealed class AddRejectionTests(AddRejectionTests.Fixture fixture) : IClas
         var folder = _swarm.At("hollow");
         ModelFolder.Write(folder, "a", 0, seed: 1);
         ModelFolder.Write(folder, "b/c", 0, seed: 1);
-        return AssertRejectedAsync(folder, 2, "empty", folder, "2 files");
+        return AssertRejectedAsync(folder, 2, "empty", folder, "every file");
     }
 
     [Theory]

@@ -59,6 +59,6 @@ public sealed class CorruptDatabaseTests
         var warnings = (await node.AskAsync("status")).GetProperty("warnings").EnumerateArray()
             .Select(w => w.GetString()!);
         Assert.Contains(warnings, w => w.StartsWith("The database was damaged", StringComparison.Ordinal)
-            && w.Contains(hasBackup ? "its backup of" : "its readable remains", StringComparison.Ordinal));
+            && w.Contains(hasBackup ? "its backup of" : "could still be read", StringComparison.Ordinal));
     }
 }

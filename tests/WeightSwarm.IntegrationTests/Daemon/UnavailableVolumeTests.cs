@@ -73,7 +73,7 @@ public sealed class UnavailableVolumeTests
         await swarm[0].SignalAsync("STOP");
         await swarm[1].RestartAsync();
         Assert.Equal(id, swarm[1].Id);
-        await swarm[1].WaitForLogAsync("the store is older than");
+        await swarm[1].WaitForLogAsync("the database is older than");
         await swarm.UntilAsync(
             async () => await Swarm.CountSlicesAsync(swarm[1]) == Slices - ShardMiB,
             "the remaining files to be verified", Model);

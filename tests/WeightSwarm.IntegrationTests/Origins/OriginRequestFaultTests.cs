@@ -60,7 +60,7 @@ public sealed class OriginRequestFaultTests(ITestOutputHelper output)
         await rig.WaitUntilAsync(
             () => !rig.Tracker.IsUsable(rig.Content.Entry), "distrust");
         var bad = rig.Content.Metainfo.Files.Single(f => f.Path == file).FirstPiece + at / rig.Torrent.PieceLength;
-        Assert.Contains("wrong hash", Assert.Single(rig.Tracker.Warnings).Text, StringComparison.Ordinal);
+        Assert.Contains("failed its hash check", Assert.Single(rig.Tracker.Warnings).Text, StringComparison.Ordinal);
         Assert.DoesNotContain(bad, rig.Probe.Verified(rig.Torrent.Key));
         var requestsBefore = rig.Origin.Log.Count;
 

@@ -129,7 +129,8 @@ public class DeclineTests
     }
 
     [Theory]
-    [InlineData("specify --licence, --larger-than, --name or --hazard", "decline", "--reason", "x")]
+    [InlineData("specify which models to decline with --licence, --larger-than, --name or --hazard", "decline",
+        "--reason", "x")]
     [InlineData("'much' is not a size", "decline", "--larger-than", "much")]
     [InlineData("'x' is not a rule number", "accept", "x")]
     [InlineData("'0' is not a rule number", "accept", "0")]

@@ -99,7 +99,7 @@ public class PickleParserTests
         AssertDangerous("extension registry", 0x80, 2, 0x82, 1, ".");
         AssertDangerous("pops more items than its stack holds", 0x80, 2, "R.");
         AssertDangerous("pops a mark that is not on its stack", 0x80, 2, "K", 1, "t.");
-        AssertDangerous("two ways of numbering", 0x80, 4, "K", 1, "q", 0, 0x94, ".");
+        AssertDangerous("implicit and explicit memo", 0x80, 4, "K", 1, "q", 0, 0x94, ".");
         AssertDangerous("non-numeric index", "K", 1, "pxyz\n.");
     }
 

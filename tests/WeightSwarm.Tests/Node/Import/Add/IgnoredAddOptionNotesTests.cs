@@ -30,7 +30,7 @@ public sealed class IgnoredAddOptionNotesTests
         var entry = TestRecords.EntryValue("a/b") with { Licence = "GPL-3.0-only" };
         Assert.Empty(IgnoredAddOptionNotes.Format(entry, 5, 0, "", "GPL-3.0"));
         Assert.Equal(
-            "warning: it is catalogued with the licence GPL-3.0-only, not MIT",
+            "warning: the model is catalogued with the licence GPL-3.0-only, not MIT",
             Assert.Single(IgnoredAddOptionNotes.Format(entry, 5, 0, "", "MIT")));
     }
 

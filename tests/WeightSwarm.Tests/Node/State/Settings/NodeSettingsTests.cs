@@ -104,7 +104,8 @@ public sealed class NodeSettingsTests : IDisposable
                 "such as 5 MB/s, or unlimited",
                 $"{Path}:6: network.gossip_port: there is no such setting; did you mean gossip-port under [network]?",
                 $"{Path}:7: network.upload: there is no such setting; did you mean upload under [limits]?",
-                $"{Path}:8: limits.schedule.when: it is missing: write when = \"mon-fri 08:00-18:00\" under " +
+                $"{Path}:8: limits.schedule.when: this setting is missing: write when = \"mon-fri 08:00-18:00\" " +
+                $"under " +
                 "[[limits.schedule]]",
             ],
             settings.Faults.Select(fault => $"{fault}"));
@@ -120,9 +121,9 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("upload = \"1 MB\"\nupload = \"2 MB\"", "upload is already defined above")]
     [InlineData("upload = \"C:\\Users\"", "write upload = 'C:\\Users'")]
     [InlineData("[network", "write a section as [name]")]
-    [InlineData("upload = [\"1 MB\", \"2 MB\"]", "it takes one value")]
+    [InlineData("upload = [\"1 MB\", \"2 MB\"]", "this setting takes one value")]
     [InlineData("schedule = 3", "there is no such setting")]
-    [InlineData("schedule.when = \"sat\"", "it belongs under [[limits.schedule]]")]
+    [InlineData("schedule.when = \"sat\"", "this setting belongs under [[limits.schedule]]")]
     public void InvalidLine_IsExplained(string line, string problem)
     {
         Write($"[limits]\n{line}\n");

@@ -157,7 +157,7 @@ public sealed class ModelInspectorTests : IDisposable
     public void Inspect_DamagedArchives_AreErrors()
     {
         var archive = ZipBytes.Archive(true);
-        AssertError("ends with its directory", archive[..^10]);
+        AssertError("central directory is missing", archive[..^10]);
         var damaged = (byte[])archive.Clone();
         damaged[0] = (byte)'P';
         damaged.AsSpan(40, 20).Fill(0xFF);
