@@ -39,7 +39,7 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>
     /// Adds a web seed (BEP 19): the URL, ending with a slash, of the folder that contains the torrent's folder. The
     /// server must respond to each request with the correct range or not at all: after any other status, an engine may
-    /// treat the file as missing there until the URL is added again. Web seeds are never saved in resume data.
+    /// treat the file as missing there until the URL is added again.
     /// </summary>
     Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation);
 
@@ -56,10 +56,6 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <exception cref="TorrentEngineException">The torrent is unknown, or a file error stopped it, in which case
     /// verified pieces may not be in the files.</exception>
     Task FlushAsync(string key, CancellationToken cancellation);
-
-    /// <summary>Returns opaque data that lets a later <see cref="AddAsync"/> start without a recheck.</summary>
-    /// <exception cref="TorrentEngineException">The torrent is unknown, or a file error stopped it.</exception>
-    Task<byte[]> SaveResumeDataAsync(string key, CancellationToken cancellation);
 
     /// <summary>
     /// Rehashes all files. Raises <see cref="PieceVerified"/> again for every intact piece, then
@@ -166,11 +162,9 @@ public sealed record TorrentSpec
     public int SlicePieces { get; init; }
     /// <summary>Initial priorities, one byte per piece: 0 (not wanted) to 7. If empty, all are normal.</summary>
     public ReadOnlyMemory<byte> PiecePriorities { get; init; }
-    /// <summary>Data from <see cref="ITorrentEngine.SaveResumeDataAsync"/>; empty if there is none.</summary>
-    public ReadOnlyMemory<byte> ResumeData { get; init; }
     /// <summary>
     /// The pieces that the caller verified earlier and knows to be unchanged; they are not hashed again. If this is
-    /// empty and there is no resume data, the engine checks the folder's contents.
+    /// empty, the engine checks the folder's contents.
     /// </summary>
     public IReadOnlyList<bool> VerifiedPieces { get; init; } = [];
     /// <summary>Whether to serve only, never fetching or writing to the folder. For files seeded in place.</summary>

@@ -165,13 +165,6 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }
 
     /// <inheritdoc />
-    public async Task<byte[]> SaveResumeDataAsync(string key, CancellationToken cancellation)
-    {
-        ThrowIfDisposed();
-        return await _torrents.GetRequired(key).SaveResumeDataAsync(cancellation).ConfigureAwait(false);
-    }
-
-    /// <inheritdoc />
     public Task RecheckAsync(string key, CancellationToken cancellation) => RunAsync(() =>
     {
         var torrent = _torrents.GetRequired(key);

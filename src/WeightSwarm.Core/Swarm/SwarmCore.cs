@@ -95,15 +95,17 @@ public sealed class SwarmCore
                 break;
 
             case CoreInput.SlicesHeld held: replication.AddHeldSlices(held.Model, held.Slices, held.InPlace); break;
-            case CoreInput.SlicesAway away: replication.SetUnavailableSlices(
-                away.Model, away.Slices, timings, now); break;
+            case CoreInput.SlicesAway away:
+                replication.SetUnavailableSlices(away.Model, away.Slices, timings, now);
+                break;
             case CoreInput.FetchRequested request: replication.OnFetchRequested(request.Entry, request.Slice); break;
             case CoreInput.SliceVerified done: replication.OnSliceVerified(done.Model, done.Slice); break;
             case CoreInput.SliceLost lost: replication.OnSliceLost(lost.Model, lost.Slice, timings, now); break;
             case CoreInput.ModelDropped dropped: replication.DropModel(dropped.Model, timings, now); break;
             case CoreInput.SliceProgress progress: replication.OnProgress(progress); break;
-            case CoreInput.FetchFailed failed: replication.OnFetchFailed(
-                failed.Model, failed.Slice, timings, now); break;
+            case CoreInput.FetchFailed failed:
+                replication.OnFetchFailed(failed.Model, failed.Slice, timings, now);
+                break;
             case CoreInput.TrashHeld trash: replication.SetTrash(trash.Model, trash.Slices); break;
 
             case CoreInput.ReleaseDemanded demanded: _parts.Releases.SetDemands(demanded.Demands); break;

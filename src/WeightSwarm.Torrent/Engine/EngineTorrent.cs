@@ -28,7 +28,6 @@ internal sealed class EngineTorrent
     public int Pieces => _announced.Length;
 
     public FlushWaitQueue Flushes { get; } = new();
-    public ReplyWaitQueue<byte[]> ResumeData { get; } = new();
     public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Whether the torrent is being removed, in which case failing calls are expected.</summary>
@@ -117,7 +116,6 @@ internal sealed class EngineTorrent
     public void Fail(Exception error)
     {
         Flushes.Fail(error);
-        ResumeData.Fail(error);
     }
 
     public TorrentStatus GetStatus()
@@ -138,15 +136,6 @@ internal sealed class EngineTorrent
         await Task.Run(Native.Flush, CancellationToken.None).ConfigureAwait(false);
         await done.WaitAsync(cancellation).ConfigureAwait(false);
         ThrowIfStopped();
-    }
-
-    /// <inheritdoc cref="ITorrentEngine.SaveResumeDataAsync" />
-    public async Task<byte[]> SaveResumeDataAsync(CancellationToken cancellation)
-    {
-        ThrowIfStopped();
-        var reply = ResumeData.Enqueue();
-        await Task.Run(Native.SaveResumeData, CancellationToken.None).ConfigureAwait(false);
-        return await reply.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
     // After a file error, verified pieces may not have reached the files.

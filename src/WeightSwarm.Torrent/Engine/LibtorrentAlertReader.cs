@@ -113,13 +113,6 @@ internal sealed class LibtorrentAlertReader
                 if (torrent.Flushes.OnFlushed())
                     RunUnlessRemoved(torrent.Native.Flush, torrent);
                 break;
-            case NativeAlertType.ResumeData:
-                torrent.ResumeData.CompleteNext(alert.Data.Bytes.ToArray());
-                break;
-            case NativeAlertType.ResumeDataFailed:
-                torrent.ResumeData.FailNext(new TorrentEngineException(
-                    $"Torrent {torrent.Key} cannot save resume data: {alert.Message.Text}"));
-                break;
         }
     }
 

@@ -146,8 +146,4 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_flush(LibtorrentSessionHandle session, ulong tag, NativeError* error);
-
-    [LibraryImport(Library)]
-    public static partial int ws_torrent_save_resume_data(
-        LibtorrentSessionHandle session, ulong tag, NativeError* error);
 }

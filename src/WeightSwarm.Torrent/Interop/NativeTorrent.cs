@@ -14,7 +14,6 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
     {
         var folderBytes = Encoding.UTF8.GetBytes(spec.SaveFolder);
         fixed (byte* metainfo = spec.Metainfo.Span)
-        fixed (byte* resume = spec.ResumeData.Span)
         fixed (byte* priorities = spec.PiecePriorities.Span)
         fixed (byte* pieces = have)
         fixed (byte* folder = folderBytes)
@@ -25,7 +24,6 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
                 Tag = tag,
                 Metainfo = new NativeSpan(metainfo, spec.Metainfo.Length),
                 SaveFolder = new NativeSpan(folder, folderBytes.Length),
-                ResumeData = new NativeSpan(resume, spec.ResumeData.Length),
                 Priorities = new NativeSpan(priorities, spec.PiecePriorities.Length),
                 Have = new NativeSpan(pieces, have.Length),
                 Flags = (spec.ReadOnly ? NativeAddTorrentParams.ReadOnly : 0) | (spec.Private
@@ -176,11 +174,5 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
     {
         NativeError error;
         Check(NativeMethods.ws_torrent_flush(session, tag, &error), &error, "flush a torrent");
-    }
-
-    public void SaveResumeData()
-    {
-        NativeError error;
-        Check(NativeMethods.ws_torrent_save_resume_data(session, tag, &error), &error, "save resume data");
     }
 }

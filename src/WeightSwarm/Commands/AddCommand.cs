@@ -74,8 +74,10 @@ internal static class AddCommand
         {
             Description = "Also add, from Hugging Face, any required models that the network does not have",
         };
-        var dryRun = new Option<bool>(
-            "--dry-run") { Description = "Show what would be published without publishing it" };
+        var dryRun = new Option<bool>("--dry-run")
+        {
+            Description = "Show what would be published without publishing it",
+        };
         var yes = new Option<bool>("--yes", "-y") { Description = "Publish without asking for confirmation" };
         var command = new Command(
             "add", "Add a model to the network's catalogue and share it in place")

@@ -23,8 +23,10 @@ internal static class AdoptCommand
             Description = "Models to share: names listed by --scan, or a PATH to search",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var scan = new Option<bool>(
-            "--scan") { Description = "List the models on this machine without changing anything" };
+        var scan = new Option<bool>("--scan")
+        {
+            Description = "List the models on this machine without changing anything",
+        };
         var yes = new Option<bool>("--yes", "-y")
         {
             Description = "Do not ask; without a MODEL, share every model the network lacks, except private ones",

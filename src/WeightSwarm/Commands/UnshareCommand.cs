@@ -16,8 +16,10 @@ internal static class UnshareCommand
         {
             Description = "Delete the model from donated folders without waiting for other nodes to copy it",
         };
-        var yes = new Option<bool>(
-            "--yes", "-y") { Description = "With --now: delete without asking for confirmation" };
+        var yes = new Option<bool>("--yes", "-y")
+        {
+            Description = "With --now: delete without asking for confirmation",
+        };
         var command = new Command(
             "unshare", "Stop sharing a model and remove it from donated folders; your own files are kept")
         {

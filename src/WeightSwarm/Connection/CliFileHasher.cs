@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Connection;
 /// <summary>Hashes a file in the CLI process, because the daemon may not be able to read it.</summary>
 internal static class CliFileHasher
 {
-    private const int   Digits = 64;
+    private const int Digits = 64;
 
     /// <summary>
     /// Returns a file's SHA-256 in hex. If the file name is itself a hash, as in model caches, returns that without

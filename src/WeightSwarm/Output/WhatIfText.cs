@@ -102,7 +102,7 @@ internal static class WhatIfText
         $"{totals.Thin} thin, {totals.Endangered} endangered, {totals.Critical} critical, {totals.Lost} lost; "
         + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{ByteSize.FormatCompact(totals.BytesToCopy)} to copy")
         + (totals.BytesUnplaced > 0
-            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} more is needed, but no node can store or supply it"
+            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} needed that no node can store or supply"
             : totals.BytesToCopy > 0 ? ", with enough free space for it" : "");
 
     private static string FormatSize(ulong bytes) => bytes == 0 ? "-" : ByteSize.FormatCompact(bytes);

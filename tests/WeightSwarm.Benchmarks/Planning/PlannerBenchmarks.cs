@@ -103,20 +103,20 @@ public class PlannerBenchmarks
     /// <summary>Each slice is held by a quarter of its model's holders, or by all when there are few.</summary>
     private static SwarmView CreateView(int nodes, int models, int holdersPerModel, int target, int slices = Slices) =>
         new()
-    {
-        Version = 1,
-        Self = CreateId(0),
-        Policy = new Policy(target, Timings.Real, FailureDomainRule.Subnet, 1L << 30),
-        EpochSalt = Hash256.Compute("salt"u8),
-        Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NodeView
         {
-            Id = CreateId(n),
-            DonatedBytes = 1L << 41,
-            FreeBytes = 1L << 40,
-            Subnets = [$"v4:10.{n / 250}.{n % 250}.0/24"],
-        }),
-        Models = [.. Enumerable.Range(0, models).Select(m => CreateModel(m, nodes, holdersPerModel, slices))],
-    };
+            Version = 1,
+            Self = CreateId(0),
+            Policy = new Policy(target, Timings.Real, FailureDomainRule.Subnet, 1L << 30),
+            EpochSalt = Hash256.Compute("salt"u8),
+            Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NodeView
+            {
+                Id = CreateId(n),
+                DonatedBytes = 1L << 41,
+                FreeBytes = 1L << 40,
+                Subnets = [$"v4:10.{n / 250}.{n % 250}.0/24"],
+            }),
+            Models = [.. Enumerable.Range(0, models).Select(m => CreateModel(m, nodes, holdersPerModel, slices))],
+        };
 
     private static ModelView CreateModel(int number, int nodes, int holders, int slices)
     {

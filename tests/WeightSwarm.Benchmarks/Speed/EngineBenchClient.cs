@@ -28,7 +28,8 @@ internal sealed class EngineBenchClient : BenchClient
     /// <summary>A seeder whose engine hashes the folder before it serves.</summary>
     public static EngineBenchClient Checking(Payload payload) =>
         new("checking", payload, ours: true, Environment.ProcessPath!, [EnginePeer.CommandName],
-            []) { _role = "check" };
+            [])
+        { _role = "check" };
 
     /// <summary>libtorrent's Python binding with libtorrent's defaults.</summary>
     public static EngineBenchClient Libtorrent(Payload payload) =>

@@ -58,7 +58,8 @@ public sealed class OriginTests
         await swarm.DonateAsync(1, "100MB");
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("status")).GetProperty("warnings").EnumerateArray()
-                .Any(w => w.GetString()!.Contains("wrong hash", StringComparison.Ordinal)), "a warning", Model);
+                .Any(w => w.GetString()!.Contains("failed its hash check", StringComparison.Ordinal)), "a warning",
+                Model);
         var requests = origin.Log.Count(line => line.Contains(Shard, StringComparison.Ordinal));
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("status")).GetProperty("slices_fetching").GetInt32() == 0,

@@ -3,7 +3,7 @@ namespace WeightSwarm.Simulation.Churn;
 internal enum ChurnEventKind : byte
 {
     On, Off, Death, AbsenceNoticed, PresenceThreshold, LeaseExpired, TransferStep, Pass, Evaluate, Trim, Release, Hour,
-        Incident, IncidentEnds,
+    Incident, IncidentEnds,
 }
 
 /// <summary>A scheduled event and the node, slice or transfer that it concerns.</summary>

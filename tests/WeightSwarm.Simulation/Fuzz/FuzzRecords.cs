@@ -61,7 +61,8 @@ internal sealed class FuzzRecords(FuzzModel model)
             case RecordKind.Entry: return RecordBodies.MapEntry(record).Slices >= 0;
             case RecordKind.Node: return RecordBodies.ReadNode(record).Endpoints.Count >= 0;
             case RecordKind.Holding: return RecordBodies.ReadHolding(record).Verified.Length >= 0;
-            case RecordKind.Claim: return RecordBodies.ReadClaim(record) is not null
+            case RecordKind.Claim:
+                return RecordBodies.ReadClaim(record) is not null
                 && RecordBodies.GetSlice(record) >= 0;
             case RecordKind.ReleaseIntent: return RecordBodies.ReadReleaseIntent(record) is not null;
             case RecordKind.Observation: return RecordBodies.ReadObservation(record) is not null;

@@ -82,8 +82,13 @@ internal sealed class TrimTrial
             Alive = _random.NextBelow(100) >= _setting.DeadPercent,
             Side = (int)_random.NextBelow(2),
             ClockMs = _random.NextBelow(_setting.SkewMs + 1),
-            Release = new SliceReleaseAttempt { Model = default, Slice = 0, Reason = SliceReleaseReason.Trim,
-                DueMs = 0 },
+            Release = new SliceReleaseAttempt
+            {
+                Model = default,
+                Slice = 0,
+                Reason = SliceReleaseReason.Trim,
+                DueMs = 0
+            },
         };
     }
 

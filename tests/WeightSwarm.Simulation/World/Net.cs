@@ -191,7 +191,8 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     public void Partition(Func<int, int> sideOf)
     {
         for (var node = 0; node < Topology.Side.Length; node++) Topology.Side[node] = sideOf(node);
-        DeliverWaiting(); }
+        DeliverWaiting();
+    }
 
     /// <summary>Delivers waiting frames after the topology changed or a host woke up.</summary>
     public void DeliverWaiting()

@@ -181,7 +181,6 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
         Assert.Equal(TorrentState.Error, status.State);
         Assert.Contains("weights-2.safetensors", status.Error, StringComparison.Ordinal);
         await Assert.ThrowsAsync<TorrentEngineException>(() => seeder.Engine.FlushAsync(Torrent.Key, default));
-        await Assert.ThrowsAsync<TorrentEngineException>(() => seeder.Engine.SaveResumeDataAsync(Torrent.Key, default));
         Assert.Equal(before, TempFolder.Snapshot(Folder.Make("seeder")));
     }
 
@@ -217,7 +216,6 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
             () => engine.SetPieceDeadlineAsync(key, 0, TimeSpan.Zero, default),
             () => engine.ConnectPeerAsync(key, new(System.Net.IPAddress.Loopback, 1), default),
             () => engine.FlushAsync(key, default),
-            () => engine.SaveResumeDataAsync(key, default),
             () => engine.RecheckAsync(key, default),
         ];
 

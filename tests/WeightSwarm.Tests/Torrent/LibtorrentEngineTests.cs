@@ -168,7 +168,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentTestFactory
         var seeder = await StartSeederAsync();
         await using var leecher = await LibtorrentEngine.CreateAsync(Options);
         var key = await leecher.AddAsync(Spec("leecher"), default);
-        await leecher.SetLimitsAsync( 0, 10_000, default);
+        await leecher.SetLimitsAsync(0, 10_000, default);
         await leecher.ConnectPeerAsync(key, seeder.Address, default);
         await foreach (var torrentEvent in leecher.ReadEventsAsync(default))
             if (torrentEvent is PieceVerified)

@@ -34,9 +34,6 @@ internal sealed class SimulatedTorrent
     public HashSet<(int Peer, int Piece)> Rejected { get; } = [];
     public List<int> Urgent { get; } = [];
 
-    public byte[] ResumeData =>
-        [.. Convert.FromHexString(Key), .. Have.Select(static present => present ? (byte)1 : (byte)0)];
-
     public void Start()
     {
         if (!ReadOnly)
@@ -112,18 +109,7 @@ internal sealed class SimulatedTorrent
             Uploaded);
     }
 
-    private bool[]? GetTrustedPieces()
-    {
-        if (_spec.VerifiedPieces.Count > 0)
-            return [.. _spec.VerifiedPieces];
-        if (_spec.ResumeData.IsEmpty)
-            return null;
-        var key = Convert.FromHexString(Key);
-        var resume = _spec.ResumeData.Span;
-        if (resume.Length != key.Length + Metainfo.Pieces || !resume.StartsWith(key))
-            throw new TorrentEngineException($"The resume data does not belong to torrent {Key}.");
-        return [.. resume[key.Length..].ToArray().Select(static present => present != 0)];
-    }
+    private bool[]? GetTrustedPieces() => _spec.VerifiedPieces.Count > 0 ? [.. _spec.VerifiedPieces] : null;
 
     private bool AreAllOnDisk(bool[] pieces) => Enumerable.Range(0, Metainfo.Pieces).Where(piece => pieces[piece])
         .SelectMany(Metainfo.GetRanges).Where(static part => !part.File.Pad)

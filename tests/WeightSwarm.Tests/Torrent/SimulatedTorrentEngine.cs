@@ -89,9 +89,6 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task FlushAsync(string key, CancellationToken cancellation) => Run(() => FindRunning(key));
 
-    public Task<byte[]> SaveResumeDataAsync(string key, CancellationToken cancellation) =>
-        Run(() => FindRunning(key).ResumeData);
-
     public Task RecheckAsync(string key, CancellationToken cancellation) => Run(() =>
     {
         Find(key).Recheck();

@@ -35,8 +35,14 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
 
     public FetchClaimAttempt WithClaim(int percent, SliceProgressMap reported, long nowMs)
     {
-        var updated = this with { StartedMs = Open
-            ? StartedMs : nowMs, SeenMs = nowMs, Open = true, Reported = reported };
+        var updated = this with
+        {
+            StartedMs = Open
+            ? StartedMs : nowMs,
+            SeenMs = nowMs,
+            Open = true,
+            Reported = reported
+        };
         return percent > Best ? updated with { Best = percent, BestAtMs = nowMs } : updated;
     }
 
@@ -48,8 +54,11 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
     /// or the remaining time if that is less.
     /// </summary>
     public FetchClaimAttempt AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
-        : this with { Proof =
-            new ProvenFetchProgress(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false) };
+        : this with
+        {
+            Proof =
+            new ProvenFetchProgress(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false)
+        };
 
     /// <summary>
     /// Records a valid Merkle proof for one block of the given portions of the slice, which confirms the fetch progress
@@ -57,13 +66,13 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
     /// </summary>
     public FetchClaimAttempt WithProof(SliceProgressMap parts, long reportedAtMs) =>
         Proof is not { } proof ? this : this with
-    {
-        Proof = proof with
         {
-            AcceptedAtMs = Math.Max(proof.AcceptedAtMs, reportedAtMs),
-            Proven = proof.Proven.Union(parts),
-        },
-    };
+            Proof = proof with
+            {
+                AcceptedAtMs = Math.Max(proof.AcceptedAtMs, reportedAtMs),
+                Proven = proof.Proven.Union(parts),
+            },
+        };
 
     public FetchClaimAttempt AsDisproved() =>
         Proof is { } proof ? this with { Proof = proof with { Failed = true } } : this;

@@ -43,7 +43,8 @@ public sealed class OnnxParser(string file, long fileBytes) : StreamingFileParse
             case 1 or 5:
                 SkipField((tag & 7) == 1 ? 8 : 4, at);
                 return at;
-            case 2: return TryReadVarint(window, ref at, out var length)
+            case 2:
+                return TryReadVarint(window, ref at, out var length)
                 ? ReadLengthDelimited(window, (int)(tag >> 3), length, at) : 0;
             default:
                 Fail(Position, "it is not valid ONNX: a field has an unknown protobuf wire type");

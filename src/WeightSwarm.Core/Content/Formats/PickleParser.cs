@@ -92,7 +92,8 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         {
             case PickleArgumentKind.None: return ReadPlainOpcode(opcode);
             case PickleArgumentKind.Fixed: return ReadFixedArgument(opcode, bytes[1..], size);
-            case PickleArgumentKind.LengthPrefixed: return ReadLengthPrefixedArgument(
+            case PickleArgumentKind.LengthPrefixed:
+                return ReadLengthPrefixedArgument(
                 opcode, bytes[1..], size, out skip);
             case PickleArgumentKind.Lines: return ReadLineArgument(opcode, bytes[1..], size);
             default:

@@ -51,6 +51,7 @@ public sealed class ModelDeclineRuleSet
 /// <summary>The model properties that decline rules test, computed once.</summary>
 public sealed class DeclineRuleInput
 {
+    /// <summary>Reads the properties from a catalogue entry.</summary>
     public DeclineRuleInput(Entry model)
     {
         (Bytes, Name) = (model.Bytes, AsciiCase.ToLower(model.Model));

@@ -114,9 +114,9 @@ public static class RecordBodies
     /// <summary>Decodes a well-formed catalogue entry record, including its author and dates.</summary>
     public static AuthoredCatalogueEntry ReadCuratedEntry(Record record) =>
         new(record.Author, MapEntry(record), ReadEntryDates(record))
-    {
-        IsInherited = record.GetBody(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
-    };
+        {
+            IsInherited = record.GetBody(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
+        };
 
     /// <summary>Whether a record catalogues or proposes a model under an invalid name or revision.</summary>
     public static bool IsMisnamed(Record record) => record.Kind switch

@@ -108,6 +108,6 @@ public sealed class AuditFreshnessEvaluator(
     }
 
     private bool IsAway(CopyKey copy) =>
-        view.Models.BinarySearch(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
+        view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
         holder.Away.Contains(copy.Slice);
 }

@@ -198,7 +198,7 @@ internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory
     }
 
     private static bool IsAdvertised(SwarmView view, CopyKey copy) =>
-        view.Models.BinarySearch(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
+        view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
         holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
 
     private static long GetStartMs(SwarmView view, NodeId holder) =>

@@ -109,6 +109,6 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutbox outbox, ReadOn
         !view.FailedAudits.ContainsKey(copy);
 
     private static bool IsAdvertised(SwarmView view, CopyKey copy) =>
-        view.Models.BinarySearch(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
+        view.Find(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
         holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
 }

@@ -16,7 +16,7 @@ internal sealed class ReplicaReleaseInputsReader(SwarmView view, NodeId self, In
     /// <summary>Returns the inputs for one slice, or null if the model is not in the network view.</summary>
     public ReplicaReleaseInputs? Read(Hash256 model, int slice)
     {
-        if (FindModel(model) is not { IsWatched: true } seen) return null;
+        if (view.Find(model) is not { IsWatched: true } seen) return null;
         return new ReplicaReleaseInputs
         {
             // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing
@@ -28,19 +28,7 @@ internal sealed class ReplicaReleaseInputsReader(SwarmView view, NodeId self, In
         };
     }
 
-    public ModelView? FindModel(Hash256 model)
-    {
-        int low = 0, high = view.Models.Length - 1;
-        while (low <= high)
-        {
-            var middle = (low + high) / 2;
-            var order = view.Models[middle].Entry.ModelId.CompareTo(model);
-            if (order == 0) return view.Models[middle];
-            if (order < 0) low = middle + 1;
-            else high = middle - 1;
-        }
-        return null;
-    }
+    public ModelView? FindModel(Hash256 model) => view.Find(model);
 
     private OtherSliceHolder ToReleaseHolder(Holder holder, Hash256 model, int slice)
     {

@@ -172,12 +172,14 @@ internal sealed class ReplicaReleaseManager(
         switch (action)
         {
             case ReplicaReleaseAction.Announce: PublishIntent(next, timings, new V1.ReleaseIntent()); break;
-            case ReplicaReleaseAction.Withdraw: PublishIntent(
-                next, timings, new V1.ReleaseIntent { Cancelled = true }); break;
+            case ReplicaReleaseAction.Withdraw:
+                PublishIntent(next, timings, new V1.ReleaseIntent { Cancelled = true });
+                break;
             case ReplicaReleaseAction.Challenge: SendChallenges(next, timings); break;
             case ReplicaReleaseAction.Drop: _releases.Remove(key); break;
-            case ReplicaReleaseAction.Complete: CompleteRelease(
-                next, ReplicaReleaseRule.CountProven(next, facts), unproven: false, timings, now); break;
+            case ReplicaReleaseAction.Complete:
+                CompleteRelease(next, ReplicaReleaseRule.CountProven(next, facts), unproven: false, timings, now);
+                break;
             case ReplicaReleaseAction.CompleteUnproven:
                 var left = ReplicaReleaseRule.CountAvailable(facts);
                 PublishIntent(next with { Ticket = new ReplicaReleaseTicket(now.UnixMs, self) }, timings,

@@ -78,16 +78,16 @@ internal sealed class AdoptModelsHandler(
 
     private static StandingInfo MapStatus(DiscoveredModelStatus status, string? unreadable, string privateReason) =>
         new()
-    {
-        PrivateReason = privateReason,
-        Standing = status.Sharing.ToString().ToLowerInvariant(),
-        Copies = (uint)status.Copies,
-        TargetCopies = (uint)status.Target,
-        Model = status.Entry?.Model ?? "",
-        Revision = status.Entry?.Revision ?? "",
-        InfoHashV2 = status.Entry?.ModelId.ToString() ?? "",
-        IsPart = status.IsPartial,
-        IsTooSmall = status.IsTooSmall,
-        Unreadable = unreadable ?? "",
-    };
+        {
+            PrivateReason = privateReason,
+            Standing = status.Sharing.ToString().ToLowerInvariant(),
+            Copies = (uint)status.Copies,
+            TargetCopies = (uint)status.Target,
+            Model = status.Entry?.Model ?? "",
+            Revision = status.Entry?.Revision ?? "",
+            InfoHashV2 = status.Entry?.ModelId.ToString() ?? "",
+            IsPart = status.IsPartial,
+            IsTooSmall = status.IsTooSmall,
+            Unreadable = unreadable ?? "",
+        };
 }

@@ -47,8 +47,12 @@ internal static class CuratorReplyMapper
         foreach (var proposal in core.Proposals)
             yield return MapProposal(
                 proposal.Proposer == core.Self && unlisted.Remove(proposal.Entry.ModelId, out var own)
-                    ? proposal with { ProposedMs = own.OfferedMs, RejectionReason = proposal.RejectionReason
-                        ?? own.RejectionReason }
+                    ? proposal with
+                    {
+                        ProposedMs = own.OfferedMs,
+                        RejectionReason = proposal.RejectionReason
+                        ?? own.RejectionReason
+                    }
                     : proposal,
                 core.Self);
         foreach (var offer in offers.Where(

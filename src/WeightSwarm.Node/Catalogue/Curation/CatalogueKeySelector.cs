@@ -50,6 +50,7 @@ internal sealed class CatalogueKeySelector(
             "key. If that key is lost, create a successor network: `weightswarm network create NAME --from-current`");
         var founder = NodeKey.Load(state.GetFounderKeyPath(id));
         return new CatalogueSigningKey(
-            new RecordSigner(founder, id, store.Sequence), Curator: null) { Founder = founder };
+            new RecordSigner(founder, id, store.Sequence), Curator: null)
+        { Founder = founder };
     }
 }

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Formats;
-using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -111,7 +110,8 @@ internal sealed class ModelAdder(
         var plan = await PlanAsync(request, cancellation);
         if (await _matcher.FindServedAsync(plan.Scan, cancellation) is { } served)
             return CreateExistingOutcome(served.Entry, served.Scan, charter, request, origin, plan)
-                with { AlreadyHeld = true };
+                with
+            { AlreadyHeld = true };
         var candidates = await FindCandidatesAsync(request, plan, cancellation);
         var name = plan.Name ?? GuessName(candidates) ?? throw plan.CreateNoNameError();
         var add = new PendingModelAdd(

@@ -58,9 +58,9 @@ internal sealed class KnownPrivateModelCheck(
             var choice = HuggingFaceModelReference.Parse(name, "", endpoint, options, web.Number);
             using var client =
                 new HuggingFaceClient(choice, choice.FilterToken(token), options, () => origins.Timings, clock)
-            {
-                MaxAttempts = 1,
-            };
+                {
+                    MaxAttempts = 1,
+                };
             using var info = (await client.GetJsonAsync(choice.Hub.GetInfoUrl(name, ""), linked.Token)).Json;
             _ = HuggingFaceJsonParser.ReadModel(info.RootElement, choice, hasToken: true);
             return false;

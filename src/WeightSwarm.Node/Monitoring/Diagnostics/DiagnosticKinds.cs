@@ -98,8 +98,7 @@ public static class DiagnosticKinds
             "check this machine's connection, or ask for a new invite with current addresses"),
         NoSpareNode = new("no-spare-node", Attention,
             "there is no spare node",
-            "the network has no more nodes than required copies, so none can replace a failed one; nodes in one home " +
-            "count as one",
+            "the network has no spare node to replace one that fails; nodes in one home count as one",
             "`weightswarm invite`"),
         OldVersion = new("old-version", Attention,
             "a newer version is available",

@@ -31,8 +31,11 @@ internal sealed class NatConnectBackRequester(SwarmInbox inbox, GossipStreamTabl
         foreach (var holder in behindNat.Where(holder => IsDue(holder, model, engine.ListenPort)))
             sessions.SendTo(holder, stream => new Frame
             {
-                Call = new Call { Model = ByteString.CopyFrom(model.ToArray()),
-                    Port = (uint)GetPortForPeer(stream, engine) },
+                Call = new Call
+                {
+                    Model = ByteString.CopyFrom(model.ToArray()),
+                    Port = (uint)GetPortForPeer(stream, engine)
+                },
             });
     }
 

@@ -109,17 +109,4 @@ internal sealed class OriginHttpClient : IDisposable
 }
 
 /// <summary>Thrown when a download origin's host name resolves only to forbidden IP addresses.</summary>
-internal sealed class OriginAddressException : IOException
-{
-    public OriginAddressException(string message) : base(message)
-    {
-    }
-
-    public OriginAddressException(string message, Exception inner) : base(message, inner)
-    {
-    }
-
-    public OriginAddressException()
-    {
-    }
-}
+internal sealed class OriginAddressException(string message) : IOException(message);

@@ -209,9 +209,9 @@ public static class SettingTable
         string key, SettingValueType kind, string example, string description) =>
         new(
         $"limits.schedule.{key}", kind, "", description)
-    {
-        Example = example,
-        IsRepeated = true,
-        IsLive = true,
-    };
+        {
+            Example = example,
+            IsRepeated = true,
+            IsLive = true,
+        };
 }

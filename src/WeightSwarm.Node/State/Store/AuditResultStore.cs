@@ -26,19 +26,19 @@ internal sealed class AuditResultStore
         "leaves_since, passes, fails, unclear, offline FROM audit_copy ORDER BY holder, model, slice",
         row => KeyValuePair.Create(
             new CopyKey(row.ReadNodeId(0), row.ReadHash(1), row.GetInt32(2)), new ReplicaAuditHistory
-        {
-            PassedMs = row.GetInt64(3),
-            FailedMs = row.GetInt64(4),
-            Fault = row.GetString(5),
-            DeniedMs = row.GetInt64(6),
-            DeniedStartMs = row.GetInt64(7),
-            RestartMs = row.GetInt64(8),
-            LeavesSince = row.GetInt32(9),
-            Passes = row.GetInt32(10),
-            Fails = row.GetInt32(11),
-            Unknown = row.GetInt32(12),
-            Offline = row.GetInt32(13),
-        })));
+            {
+                PassedMs = row.GetInt64(3),
+                FailedMs = row.GetInt64(4),
+                Fault = row.GetString(5),
+                DeniedMs = row.GetInt64(6),
+                DeniedStartMs = row.GetInt64(7),
+                RestartMs = row.GetInt64(8),
+                LeavesSince = row.GetInt32(9),
+                Passes = row.GetInt32(10),
+                Fails = row.GetInt32(11),
+                Unknown = row.GetInt32(12),
+                Offline = row.GetInt32(13),
+            })));
 
     /// <summary>Saves or deletes the audit state of each given replica.</summary>
     public void Save(IEnumerable<CoreOutput.SaveAudits> updates)

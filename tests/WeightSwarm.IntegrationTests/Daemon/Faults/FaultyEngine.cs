@@ -116,9 +116,6 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
         return pieces is not null && key == faults.Checking ? new bool[pieces.Length] : pieces;
     }
 
-    public Task<byte[]> SaveResumeDataAsync(string key, CancellationToken cancellation) =>
-        engine.SaveResumeDataAsync(key, cancellation);
-
     public Task RecheckAsync(string key, CancellationToken cancellation) => engine.RecheckAsync(key, cancellation);
 
     public Task SetLimitsAsync(

@@ -15,10 +15,10 @@ public sealed class LongestFirst : ITestCollectionOrderer
     [
         typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(Origins.OriginRequestFaultTests),
         typeof(TrackerlessDownloadTests), typeof(Years.ThirtyYearsTests), typeof(Years.WrongClockTests),
-        typeof(Faults.FaultyDiskTests), typeof(Donations.IdenticalFileFinderTests), typeof(Hubs.HubMisbehaviourTests),
+        typeof(Faults.FaultyDiskTests), typeof(Donations.DeduplicationTests), typeof(Hubs.HubMisbehaviourTests),
         typeof(DoctorTests), typeof(Notices.NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
         typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthLimiterTests), typeof(Web.PagesTests),
-        typeof(OriginTests), typeof(CuratorBudgetLedgerTests), typeof(UnavailableVolumeTests), typeof(CrashTests),
+        typeof(OriginTests), typeof(CurationTests), typeof(UnavailableVolumeTests), typeof(CrashTests),
         typeof(BadLinkTests), typeof(FullVolumeTests), typeof(Hubs.DownloadOriginMonitorTests),
         typeof(InPlaceChangeTests),
         typeof(AddExistingModelTests), typeof(CloneTests), typeof(Hubs.AddFromHubTests), typeof(SliceTests),

@@ -129,7 +129,7 @@ public class DeclineTests
     }
 
     [Theory]
-    [InlineData("specify which models to decline with --licence, --larger-than, --name or --hazard", "decline",
+    [InlineData("specify --licence, --larger-than, --name or --hazard", "decline",
         "--reason", "x")]
     [InlineData("'much' is not a size", "decline", "--larger-than", "much")]
     [InlineData("'x' is not a rule number", "accept", "x")]

@@ -28,7 +28,7 @@ public sealed class ProofTextTests
             Covers:      5 files, 3 GB: 2 by SHA-256, 3 by git's own hash
             Compared:    the contents of 2 files, 90 B; 1 not fully stored on this node; {OtherFiles}
 
-            Only the commit id shows whose model this is: compare it with {IndependentSource}.
+            Only the commit id establishes where this model came from: compare it with {IndependentSource}.
 
             """,
             (await FakeDaemon.Run(reply, "show", "org/model", "--proof")).Out);

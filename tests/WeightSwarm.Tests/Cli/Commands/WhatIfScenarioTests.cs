@@ -7,7 +7,7 @@ public class WhatIfScenarioTests
 {
     private static WhatIfReply CreateReply(uint draws) => new()
     {
-        Assumption = "30 % of the nodes are gone for good at once",
+        Assumption = "30 % of the nodes leave permanently",
         Draws = draws,
         Seed = 1,
         NodesGone = 3,
@@ -37,7 +37,7 @@ public class WhatIfScenarioTests
 
     [Fact]
     public async Task WhatIf_SeveralDraws_ShowsMedianAndWorst() => Assert.Equal("""
-        If 30 % of the nodes are gone for good at once (3 of 10):
+        If 30 % of the nodes leave permanently (3 of 10):
 
         NAME        REVISION   NOW   MEDIAN   REPAIRED   RISK   WORST   REPAIRED   WANTED   RISK
         org/model   r1           3        2          3   thin       0          0        3   lost
@@ -50,7 +50,7 @@ public class WhatIfScenarioTests
 
     [Fact]
     public async Task WhatIf_OneDraw_ShowsSingleOutcome() => Assert.Equal("""
-        If 30 % of the nodes are gone for good at once (3 of 10):
+        If 30 % of the nodes leave permanently (3 of 10):
 
         NAME        REVISION   NOW   THEN   REPAIRED   WANTED   RISK   TO COPY   NOT PLACED
         org/model   r1           3      2          3        3   thin      2 GB            -
@@ -66,7 +66,7 @@ public class WhatIfScenarioTests
         Assert.StartsWith("""
             {
               "schema": "weightswarm.plan-what-if/1",
-              "assumption": "30 % of the nodes are gone for good at once",
+              "assumption": "30 % of the nodes leave permanently",
               "draws": 100,
               "seed": 1,
               "nodes_gone": 3,
@@ -104,7 +104,7 @@ public class WhatIfScenarioTests
         var result = await CliRun.ExecuteAsync("plan", "--what-if", "lose half");
         Assert.Equal(2, result.Code);
         Assert.Contains(
-            "'lose half' is not a supported question: use \"lose 30%\", \"copies=4\" or \"leave NODE\"", result.Error,
+            "'lose half' is not a supported scenario: use \"lose 30%\", \"copies=4\" or \"leave NODE\"", result.Error,
             StringComparison.Ordinal);
     }
 }

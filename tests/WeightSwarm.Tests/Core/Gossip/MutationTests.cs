@@ -157,8 +157,9 @@ public sealed class MutationTests
                 case 0 when at < bytes.Count: bytes[at] ^= (byte)(1 << (int)_random.NextBelow(8)); break;
                 case 1 when at < bytes.Count: bytes[at] = (byte)_random.Next(); break;
                 case 2: bytes.Insert(at, (byte)_random.Next()); break;
-                case 3 when at < bytes.Count: bytes.RemoveRange(
-                    at, (int)_random.NextBelow(bytes.Count - at) + 1); break;
+                case 3 when at < bytes.Count:
+                    bytes.RemoveRange(at, (int)_random.NextBelow(bytes.Count - at) + 1);
+                    break;
                 default:
                     var other = others[(int)_random.NextBelow(others.Count)];
                     var from = (int)_random.NextBelow(other.Length + 1);

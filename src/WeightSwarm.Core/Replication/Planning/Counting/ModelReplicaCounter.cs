@@ -6,7 +6,8 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>Whether a holder's replica was counted, and if not, why.</summary>
 internal enum ReplicaCountStatus
-    : byte { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
+    : byte
+{ NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
 /// <summary>Whether a fetch claim was counted as a replica in progress, and if not, why.</summary>
 internal enum ClaimCountStatus : byte
@@ -154,7 +155,8 @@ internal sealed class ModelReplicaCounter
                 else if (IsAway(holder, slice)) Tally(holder, slice, stays: 1);
         }
         return new ReplicaCounts(
-            _target, durable, recent, online, 0, stayingDurable, stayingRecent) { Correlated = correlated };
+            _target, durable, recent, online, 0, stayingDurable, stayingRecent)
+        { Correlated = correlated };
 
         void Tally(int holder, int slice, int stays)
         {

@@ -47,8 +47,11 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, FetchCandidat
             {
                 Candidates = own.Contains((deficit.Model.ModelId, deficit.Slice))
                     ? order with { Rank = 0, PassesToYield = FetchCandidateRank.PassesToBeSeen }
-                    : order with { Rank = Math.Max(1, order.Rank),
-                        PassesToYield = 2 * FetchCandidateRank.PassesToBeSeen },
+                    : order with
+                    {
+                        Rank = Math.Max(1, order.Rank),
+                        PassesToYield = 2 * FetchCandidateRank.PassesToBeSeen
+                    },
             };
         }
     }

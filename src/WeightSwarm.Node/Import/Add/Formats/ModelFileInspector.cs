@@ -52,7 +52,8 @@ internal sealed class ModelFileInspector(
                 return new CompressedFileInspector(path, bytes, cancellation)
                     .Inspect(head, ModelFileClassifier.IsPickledName(path));
             case ModelFileKind.Numpy: return InspectNumpy(head);
-            case ModelFileKind.Unknown or ModelFileKind.Tar: return CreateFinding(
+            case ModelFileKind.Unknown or ModelFileKind.Tar:
+                return CreateFinding(
                 UnknownContentHazard.Create(path, "has an unrecognised format"));
             default: return ModelFileClassifier.IsTextInWeightsFile(path, head) ? CreateTextFinding() : CreateFinding();
         }
@@ -82,8 +83,11 @@ internal sealed class ModelFileInspector(
     {
         var parser = new OnnxParser(path, bytes.Length);
         Run(parser);
-        return CreateFaultFinding(parser.Error) with { RequiredFiles =
-            [.. parser.RequiredFiles.Select(f => f with { Path = GetSiblingPath(f.Path) })] };
+        return CreateFaultFinding(parser.Error) with
+        {
+            RequiredFiles =
+            [.. parser.RequiredFiles.Select(f => f with { Path = GetSiblingPath(f.Path) })]
+        };
     }
 
     private FileInspectionResult InspectShardIndex()
@@ -93,7 +97,8 @@ internal sealed class ModelFileInspector(
         var parser = new ShardIndexParser(path);
         Run(parser);
         return CreateFaultFinding(
-            parser.Error) with { Shards = [.. parser.Shards.Select(s => s with { File = GetSiblingPath(s.File) })] };
+            parser.Error) with
+        { Shards = [.. parser.Shards.Select(s => s with { File = GetSiblingPath(s.File) })] };
     }
 
     // Not a weight file, so a fault only produces a note and does not reject the model.
@@ -132,7 +137,8 @@ internal sealed class ModelFileInspector(
         // Some programs write non-standard archives, for example with trailing bytes.
         return finding.Error is not { } fault || !ModelFileClassifier.IsForeignArchive(path) ? finding
             : CreateFinding(
-                UnknownContentHazard.Create(path, "is an archive that cannot be read")) with { Note = fault.Message };
+                UnknownContentHazard.Create(path, "is an archive that cannot be read")) with
+            { Note = fault.Message };
     }
 
     private FileInspectionResult InspectNumpy(ReadOnlySpan<byte> head)

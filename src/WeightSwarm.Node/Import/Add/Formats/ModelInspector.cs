@@ -62,8 +62,11 @@ internal static class ModelInspector
         var parts = split.Parts.Select(path => files[path]).ToList();
         var combined = split.Missing.IsEmpty
             ? Inspect(split.OriginalPath, parts, new QuantisationConfig(), cancellation)
-            : new FileInspectionResult { Path = split.OriginalPath,
-                Kind = ModelFileClassifier.Classify(split.OriginalPath, []) };
+            : new FileInspectionResult
+            {
+                Path = split.OriginalPath,
+                Kind = ModelFileClassifier.Classify(split.OriginalPath, [])
+            };
         var (needed, fault) = (combined.RequiredFiles, combined.Error);
         // All parts but the last have the same size. If the last has that size too, a further part is missing.
         var isTruncated = fault is not null && fault.Offset >= parts.Sum(part => part.Bytes);

@@ -206,7 +206,8 @@ internal sealed class ModelFolderScanner
         return _fault is { } fault
             ? CreateFailure(_root, fault)
             : new FolderScanResult(
-                FolderScanOutcome.Complete, "", _root, [.. _files], [.. _leftOut]) { Spare = [.. _spare] };
+                FolderScanOutcome.Complete, "", _root, [.. _files], [.. _leftOut])
+            { Spare = [.. _spare] };
     }
 
     private string DescribeEmpty() => _leftOut.Count == 0

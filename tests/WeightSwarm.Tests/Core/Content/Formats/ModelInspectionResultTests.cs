@@ -104,8 +104,12 @@ public class ModelInspectionResultTests
     [Fact]
     public void RequiredFile_IsCheckedForPresenceAndLength()
     {
-        var model = new FileInspectionResult { Path = "m.onnx", Kind = ModelFileKind.Onnx,
-            RequiredFiles = [new("m.onnx_data", 100)] };
+        var model = new FileInspectionResult
+        {
+            Path = "m.onnx",
+            Kind = ModelFileKind.Onnx,
+            RequiredFiles = [new("m.onnx_data", 100)]
+        };
         var data = new FileInspectionResult
         {
             Path = "m.onnx_data",

@@ -141,7 +141,8 @@ public sealed class ReconcilerFuzzTests
                 case 0: range.UntilDays = (uint)random.Next() >> (int)random.NextBelow(32); break;
                 case 1: range.UntilDays += (uint)random.NextBelow(3) - 1; break;
                 case 2: range.UntilId = CreateRandomBytes(random, 34); break;
-                case 3: range.Fingerprint =
+                case 3:
+                    range.Fingerprint =
                     CreateRandomBytes(random, random.NextBelow(4) == 0 ? 14 : 0, exactly: 12); break;
                 case 4: range.Ids = CreateRandomBytes(random, 0, exactly: 32 * (int)random.NextBelow(3)); break;
                 case 5: range.Skip = random.NextBelow(9) > 0; break;

@@ -234,19 +234,19 @@ public sealed class RecordSetReconcilerTests
 
     private static Reconcile CreateWithMalformedRange(string reason, V1.Range ok) =>
         reason.Split(": ")[1].Split(',')[0] switch
-    {
-        "no body" => Request(new V1.Range { UntilDays = 1 }),
-        "a skip that is false" => Request(new V1.Range { Skip = false }),
-        "a fingerprint of 13 bytes" => Request(new V1.Range { Fingerprint = ByteString.CopyFrom(new byte[13]) }),
-        "ids of 33 bytes" => Request(new V1.Range { Ids = ByteString.CopyFrom(new byte[33]) }),
-        "id 1 is not after the one before it" => Request(new V1.Range { Ids = ByteString.CopyFrom(new byte[64]) }),
-        "1280 ids" => Request(new V1.Range { Ids = ByteString.CopyFrom(AscendingIds(1_280)) }),
-        "an until_id of 33 bytes" => Request(ok, Until(0, new byte[33])),
-        "does not end after its start" => Request(Until(3, [7]), Until(0, [6])),
-        "ends on day 4294967304" => Request(ok, Until(uint.MaxValue, [])),
-        "follows the unbounded range" => Request(new V1.Range { Skip = true }, ok),
-        var unknown => throw new ArgumentException(unknown, nameof(reason)),
-    };
+        {
+            "no body" => Request(new V1.Range { UntilDays = 1 }),
+            "a skip that is false" => Request(new V1.Range { Skip = false }),
+            "a fingerprint of 13 bytes" => Request(new V1.Range { Fingerprint = ByteString.CopyFrom(new byte[13]) }),
+            "ids of 33 bytes" => Request(new V1.Range { Ids = ByteString.CopyFrom(new byte[33]) }),
+            "id 1 is not after the one before it" => Request(new V1.Range { Ids = ByteString.CopyFrom(new byte[64]) }),
+            "1280 ids" => Request(new V1.Range { Ids = ByteString.CopyFrom(AscendingIds(1_280)) }),
+            "an until_id of 33 bytes" => Request(ok, Until(0, new byte[33])),
+            "does not end after its start" => Request(Until(3, [7]), Until(0, [6])),
+            "ends on day 4294967304" => Request(ok, Until(uint.MaxValue, [])),
+            "follows the unbounded range" => Request(new V1.Range { Skip = true }, ok),
+            var unknown => throw new ArgumentException(unknown, nameof(reason)),
+        };
 
     private static V1.Range Until(uint days, byte[] id) => new()
     {

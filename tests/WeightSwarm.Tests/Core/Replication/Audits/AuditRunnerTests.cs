@@ -55,9 +55,9 @@ public sealed class AuditRunnerTests
 
     private void PushHolding(params int[] slices) =>
         PushRecord(RecordKind.Holding, _entry.ModelId.ToArray(), new V1.Holding
-    {
-        Verified = ByteString.CopyFrom(SliceSet.Create(_heldSlices = slices).ToBitmap()),
-    });
+        {
+            Verified = ByteString.CopyFrom(SliceSet.Create(_heldSlices = slices).ToBitmap()),
+        });
 
     private void Renew()
     {

@@ -288,7 +288,8 @@ public sealed class ReplicaReleaseRuleTests
     public void DeadlinePassed_CompletesUnprovenInEveryPhase(SliceReleasePhase phase)
     {
         var facts = Facts(
-            0) with { DeadlinePassed = true, BlockedReason = "the breaker is open", MonitorsUnreachable = true };
+            0) with
+        { DeadlinePassed = true, BlockedReason = "the breaker is open", MonitorsUnreachable = true };
         Assert.Equal(
             ReplicaReleaseAction.CompleteUnproven,
             _rule.Advance(Wanted() with { Phase = phase }, facts, _start).Action);

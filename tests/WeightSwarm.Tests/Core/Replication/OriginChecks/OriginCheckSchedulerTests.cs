@@ -38,7 +38,8 @@ public sealed class OriginCheckSchedulerTests
     public void Holders_ThatAreOfflineOrCannotCheck_AreReplaced()
     {
         var model = new WatchedModel(
-            holders: 6) { ObservedState = at => at == 0 ? DownloadOriginState.Unknown : DownloadOriginState.There };
+            holders: 6)
+        { ObservedState = at => at == 0 ? DownloadOriginState.Unknown : DownloadOriginState.There };
         model.Advance(Day);
         model.ObservedState = at => at < 2 ? null : DownloadOriginState.There;
         model.Advance(4 * Day);

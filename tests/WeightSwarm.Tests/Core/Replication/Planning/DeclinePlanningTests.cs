@@ -54,11 +54,13 @@ public sealed class DeclinePlanningTests
     {
         var swarm = OneSlice().Node(1).Claims(1, 0, progress: 95);
         var own = SwarmFixture.CreateSituation(
-            fetching: SliceSet.All(1)) with { Declines = new ModelDeclineRuleSet([_noMit]) };
+            fetching: SliceSet.All(1)) with
+        { Declines = new ModelDeclineRuleSet([_noMit]) };
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
         Assert.Equal(PlanAction.Cancel, step.Action);
         var repair = SwarmFixture.CreateSituation(
-            fetching: SliceSet.All(1), held: SliceSet.All(1)) with { Declines = own.Declines };
+            fetching: SliceSet.All(1), held: SliceSet.All(1)) with
+        { Declines = own.Declines };
         step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), repair, SwarmFixture.Now).Steps);
         Assert.Equal(PlanAction.Fetch, step.Action);
     }
@@ -68,7 +70,8 @@ public sealed class DeclinePlanningTests
     {
         var swarm = OneSlice().Node(1).Holds(1, 0).Declining(1, _noMit);
         var own = SwarmFixture.CreateSituation(
-            held: SliceSet.All(1)) with { Declines = new ModelDeclineRuleSet([_noMit]) };
+            held: SliceSet.All(1)) with
+        { Declines = new ModelDeclineRuleSet([_noMit]) };
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
         Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }

@@ -6,7 +6,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// A daemon fetches a last copy slowly, and the node that would take over challenges it for proof of progress.
 /// </summary>
 [Collection(Alone.Name)]
-public sealed class ProvenFetchProgressTests
+public sealed class FetchProgressProofTests
 {
     private const string Model = "org/model";
 

@@ -6,7 +6,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// <summary>
 /// Who may add to the catalogue: the founder, the curators it appoints, and other nodes through proposals.
 /// </summary>
-public sealed class CuratorBudgetLedgerTests
+public sealed class CurationTests
 {
     private const string Model = "org/model";
 

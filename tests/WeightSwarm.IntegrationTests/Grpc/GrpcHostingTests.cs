@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Grpc;
 
 /// <summary>The daemon's gRPC server options, as Python's grpcio sees them over a Unix socket.</summary>
-public sealed class GrpcHostingExtensionsTests : IDisposable
+public sealed class GrpcHostingTests : IDisposable
 {
     // Must match LIMIT in probe_client.py.
     private const int MaxRequestBytes = 100_000;

@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Donations;
 /// <summary>
 /// Weights shared by several models are stored once on a donor's disk, without endangering any of the models.
 /// </summary>
-public sealed class IdenticalFileFinderTests
+public sealed class DeduplicationTests
 {
     private const int MiB = ModelFolder.MiB, WeightBytes = 6 * MiB, Donor = 1;
 
