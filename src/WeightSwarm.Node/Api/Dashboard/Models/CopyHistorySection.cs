@@ -43,8 +43,8 @@ internal static class CopyHistorySection
             <path class="wanted" d="M0 {Y(target)}H{Width}"/>
             <path class="line" d="{BuildPath()}"/></svg>
             <span class="most" aria-hidden="true">{max}</span><span class="least" aria-hidden="true">0</span></div>
-            <p class="ends small" aria-hidden="true"><span>{FormatDay(first, now)}</span><span>dotted: target {target}</span>
-            <span>now</span></p>
+            <p class="ends small" aria-hidden="true"><span>{FormatDay(first, now)}</span>
+            <span>dotted: target {target}</span><span>now</span></p>
             <details id="changes"><summary>All changes</summary>
             <table><thead><tr><th scope="col">Since</th><th scope="col">Copies</th></tr></thead><tbody>{Html.Each(
                 past.Reverse().Take(MaxRows),
