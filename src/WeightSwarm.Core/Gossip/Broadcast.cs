@@ -87,7 +87,7 @@ internal sealed class Broadcast(
         return null;
     }
 
-    /// <summary>Handles a graft: sends the requested records and makes the link eager.</summary>
+    /// <summary>Handles a Plumtree graft: sends the requested records, and pushes future ones in full.</summary>
     public ProtocolViolationReport? OnGraft(Session session, V1.Graft graft, Instant now)
     {
         if (ProtocolViolationReport.CheckLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong)

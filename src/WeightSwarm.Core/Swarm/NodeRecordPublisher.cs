@@ -73,8 +73,8 @@ internal sealed class NodeRecordPublisher(
     }
 
     /// <summary>
-    /// Returns this node's record if it was published since startup, or an older one while the node has no
-    /// self-description yet. Otherwise returns null and schedules a republication.
+    /// Returns this node's record if it was published since startup. A record from an earlier run is returned only
+    /// until the node's current details are known. Otherwise returns null and schedules a republication.
     /// </summary>
     public Record? GetCurrentRecord()
     {
@@ -118,7 +118,7 @@ internal sealed class NodeRecordPublisher(
         return node;
     }
 
-    /// <summary>Assumes IPv4 connectivity unless peers have seen this node over IPv6 only.</summary>
+    /// <summary>Whether this node has IPv4. Assumed true unless peers have seen it over IPv6 only.</summary>
     private bool HasIPv4(NodeSelfDescription self) =>
         self.Endpoints.Any(e => e.Ip.AddressFamily == AddressFamily.InterNetwork) &&
         (reachability.IPv4.ObservedAddress is not null || reachability.IPv6.ObservedAddress is null);

@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints donations for <c>donate</c>, <c>donations</c> and <c>status</c>.</summary>
+/// <summary>Prints donated folders for <c>donate</c>, <c>donations</c> and <c>status</c>.</summary>
 internal static class DonationReport
 {
     /// <summary>Prints the donated folders, the replicas being handed over before deletion, and the trash.</summary>

@@ -5,8 +5,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// Selects a node's monitors: the eight nodes with the best rendezvous score for ("mon", subject). Nodes with the same
-/// membership compute the same result, and losing a node reassigns only its own subjects.
+/// Selects the eight nodes that monitor whether a given node is alive, by rendezvous hashing of ("mon", node). Nodes
+/// with the same member list get the same result, and losing a monitor reassigns only the nodes that it monitored.
 /// </summary>
 internal static class MonitorSelector
 {

@@ -37,7 +37,7 @@ internal sealed record AdmissionLimits
     public required TokenBucketRate Contents { get; init; }
     /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
     public required TokenBucketRate Control { get; init; }
-    /// <summary>Rate limit for records that are announced but not delivered, perhaps having been replaced.</summary>
+    /// <summary>Rate limit for records a peer announces but never sends, perhaps as they were replaced.</summary>
     public required TokenBucketRate Promises { get; init; }
     /// <summary>Rate limit per author for record kinds published in bulk: one per model, slice or node.</summary>
     public required TokenBucketRate WideKind { get; init; }

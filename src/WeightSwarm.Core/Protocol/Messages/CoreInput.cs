@@ -43,14 +43,15 @@ public abstract record CoreInput
     /// <summary>A dial requested by the core failed.</summary>
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
 
-    /// <summary>A dial-back requested by the core succeeded or failed.</summary>
+    /// <summary>An attempt to connect back to a peer, to test that it is reachable, has ended.</summary>
     public sealed record DialBackEnded(SessionId Session, bool Succeeded) : CoreInput;
 
     /// <summary>Addresses to try first, from an invite or the previous run.</summary>
     public sealed record Bootstrap(IReadOnlyList<IPEndPoint> Addresses) : CoreInput;
 
     /// <summary>
-    /// Untrusted addresses from the DHT. At most 32 that have not yet responded are kept, each for two dials.
+    /// Untrusted peer addresses from the DHT. Of those that have never responded, at most 32 are kept, and each is
+    /// dialled at most twice.
     /// </summary>
     public sealed record AddressesDiscovered(IReadOnlyList<IPEndPoint> Addresses) : CoreInput;
 
@@ -72,19 +73,19 @@ public abstract record CoreInput
     public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
     {
         /// <summary>
-        /// Available bytes for each model that is already stored in one donated folder, can grow only there, and so has
-        /// less space than the node as a whole; 0 means no space.
+        /// Available bytes for each model that can grow only in the donated folder where it is already stored, and so
+        /// has less space than the whole node. 0 means no space.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, long> AvailableByModel { get; init; } =
             ImmutableSortedDictionary<Hash256, long>.Empty;
 
         /// <summary>
-        /// Slices being fetched whose size has already been subtracted from the available space, by model id; null
-        /// means all. A fetch that has just started may be missing, because its model must be opened first.
+        /// By model id, the slices being fetched whose size is already subtracted from the available space. Null means
+        /// all of them. A fetch that has just started may be missing, because its model must be opened first.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, SliceSet>? Reserved { get; init; }
 
-        /// <summary>Whether transfers are paused. A paused node takes no slices, however much space it has.</summary>
+        /// <summary>Whether transfers are paused. A paused node fetches nothing, however much space it has.</summary>
         public bool IsPaused { get; init; }
     }
 
@@ -95,20 +96,20 @@ public abstract record CoreInput
     public sealed record OriginSeen(Hash256 Model, DownloadOriginCheckResult Finding) : CoreInput;
 
     /// <summary>
-    /// A local reader needs a slice. It is fetched without announcing a fetch claim, unless the node's owner has
-    /// declined the model.
+    /// A local program needs a model slice. It is fetched without telling other nodes, unless the node's owner refuses
+    /// to host the model.
     /// </summary>
     public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
 
     /// <summary>Every piece of a slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 
-    /// <summary>The node holds these slices from an earlier run, or by seeding the user's files in place.</summary>
+    /// <summary>This node has these model slices, from an earlier run or in the user's own seeded files.</summary>
     public sealed record SlicesHeld(Hash256 Model, SliceSet Slices, bool InPlace) : CoreInput;
 
     /// <summary>
-    /// All slices from previous runs have been reported through <see cref="SlicesHeld"/>. Anything else that those runs
-    /// advertised is no longer held.
+    /// All stored slices from previous runs have been reported through <see cref="SlicesHeld"/>. Any other slice that
+    /// those runs advertised is gone.
     /// </summary>
     public sealed record StartupLoadCompleted : CoreInput;
 
@@ -137,8 +138,8 @@ public abstract record CoreInput
     public sealed record ModelsWanted(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>
-    /// A proof-of-possession challenge ended. <paramref name="TicketMs"/> is the time at which the holder announced
-    /// that it intends to delete the slice itself, as given in its answer; 0 if it has not.
+    /// A challenge ended in which another node had to prove that it has a slice. <paramref name="TicketMs"/> is when
+    /// that node says it announced that it plans to delete its own copy; 0 if it has not.
     /// </summary>
     public sealed record ProofEnded(
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, ChallengeOutcome Outcome, long TicketMs) : CoreInput;
@@ -146,12 +147,12 @@ public abstract record CoreInput
     /// <summary>An audit challenge ended. <paramref name="Fault"/> describes a bad answer, or is empty.</summary>
     public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
 
-    /// <summary>A timed hash challenge to another holder of a slice ended.</summary>
+    /// <summary>A challenge ended in which another node had to hash its copy of a slice within a time limit.</summary>
     public sealed record TimedEnded(CopyKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
 
     /// <summary>
-    /// A challenge to prove the download progress reported in a fetch claim ended. <paramref name="Fault"/> describes a
-    /// bad answer, or is empty.
+    /// A challenge ended in which another node had to prove its announced download progress. <paramref name="Fault"/>
+    /// describes a bad answer, or is empty.
     /// </summary>
     public sealed record ProgressEnded(CopyKey Claim, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
 

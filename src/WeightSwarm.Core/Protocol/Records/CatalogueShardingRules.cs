@@ -9,9 +9,9 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <param name="Bits">There are 2^Bits buckets; 1 to 10.</param>
 public sealed record CatalogueShardingRules(int Above, int Below, int Bits)
 {
-    /// <summary>The production rules: shard above 20,000 nodes, stop below 16,000, and use 1,024 buckets.</summary>
+    /// <summary>Production rules: split into 1,024 shards above 20,000 nodes, and merge below 16,000.</summary>
     public static CatalogueShardingRules Default { get; } = new(20_000, 16_000, Bucket.MaxBits);
 
-    /// <summary>The number of buckets.</summary>
+    /// <summary>The number of catalogue shards.</summary>
     public int Count => 1 << Bits;
 }

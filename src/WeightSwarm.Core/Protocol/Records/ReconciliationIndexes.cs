@@ -12,10 +12,10 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     private PerBucketRecordIndexes? _scopes;
     private bool _isSharded;
 
-    /// <summary>The index reconciled with every peer: all records or, when sharded, those in no shard.</summary>
+    /// <summary>The index reconciled with every peer. If the catalogue is sharded, it omits the shards.</summary>
     public RecordIndex Main { get; private set; } = new();
 
-    /// <summary>All records except the expired charters and catalogue entries that version 0.1 daemons drop.</summary>
+    /// <summary>All records except the expired network rules and catalogue entries that version 0.1 drops.</summary>
     public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
 
     /// <summary>The records in no catalogue shard, except the expired ones that version 0.1 daemons drop.</summary>

@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 public sealed class RecordSet
 {
-    /// <summary>Maximum lease of a charter or catalogue entry. Version 0.1 daemons drop the record after it.</summary>
+    /// <summary>Maximum lease of network rules or a catalogue entry. Version 0.1 drops the record after it.</summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
     /// <summary>Maximum lease of a record that proposes a model or rejects a proposal, in milliseconds.</summary>
@@ -47,7 +47,7 @@ public sealed class RecordSet
     public NetworkId Network { get; }
     /// <summary>The newest charter (network rules) signed by the founder, or null if none has arrived.</summary>
     public Charter? Charter { get; private set; }
-    /// <summary>The charter's timing profile, or the production profile until a charter has arrived.</summary>
+    /// <summary>The timings set by the network rules, or the production timings until the rules arrive.</summary>
     public Timings Timings { get; private set; } = Timings.Real;
     /// <summary>The allowed clock skew between nodes, in milliseconds.</summary>
     public long ClockSkewMs => Timings.ClockSkewMs;
@@ -61,7 +61,7 @@ public sealed class RecordSet
     /// future must have been signed under a wrong clock, and any valid record may replace it.
     /// </summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>The index reconciled with every peer: all records or, when sharded, those in no shard.</summary>
+    /// <summary>The index reconciled with every peer. If the catalogue is sharded, it omits the shards.</summary>
     public RecordIndex Index => _indexes.Main;
     /// <summary>The reconciliation indexes: one for all records, and one per separately reconciled subset.</summary>
     internal ReconciliationIndexes Indexes => _indexes;
@@ -85,7 +85,7 @@ public sealed class RecordSet
     /// <summary>Finds the current record with a key; null if there is none.</summary>
     public Record? Find(RecordKey key) => _table.Find(key);
 
-    /// <summary>Returns the lease renewal records that cover a record.</summary>
+    /// <summary>Returns the records that renew the given record's lease.</summary>
     public IEnumerable<Record> FindRenewals(Record record) => _leases.FindRenewals(record);
 
     /// <summary>Finds any one record by an author; null if there is none.</summary>
@@ -166,8 +166,8 @@ public sealed class RecordSet
     }
 
     /// <summary>
-    /// Removes and returns the records whose authors a new charter no longer authorises. A node must not keep a record
-    /// that others reject, or their sets would never converge.
+    /// Removes and returns the records whose authors the new network rules no longer authorise. A node must not keep a
+    /// record that others reject, or their sets would never converge.
     /// </summary>
     public IReadOnlyList<Record> DropUnauthorised()
     {
@@ -177,8 +177,8 @@ public sealed class RecordSet
     }
 
     /// <summary>
-    /// Removes and returns the proposals that exceed the author's limit now that this one is stored. Keeping the newest
-    /// gives every node the same result, whatever the order of arrival.
+    /// Removes and returns an author's oldest model proposals if the new one takes the author over the limit. Keeping
+    /// the newest gives every node the same result, whatever the order of arrival.
     /// </summary>
     public IReadOnlyList<Record> DropOldProposals(Record newest)
     {

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>Binary search over a model's holders, which the network view sorts by node id.</summary>
+/// <summary>Binary search by node id over the sorted list of nodes that store a model.</summary>
 internal static class SwarmViewSearch
 {
     public static Holder? BinarySearch(this ImmutableArray<Holder> holders, NodeId node)

@@ -13,8 +13,8 @@ internal sealed record OtherSliceHolder(
     NodeId Node, ImmutableArray<string> Domains, bool Counts, bool OnProbation = false);
 
 /// <summary>
-/// The inputs for deciding whether this node may release (delete) a slice: what it knows about the slice's other
-/// replicas and about its own state.
+/// The inputs for deciding whether this node may delete a model slice: what it knows about the slice's other replicas
+/// and about its own state.
 /// </summary>
 internal sealed record ReplicaReleaseInputs
 {
@@ -35,7 +35,7 @@ internal sealed record ReplicaReleaseInputs
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
     public bool MonitorsUnreachable { get; init; }
     public int Neighbours { get; init; }
-    /// <summary>Whether this node may announce another intent to delete a slice.</summary>
+    /// <summary>Whether this node may announce one more planned slice deletion.</summary>
     public bool MayAnnounce { get; init; } = true;
 
     /// <summary>

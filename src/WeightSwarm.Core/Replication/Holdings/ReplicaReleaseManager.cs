@@ -9,7 +9,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>The conditions on this node that determine whether it may release (delete) replicas.</summary>
+/// <summary>The conditions on this node that determine whether it may delete replicas.</summary>
 /// <param name="BlockedReason">The reason why it may not release anything, or null if it may.</param>
 /// <param name="ClockSuspect">Whether the wall clock is unreliable, in which case no deadline counts as passed.</param>
 /// <param name="MonitorsUnreachable">Whether fewer than half of its monitors are reachable.</param>
@@ -18,17 +18,17 @@ internal readonly record struct ReplicaReleaseConditions(
     string? BlockedReason, bool ClockSuspect, bool MonitorsUnreachable, int Neighbours);
 
 /// <summary>
-/// The status of one release (deletion) of a local replica, for display. <c>DueInMs</c> is the time until the phase may
-/// end, and <c>StatusText</c> describes what the release is waiting for. <c>Copies</c> and <c>Needed</c> are the
-/// numbers of replicas elsewhere that the view shows and that are required.
+/// The status of one deletion of a local replica, for display. <c>DueInMs</c> is the time until the current phase may
+/// end, and <c>StatusText</c> says what the deletion is waiting for. <c>Copies</c> is the number of known replicas on
+/// other nodes, and <c>Needed</c> the number required.
 /// </summary>
 public sealed record SliceReleaseStatus(
     Hash256 Model, int Slice, SliceReleaseReason Reason, SliceReleasePhase Phase, long DueInMs, int Copies, int Needed,
     string StatusText);
 
 /// <summary>
-/// Manages the release (deletion) of this node's replicas: starts a release when the owner wants space back or a
-/// replica is surplus, advances it with <see cref="ReplicaReleaseRule"/>, and performs the resulting actions.
+/// Manages the deletion of this node's replicas. Starts a deletion when the owner wants space back or a replica is
+/// surplus, advances it with <see cref="ReplicaReleaseRule"/>, and performs the resulting actions.
 /// </summary>
 internal sealed class ReplicaReleaseManager(
     NodeId self, CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random,
@@ -49,7 +49,7 @@ internal sealed class ReplicaReleaseManager(
     /// <summary>Whether there is work to do between planner passes.</summary>
     public bool IsBusy => _releases.Count > 0 || _staleIntents.Count > 0;
 
-    /// <summary>Whether the passage of time alone can change which slices are released.</summary>
+    /// <summary>Whether the passage of time alone can change which slices are deleted.</summary>
     public bool MayChange => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
 
     public void SetDemands(ImmutableArray<SpaceReleaseRequest> demands) => _demands = demands;
@@ -61,7 +61,7 @@ internal sealed class ReplicaReleaseManager(
     public long GetTicketMs(Hash256 model, int slice) =>
         _releases.TryGetValue((model, slice), out var release) && release.IsPending ? release.Ticket.IssuedMs : 0;
 
-    /// <summary>Returns the status of every release, ordered by model and slice.</summary>
+    /// <summary>Returns the status of every pending deletion, ordered by model and slice.</summary>
     public ImmutableArray<SliceReleaseStatus> GetStatuses(SwarmView? view, Instant now)
     {
         if (view is null) return [];
@@ -76,7 +76,7 @@ internal sealed class ReplicaReleaseManager(
         })];
     }
 
-    /// <summary>Re-evaluates which slices to release (delete). Runs about as often as the planner.</summary>
+    /// <summary>Re-evaluates which model slices to delete. Runs about as often as the planner.</summary>
     public void Plan(SwarmView view, ReplicaReleaseConditions conditions, Instant now)
     {
         _selector.Choose(view, _demands, conditions, now);
@@ -100,8 +100,9 @@ internal sealed class ReplicaReleaseManager(
     }
 
     /// <summary>
-    /// Advances replica deletions, safest first because only a limited number may be announced at a time. Between
-    /// planner passes only announced ones advance, so that thousands of waiting ones are not examined every second.
+    /// Advances replica deletions, safest first, because only a limited number may be announced at a time. Between
+    /// planner passes, only announced deletions advance, so that thousands of waiting ones are not examined every
+    /// second.
     /// </summary>
     public void Update(SwarmView view, ReplicaReleaseConditions conditions, bool planned, Instant now)
     {
@@ -119,8 +120,8 @@ internal sealed class ReplicaReleaseManager(
     }
 
     /// <summary>
-    /// Records the result of a proof-of-possession challenge and immediately advances the replica deletion that
-    /// requested it, while the proofs are fresh.
+    /// Records whether another node proved that it has a slice. Immediately advances the replica deletion that asked
+    /// for the proof, while the proofs are fresh.
     /// </summary>
     public void OnProofReceived(
         CoreInput.ProofEnded proof, SwarmView? view, ReplicaReleaseConditions conditions, Instant now)
@@ -140,8 +141,8 @@ internal sealed class ReplicaReleaseManager(
     private ReplicaReleaseRule CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
 
     /// <summary>
-    /// Adds this node's own conditions to the release facts read from the view. No node can prove that it holds a slice
-    /// of an unknown model, so such a slice is deleted only when a deadline passes.
+    /// Adds this node's own state to the deletion inputs read from the network view. No node can prove that it holds a
+    /// slice of an unknown model, so such a slice is deleted only when a deadline passes.
     /// </summary>
     private ReplicaReleaseInputs CompleteFacts(
         SliceReleaseAttempt release, ReplicaReleaseInputs? facts, ReplicaReleaseConditions conditions, Instant now)
@@ -204,8 +205,8 @@ internal sealed class ReplicaReleaseManager(
     }
 
     /// <summary>
-    /// Announces that this node no longer holds the slice, then moves its data to the trash. The release intent record
-    /// is left to expire, since it only makes other nodes more cautious.
+    /// Announces that this node no longer holds the slice, then moves its data to the trash. The earlier notice of the
+    /// planned deletion is left to expire, since it only makes other nodes more cautious.
     /// </summary>
     private void CompleteRelease(
         SliceReleaseAttempt release, int copiesLeft, bool unproven, Timings timings, Instant now)

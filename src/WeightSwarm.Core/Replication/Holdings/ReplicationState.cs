@@ -12,8 +12,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Tracks the slices that this node stores and downloads, and announces them in holding and fetch claim records. Starts
-/// the downloads that the planner chooses. Never blocks: the host performs the I/O and reports the results.
+/// Tracks the model slices that this node stores or is fetching, and publishes records that announce both. Starts the
+/// downloads that the planner chooses. Never blocks: the host performs the I/O and reports the results.
 /// </summary>
 internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecordPublisher publisher)
 {
@@ -43,7 +43,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         public bool Dirty { get; set; }
         public long PublishedMs { get; set; } = long.MinValue;
 
-        /// <summary>Id of the holding record last published for this model.</summary>
+        /// <summary>Id of the last published record that lists this node's slices of the model.</summary>
         public Hash256 PublishedId { get; set; }
     }
 
@@ -93,7 +93,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         held.Dirty = true;
     }
 
-    /// <summary>Returns a model's slices in donated space, the only ones that can be released (deleted).</summary>
+    /// <summary>Returns a model's slices in donated folders. Only these may be deleted.</summary>
     public SliceSet GetReleasable(Hash256 model) =>
         _held.TryGetValue(model, out var held) && !held.InPlace
             ? SliceSet.Create(held.Slices.Slices.Except(held.Away.Slices))
@@ -124,8 +124,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
     }
 
     /// <summary>
-    /// Publishes the model's holding record without the slice, before its data moves to the trash. Called only when a
-    /// replica is deliberately deleted.
+    /// Publishes that this node no longer has the slice, before its data moves to the trash. Called only when a replica
+    /// is deliberately deleted.
     /// </summary>
     public void ReleaseSlice(Hash256 model, int slice, Timings timings, Instant now)
     {
@@ -151,7 +151,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         PublishHolding(model, held, timings, now);
     }
 
-    /// <summary>Starts fetching a slice that a local program wants, unless this node declines the model.</summary>
+    /// <summary>Starts fetching a slice that a local program wants, unless this node refuses the model.</summary>
     public void OnFetchRequested(Entry entry, int slice)
     {
         if (Declines.FindMatchingRule(entry) is null) outbox.Add(new CoreOutput.StartFetch(entry.ModelId, slice));
@@ -160,7 +160,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
     public void OnSliceVerified(Hash256 model, int slice) =>
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
 
-    /// <summary>Removes a lost slice from the model's holding record and publishes the record immediately.</summary>
+    /// <summary>Immediately publishes that this node no longer has a lost slice.</summary>
     public void OnSliceLost(Hash256 model, int slice, Timings timings, Instant now)
     {
         // Even an empty holding would reveal the id of a model that this node never offered.
@@ -193,7 +193,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
     }
 
-    /// <summary>Schedules the withdrawal of a fetch claim published before the last restart.</summary>
+    /// <summary>Schedules the retraction of a fetch that was announced before the last restart.</summary>
     public void WithdrawStaleClaim(Hash256 model, int slice) => _staleClaims.Add((model, slice));
 
     public bool IsPlanDue(Instant now) => now.MonotonicMs >= _nextPassMs;
@@ -202,8 +202,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
     public long PlanDueMs => _nextPassMs;
 
     /// <summary>
-    /// Returns the monotonic time at which the next record must be published. During startup recovery, ignores records
-    /// that wait for the recovery to finish.
+    /// Returns the monotonic time at which the next record must be published. While slices from the last run are still
+    /// being loaded, ignores records that must wait for that load.
     /// </summary>
     public long GetNextDueMs(Timings timings, bool isRecovering, Instant now)
     {
@@ -235,8 +235,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
     }
 
     /// <summary>
-    /// Publishes changed holding records and the claims of fetches that have progressed. Holdings published before the
-    /// last restart are not retracted until startup recovery has finished.
+    /// Publishes changes to this node's slice lists and fetch progress. Slices announced before the last restart are
+    /// not retracted until startup loading has finished.
     /// </summary>
     public void Update(Timings timings, bool isRecovering, Instant now)
     {
@@ -254,8 +254,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
     }
 
     /// <summary>
-    /// Registers a holding record from before the last restart, so that it is replaced even if nothing is held now.
-    /// Slices that are still unavailable keep their original <paramref name="awaySinceMs"/>.
+    /// Registers a model's slice list published before the last restart, so that it is replaced even if nothing is
+    /// stored now. Slices that are still unavailable keep their original <paramref name="awaySinceMs"/>.
     /// </summary>
     public void RestoreHolding(Hash256 model, long awaySinceMs)
     {
@@ -266,20 +266,21 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
 
-    /// <summary>Republishes all holdings at the next tick, as the network has newer records from this node.</summary>
+    /// <summary>Republishes all slice lists at the next tick, as peers have newer records from this node.</summary>
     public void Republish()
     {
         foreach (var held in _held.Values) held.Dirty = true;
         _idleUntilMs = long.MinValue;
     }
 
-    /// <summary>Monotonic publication time of the oldest holding record published since startup.</summary>
+    /// <summary>Monotonic time of the oldest slice list that this node has published since startup.</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>
-    /// Returns up to <paramref name="max"/> current holding records published since startup or, during startup
-    /// recovery, before it. The rest are marked for republishing, since they may come from another node using this key.
+    /// Returns up to <paramref name="max"/> current records that list this node's slices. Once startup loading has
+    /// finished, records from before this run are marked for republishing instead, since another node may have used
+    /// this key.
     /// </summary>
     public IReadOnlyList<Record> GetCurrentHoldings(int max, bool isRecovering)
     {
@@ -300,8 +301,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
     /// <summary>
-    /// Whether to publish a fetch's progress: after every 10 %, or after any progress once half of the shortest claim
-    /// lifetime has passed.
+    /// Whether to publish a fetch's progress: after every 10 %, or after any progress once half of the shortest
+    /// lifetime of a fetch announcement has passed.
     /// </summary>
     private static bool IsWorthPublishing(Fetch fetch, Timings timings, Instant now)
     {

@@ -6,16 +6,16 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
 /// <summary>
-/// A task to check that a model's origin URL is still available or, unless <c>IsCheck</c>, to republish the last
-/// finding before its lease expires. <c>Own</c> is this node's last reported finding, or null.
+/// A task for one model's download URL. If <c>IsCheck</c>, checks that the URL still works; otherwise republishes the
+/// last result before it expires. <c>Own</c> is this node's last published result, or null.
 /// </summary>
 public sealed record OriginCheckTask(
     ModelView Model, DownloadOriginLocation Place, DownloadOriginCheckResult? Own, bool IsCheck);
 
 /// <summary>
-/// Schedules this node's checks that the origin URLs of its models are still available. A holder checks a model unless
-/// three higher-ranked holders already report on it, so it takes over from one that is offline or cannot check. The
-/// time of the last check is stored in the published report and therefore survives a restart.
+/// Schedules this node's checks that its models' download URLs still work. Nodes that store a model are ranked, and
+/// each checks it unless three higher-ranked ones already report on it. A node thus takes over from one that is offline
+/// or cannot check. The time of the last check is in the published report, so it survives a restart.
 /// </summary>
 public sealed class OriginCheckScheduler
 {

@@ -8,8 +8,9 @@ namespace WeightSwarm.Core.Swarm.Migration;
 public static class CatalogueMigration
 {
     /// <summary>
-    /// Creates an unsigned catalogue entry, with its original dates, for each listed or withdrawn model. Entries over
-    /// their curator's size budget are omitted. A curator's withdrawal does not gain the founder's authority.
+    /// Creates an unsigned catalogue entry, with its original dates, for each listed or withdrawn model. Omits entries
+    /// that exceed the size quota of their curator (a key allowed to add models). A withdrawal by a curator does not
+    /// become a withdrawal by the founder.
     /// </summary>
     public static IReadOnlyList<RecordDraft> Draft(SwarmCore core)
     {

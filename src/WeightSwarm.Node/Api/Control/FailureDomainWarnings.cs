@@ -12,7 +12,7 @@ internal static class FailureDomainWarnings
 {
     private const string Invite = "Invite someone who lives elsewhere: `weightswarm invite`";
 
-    /// <summary>Returns any warnings. <paramref name="view"/> is null if the charter is not known yet.</summary>
+    /// <summary>Returns any warnings. <paramref name="view"/> is null until the network rules are known.</summary>
     public static IEnumerable<string> Build(SwarmView? view)
     {
         if (view is null) return [];

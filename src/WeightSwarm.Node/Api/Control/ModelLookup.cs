@@ -24,9 +24,9 @@ internal static class ModelLookup
     }
 
     /// <summary>
-    /// Finds a model in the catalogue or among this node's local models, which exist even without a network
-    /// (<paramref name="core"/> is then null). With <paramref name="prefersCatalogue"/>, a catalogued match wins over
-    /// unlisted ones, and a complete commit over selections of its files.
+    /// Finds a model in the catalogue or among this node's local models. <paramref name="core"/> is null if there is no
+    /// network. With <paramref name="prefersCatalogue"/>, prefers a catalogued model to an unlisted one, and a whole
+    /// commit to a subset of its files.
     /// </summary>
     public static Entry FindEntry(SwarmCore? core, NodeStore store, string name, bool prefersCatalogue = true)
     {
@@ -42,8 +42,8 @@ internal static class ModelLookup
     }
 
     /// <summary>
-    /// Finds a model that can be withdrawn: one in the catalogue or, failing that, one that is still seeded after a
-    /// curator (not the founder) withdrew it.
+    /// Finds a model that can be withdrawn from the catalogue. If no listed model matches, also searches those
+    /// withdrawn by a curator (a key allowed to add models), since they are still seeded.
     /// </summary>
     public static Entry FindWithdrawable(SwarmCore? core, string name)
     {

@@ -21,7 +21,7 @@ internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator
 
 /// <summary>
 /// Selects the key that signs catalogue changes: the network founder's key if this node has it, otherwise the node's
-/// own key if the network's charter lists it as a curator.
+/// own key if the network's rules allow that key to add models.
 /// </summary>
 internal sealed class CatalogueKeySelector(
     NetworkService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
@@ -36,7 +36,7 @@ internal sealed class CatalogueKeySelector(
             ? AsCurator(id, charter.FindCurator(own.Id)!) : null;
     }
 
-    /// <summary>Returns this node's own key, with the permissions it has as a curator of the given network.</summary>
+    /// <summary>Returns this node's own key, with its permissions to add models to the given network.</summary>
     internal CatalogueSigningKey AsCurator(NetworkId id, Curator curator) =>
         new(new RecordSigner(own, id, store.Sequence), curator);
 

@@ -97,8 +97,8 @@ internal sealed record AddModelPlan(
     }
 
     /// <summary>
-    /// Chooses the model's revision. One given by the user takes precedence. One detected from the folder is used only
-    /// if the name was detected too and the files are unchanged.
+    /// Chooses the model's revision, preferring one given by the user. A revision detected from the folder is used only
+    /// if the model's name was also detected and the files are unchanged.
     /// </summary>
     private static (string Revision, Extent Extent) ChooseRevision(
         AddModelRequest request, ModelLocation source, FolderScanResult scan)

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Updates a model's recovery metadata within the donation's quota and free-space reserve.</summary>
+/// <summary>Writes a model's recovery metadata, within its folder's quota and free-space reserve.</summary>
 internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger ledger)
 {
     private const long MinBlockBytes = 4096;

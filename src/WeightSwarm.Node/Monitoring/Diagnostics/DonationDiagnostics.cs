@@ -65,7 +65,7 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
             };
     }
 
-    /// <summary>Reports a folder below its quota whose volume has only the owner's reserved space left.</summary>
+    /// <summary>Reports a folder that is below its quota but cannot grow without using the owner's reserve.</summary>
     private static Diagnostic? CheckFreeSpace(DonationStatus status)
     {
         var (path, reserve) = (status.Donation.Path, status.Donation.ReserveBytes);

@@ -3,8 +3,8 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>
-/// A problem, or one item affected by it, about which the owner is notified once. <c>About</c> is the affected folder,
-/// model or node; empty for this node.
+/// A problem that the owner is notified of once per affected item. <c>About</c> names the item: a folder, model or
+/// node. It is empty if the problem affects this node.
 /// </summary>
 internal sealed record Alert(Diagnostic Diagnostic, string About)
 {

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Monitoring.OriginChecks;
 /// <summary>Checks, without an access token, what Hugging Face currently serves under a model's name.</summary>
 internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Clock clock)
 {
-    /// <summary>Probes the model on Hugging Face and returns the most severe change since it was catalogued.</summary>
+    /// <summary>Checks the model on Hugging Face; returns the most severe change since it was catalogued.</summary>
     public async Task<OriginProbeResult> ProbeAsync(
         HubRevisionLocation place, ModelContent content, CancellationToken cancellation)
     {

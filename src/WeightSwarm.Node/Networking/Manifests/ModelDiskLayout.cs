@@ -52,7 +52,7 @@ internal sealed class ModelDiskLayout
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);
 
-    /// <summary>Durably records the slice size at which a save folder's files are split, if not yet recorded.</summary>
+    /// <summary>Durably records the slice size at which a folder's files are split, unless already recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public static void PinCut(string saveFolder, int pieces)
     {

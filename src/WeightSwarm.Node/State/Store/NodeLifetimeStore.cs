@@ -5,10 +5,9 @@ using WeightSwarm.Node.State.Durability;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Computes statistics on how long the nodes that this node has met stay in the network. A node counts from its second
-/// day, since many join only briefly, and has departed once it is absent for the production loss timeout. The
-/// observation window therefore ends that long before the last contact with any node, and does not advance while this
-/// node is off. Thread-safe.
+/// Computes statistics on how long peers stay in the network. A peer counts from its second day, since many join only
+/// briefly. It counts as departed after 30 days of absence, so the statistics end 30 days before this node's last
+/// contact with any peer. They do not advance while this node is off. Thread-safe.
 /// </summary>
 internal sealed class NodeLifetimeStore
 {

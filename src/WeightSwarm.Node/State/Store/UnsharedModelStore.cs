@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Stores the models that the owner has stopped sharing. Their replicas in donation folders are handed over to other
+/// Stores the models that the owner has stopped sharing. Their replicas in donated folders are handed over to other
 /// nodes. Thread-safe.
 /// </summary>
 internal sealed class UnsharedModelStore
@@ -13,8 +13,8 @@ internal sealed class UnsharedModelStore
     internal const string Prefix = "unshared:";
 
     /// <summary>
-    /// The lowest number of a local decline rule. Such a rule refuses to host one model by id, is not published to the
-    /// network, and does not count towards the maximum number of rules.
+    /// The lowest number of a local rule, which refuses to host one model. Local rules are not published to the network
+    /// and do not count towards the maximum number of rules.
     /// </summary>
     internal const int FirstLocalRule = 100_001;
 
@@ -26,12 +26,12 @@ internal sealed class UnsharedModelStore
         $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
         .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
 
-    /// <summary>Durably marks a model as no longer shared, for as long as the given decline rule exists.</summary>
+    /// <summary>Durably marks a model as no longer shared, while the given rule against hosting it exists.</summary>
     public void Add(Hash256 model, int rule) => _database.Write(session => session.SetMeta(Prefix + model, rule));
 
     /// <summary>
-    /// Marks a model as no longer shared, creating an unpublished decline rule for it unless it already has a rule.
-    /// Returns the rule's number.
+    /// Marks a model as no longer shared and returns the number of the rule against hosting it. Creates an unpublished
+    /// rule if the model has none.
     /// </summary>
     internal int AddWithLocalRule(Hash256 model) => _database.Write(session =>
     {
@@ -41,7 +41,7 @@ internal sealed class UnsharedModelStore
         return (int)session.GetMeta(Prefix + model)!.Value;
     });
 
-    /// <summary>Lists the unpublished rules that each decline to host one model, with the model id in hex.</summary>
+    /// <summary>Lists the unpublished rules that each refuse to host one model. Model ids are in hex.</summary>
     internal IReadOnlyList<(int Number, string Model)> ListLocalRules() => _database.Read(session => session.Query(
         $"SELECT value, substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*' "
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));

@@ -26,8 +26,8 @@ internal sealed class SwarmInbox
         : Work;
 
     /// <summary>
-    /// A counter that increases whenever the swarm core is replaced or accepts a charter (network rules), a catalogue
-    /// entry or a refusal record.
+    /// A counter that increases whenever the swarm core is replaced, or accepts network rules, a catalogue entry or a
+    /// refusal record.
     /// </summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Whether the replica of a holder or claimant counts towards the replication target (as durable) and as online, with
-/// an explanation for users.
+/// Whether a node that stores or is fetching a model slice counts towards the replication target, and whether it counts
+/// as online. <c>Reason</c> explains this to users.
 /// </summary>
 public sealed record ReplicaCountVerdict(NodeId Node, bool Counted, bool Online, string Reason);
 

@@ -13,8 +13,8 @@ internal enum LocationCrowding : byte
 }
 
 /// <summary>
-/// A country or autonomous system that has reached its limit of a slice's replicas, or will once higher-ranked nodes
-/// fetch the slice.
+/// A country or autonomous system that has as many replicas of a model slice as it should, or will have once its
+/// higher-ranked nodes have fetched the slice.
 /// </summary>
 /// <param name="Name">The name, such as "AS3320" or "DE".</param>
 /// <param name="Kind">"AS" or "country".</param>
@@ -29,15 +29,15 @@ internal sealed record LocationReplicaShare(string Name, string Kind, int Copies
 }
 
 /// <summary>
-/// Counts a slice's replicas per autonomous system and country. One network or one law can remove many replicas at
-/// once, so an autonomous system should have at most ceil(N/2) of them, and a country at most ceil(2N/3). <para> These
-/// limits affect only the ranking; a replica above them still counts. If they affected the count, an unattainable limit
-/// would cause endless replication or block releases, and nodes with different views would undo each other's work. In a
-/// ranking, a limit relaxes by itself: if only crowded candidates remain, they take the slice, those crowded only in
-/// their country before those in a crowded autonomous system. </para> <para> Locations are self-reported, which is
-/// sufficient. A node without a location is never crowded, so lying gains nothing over silence. Liars can use up the
-/// share of another autonomous system and delay its nodes for a slice, but cannot exclude them, and a rank in a public
-/// order can be obtained by other means too (<see cref="Rendezvous"/>). </para>
+/// Counts a model slice's replicas per autonomous system (AS) and country. One network or one law can remove many
+/// replicas at once, so of N replicas an AS should have at most ceil(N/2), and a country at most ceil(2N/3). <para>
+/// These limits affect only the ranking of nodes; a replica above them still counts. Otherwise an unattainable limit
+/// would cause endless replication or block deletions, and nodes with different views would undo each other's work. If
+/// every candidate would exceed a limit, one still takes the slice. Exceeding the country limit is preferred to
+/// exceeding the AS limit. </para> <para> Locations are self-reported, which is sufficient. A node without a location
+/// is never limited, so lying gains nothing over silence. Liars can use up another AS's share and delay its nodes, but
+/// cannot exclude them. The ranking is public, so a high rank can be obtained by other means anyway
+/// (<see cref="Rendezvous"/>). </para>
 /// </summary>
 internal sealed class LocationReplicaCounts
 {
@@ -76,7 +76,7 @@ internal sealed class LocationReplicaCounts
         (_target, _maxInSystem, _maxInCountry) = (target, GetAsLimit(target), GetCountryLimit(target));
     }
 
-    /// <summary>Counts a node's replica or fetch claim towards its autonomous system and country.</summary>
+    /// <summary>Counts a node's replica or announced fetch towards its autonomous system and country.</summary>
     public void Add(int node) => Change(node, 1);
 
     public void Remove(int node) => Change(node, -1);

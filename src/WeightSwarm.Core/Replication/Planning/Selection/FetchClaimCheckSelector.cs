@@ -5,16 +5,16 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Selects the fetch claims for which this node requests proof of progress. Only the first <see cref="Challengers"/>
-/// nodes in line to take over a fetch challenge it, so a claim costs a few challenges however large the network is.
-/// Lower-ranked nodes trust the claim. New claims are not challenged, since most fetches finish quickly.
+/// Selects which other nodes must prove progress on the fetches they have announced. Only the first
+/// <see cref="Challengers"/> nodes in line to take over a fetch ask for proof, so the cost does not grow with the
+/// network. Other nodes trust the announcement. New fetches are not checked, since most finish quickly.
 /// </summary>
 internal sealed class FetchClaimCheckSelector(PlannerNodeTable nodes, FetchCandidateRanker candidates)
 {
     /// <summary>Number of nodes that ask a fetching node to prove its progress.</summary>
     public const int Challengers = 3;
 
-    /// <summary>Maximum number of fetch claims for which one node requests proof of progress.</summary>
+    /// <summary>Maximum number of other nodes' fetches for which this node requests proof of progress.</summary>
     public const int MaxChecks = 256;
 
     private readonly List<FetchClaimCheck> _found = [];
@@ -22,8 +22,8 @@ internal sealed class FetchClaimCheckSelector(PlannerNodeTable nodes, FetchCandi
     public IReadOnlyList<FetchClaimCheck> Found => _found;
 
     /// <summary>
-    /// Selects which fetch claims on the last counted slice to challenge. <paramref name="count"/> excludes this node's
-    /// own claim, and <paramref name="mayTake"/> returns whether this node could store the slice.
+    /// Selects which announced fetches of the slice just counted must prove progress. <paramref name="count"/> excludes
+    /// this node's own fetch, and <paramref name="mayTake"/> returns whether this node could store the slice.
     /// </summary>
     public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
     {

@@ -5,8 +5,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 
 /// <summary>
-/// Finds files that are identical across models, such as revisions and re-uploads. Within a donation they are stored
-/// once, as hard links. The links are recorded only in the file system, so no crash or restored backup can make that
+/// Finds files that are identical across models, such as revisions and re-uploads. Within a donated folder they are
+/// stored once, as hard links. Only the file system records the links, so no crash or restored backup can make that
 /// record wrong. <para> Sharing is safe because a file is linked only when complete and verified. After that, no holes
 /// are punched in it, its slices are scanned before fetching so that only corrupt pieces are written, and a corrupt
 /// piece becomes suspect in every model. </para>
@@ -14,14 +14,14 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 internal sealed class IdenticalFileFinder(ReplicaTable table)
 {
     /// <summary>
-    /// Returns the absolute paths of a donation's fully held files, keyed by the hex SHA-256 from their manifests.
+    /// Returns the absolute paths of a donated folder's complete files, keyed by the hex SHA-256 from their manifests.
     /// Thread-safe.
     /// </summary>
     public ILookup<string, string> GetHeldFiles(Guid donation) =>
         ListFiles(donation).Where(file => file.IsHeld)
             .ToLookup(file => file.ManifestEntry.Sha256.ToString(), file => file.Path);
 
-    /// <summary>Returns the donations that hold at least half of a model's bytes in other models' files.</summary>
+    /// <summary>Returns the donated folders that already have half or more of a model, in identical files.</summary>
     internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ModelContent content)
     {
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
@@ -35,9 +35,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         ];
     }
 
-    /// <summary>
-    /// Returns, for each given file of one model, the identical files in its donation, including itself.
-    /// </summary>
+    /// <summary>For each given file, returns the identical files in its donated folder, itself included.</summary>
     internal IReadOnlyList<(DonatedFile File, IReadOnlyList<DonatedFile> Alike)> FindIdentical(
         IEnumerable<DonatedFile> files)
     {
@@ -48,7 +46,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         return [.. own.Select(file => (file, (IReadOnlyList<DonatedFile>)[.. identical[GetKey(file)]]))];
     }
 
-    /// <summary>Returns a file's other hard links among the models of its donation.</summary>
+    /// <summary>Returns a file's other hard links among the models in its donated folder.</summary>
     internal IReadOnlyList<DonatedFile> FindHardLinks(DonatedFile file) => file.Stat() is not { Links: > 1 } own ? []
         : [.. FindIdentical([file])[0].Alike.Where(other => other != file && other.Stat()?.Inode == own.Inode)];
 
@@ -69,8 +67,8 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     }
 
     /// <summary>
-    /// Called after a hard link to a shared file is deleted. If one model now has the only link, the parts of the file
-    /// that it does not hold can be freed.
+    /// Called after a hard link to a shared file is deleted. If only one model still links to the file, the parts
+    /// outside that model's stored slices can be freed.
     /// </summary>
     internal static void OnUnlinked(IEnumerable<DonatedFile> others)
     {

@@ -9,8 +9,8 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Adds a model that was fully downloaded without BitTorrent to a donation. From then on it is managed like any other
-/// replica, and deleted when peers have enough copies.
+/// Imports a model that was fully downloaded without BitTorrent into a donated folder. From then on it is managed like
+/// any other replica, and deleted when peers have enough copies.
 /// </summary>
 internal sealed class ModelIngester(
     NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
