@@ -25,7 +25,7 @@ internal sealed class GossipSessionTable
     /// <summary>Number of active overlay links.</summary>
     public int Links => _links.Refresh(All).Active;
 
-    /// <summary>Number of links, pending or accepted, that this node has requested for its six neighbours.</summary>
+    /// <summary>Number of pending or accepted links that this node requested to get its six neighbours.</summary>
     public int RequestedLinks => _links.Refresh(All).Requested;
 
     public Session? Find(SessionId id) => _byId.Find(id);

@@ -23,14 +23,14 @@ internal sealed class ClonedNodeDetector(NodeId self, RecordSet records, CoreTim
     public bool MayBeCloned => _seenMs is null && records.Equivocators.Contains(self);
 
     /// <summary>
-    /// Minimum interval between refutations of a report that this node is down. Two nodes that share a key keep
-    /// breaking each other's connections, so they are reported down repeatedly and would otherwise refute each report.
+    /// Minimum interval between this node's denials of reports that it is down. Without it, two nodes that share a key
+    /// would deny endlessly: they keep breaking each other's connections, so they keep being reported down.
     /// </summary>
     public long RefuteGapMs => IsCloned(time.Now) ? Timings.ReconcileFarMs : Timings.HoldingGapMs;
 
     private Timings Timings => records.Timings;
 
-    /// <summary>Whether another node was seen using this node's key within the last lease period.</summary>
+    /// <summary>Whether another node was seen using this node's key within the last record lifetime.</summary>
     public bool IsCloned(Instant now) => _seenMs is { } at && now.MonotonicMs - at < Timings.LeaseTtlMs;
 
     /// <summary>Returns a message explaining that another node is using this node's key, or null if none is.</summary>
@@ -39,7 +39,7 @@ internal sealed class ClonedNodeDetector(NodeId self, RecordSet records, CoreTim
             "neither accepts new parts"
         : null;
 
-    /// <summary>Checks for two records of this node with the same sequence number.</summary>
+    /// <summary>Checks whether two different records signed with this node's key share a sequence number.</summary>
     public void Update(Instant now)
     {
         if (MayBeCloned) _seenMs = now.MonotonicMs;
@@ -55,13 +55,14 @@ internal sealed class ClonedNodeDetector(NodeId self, RecordSet records, CoreTim
     }
 
     /// <summary>
-    /// Accepts records with this node's key dated up to the given time as its own, since peers may send them back.
+    /// Treats records signed with this node's key and dated up to the given time as its own rather than a clone's,
+    /// since peers may send this node's old records back.
     /// </summary>
     public void AllowUntil(long unixMs) => _ownUntilMs = Math.Max(_ownUntilMs, unixMs);
 
     /// <summary>
-    /// Lowers the limit set by <see cref="AllowUntil"/> once peers agree with this node's clock, since none of them
-    /// then holds a much later record.
+    /// Lowers the limit set by <see cref="AllowUntil"/> once peers agree with this node's clock. Such peers cannot be
+    /// storing a record dated far in the future.
     /// </summary>
     public void OnClockConfirmed(Instant now) =>
         _ownUntilMs = Math.Min(_ownUntilMs, now.UnixMs + 2 * Timings.ClockSkewMs);

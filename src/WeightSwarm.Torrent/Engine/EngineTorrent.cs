@@ -84,7 +84,7 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>Returns the present pieces that went unreported because libtorrent dropped alerts.</summary>
+    /// <summary>Returns the downloaded pieces that went unreported because libtorrent dropped alerts.</summary>
     public List<int> CatchUp(bool[] have)
     {
         lock (_lock)

@@ -72,7 +72,7 @@ internal static class AddFromHub
         return await FetchAsync(daemon, session, requests, []);
     }
 
-    /// <summary>Creates the request to add a model that another depends on: all files of its latest revision.</summary>
+    /// <summary>Creates a request to add a required model, with all files of its latest revision.</summary>
     public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, Session session)
     {
         var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };

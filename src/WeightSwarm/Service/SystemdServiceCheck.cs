@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>Diagnoses an unreachable daemon, given its state folder, and its service. Changes nothing.</summary>
+/// <summary>Diagnoses the systemd service, and why the daemon is unreachable. Changes nothing.</summary>
 internal sealed class SystemdServiceCheck(HostMachine machine, string folder, CancellationToken cancellation)
 {
     private readonly ServiceInstaller _installer = new(machine, _ => { }, cancellation);

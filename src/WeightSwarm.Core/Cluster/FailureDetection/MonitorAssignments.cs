@@ -5,8 +5,8 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// The nodes that this node monitors. Updated incrementally: a new node is compared against the few current subjects,
-/// and considered once as a subject itself. Only a departure requires a full rebuild.
+/// The nodes whose liveness this node monitors. Updated incrementally when a node joins: the newcomer may take over
+/// some of them, or become one of them. Only a departure requires a full rebuild.
 /// </summary>
 internal sealed class MonitorAssignments(NodeId self)
 {
@@ -34,7 +34,7 @@ internal sealed class MonitorAssignments(NodeId self)
         foreach (var node in nodes) Consider(node);
     }
 
-    /// <summary>Applies a node that joined or gained an address; returns false if a rebuild is needed.</summary>
+    /// <summary>Updates the assignments for a new or newly addressable node; false if a rebuild is needed.</summary>
     public bool TryApply(MemberArrival arrival)
     {
         if (arrival.Node == self && arrival.GainedAddress) return false;

@@ -6,11 +6,11 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// Tracks how long each member has been known and which members are admitted. Keys are free, but time and addresses are
-/// not: a member is on probation for its first three weeks, and each address range has a member limit
-/// (<see cref="AddressRangeLimits"/>). Members seen when this node joined, or soon after, skip probation, because a new
-/// node knows nobody's age and in a new network every node is new. With the domain rule "node", neither probation nor
-/// the limits apply.
+/// Tracks how long each member has been known and which members are admitted. An attacker can create keys for free, but
+/// not time or addresses. A new member is therefore not trusted for three weeks, and each address range has a member
+/// limit (<see cref="AddressRangeLimits"/>). Members seen when this node joined, or soon after, are trusted at once,
+/// because a new node knows nobody's age and in a new network every node is new. With the failure domain rule "node",
+/// neither restriction applies.
 /// </summary>
 internal sealed class MemberAdmission(NodeId self)
 {
@@ -24,7 +24,7 @@ internal sealed class MemberAdmission(NodeId self)
 
     private bool IsOpen => _policy is { Domains: FailureDomainRule.Subnet };
 
-    /// <summary>Number of members that exceed the limit of their address range.</summary>
+    /// <summary>Number of members over the membership limit of their IP address range.</summary>
     public int OverLimitCount => _caps.OverLimitCount;
 
     /// <summary>
@@ -54,7 +54,7 @@ internal sealed class MemberAdmission(NodeId self)
 
     /// <summary>
     /// Admits the existing members when the failure domain rule changes from "node" to "subnet". Their age was not
-    /// tracked before, so none of them is put on probation.
+    /// tracked before, so none is treated as a new, untrusted node.
     /// </summary>
     public void AdmitExisting(IEnumerable<KeyValuePair<NodeId, V1.Node>> nodes)
     {
@@ -80,7 +80,7 @@ internal sealed class MemberAdmission(NodeId self)
         if (IsOpen) _caps.Join(node, addresses);
     }
 
-    /// <summary>Removes a member whose lease ended, and returns the members admitted in its place.</summary>
+    /// <summary>Removes a member whose node record expired, and returns the members admitted in its place.</summary>
     public IReadOnlyList<NodeId> OnLeft(NodeId node)
     {
         _members.Remove(node);
@@ -90,7 +90,9 @@ internal sealed class MemberAdmission(NodeId self)
     /// <summary>Whether a member is admitted: it is counted and dialled, and its records are relayed.</summary>
     public bool IsAdmitted(NodeId node) => !_caps.IsOverLimit(node);
 
-    /// <summary>Returns the monotonic end of a member's probation; null for this node or if it never had one.</summary>
+    /// <summary>
+    /// Returns when (monotonic) a new member becomes trusted; null for this node or if it always was.
+    /// </summary>
     public long? GetProbationEndMs(NodeId node)
     {
         if (!IsOpen || node == self || _joinedMs is not { } joined) return null;

@@ -5,17 +5,17 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>A holder of a model that checks whether it is still at its download URL, with its finding.</summary>
+/// <summary>One node's report on whether a model that it stores is still at its download URL.</summary>
 public sealed record DownloadOriginWatcher(NodeId Node, DownloadOriginCheckResult Finding);
 
 /// <summary>
-/// The immutable majority verdict on whether a model is still available at its download origin. The voters are the
-/// three holders with the lowest hash score that have published a report, so one that is blocked by the server, or
-/// lies, is outvoted.
+/// The immutable majority verdict on whether a model is still available at its download URL. Three nodes that store the
+/// model vote: of those that have published a report, the three with the lowest hash score. A node that lies, or that
+/// the server blocks, is thus outvoted.
 /// </summary>
 public sealed class DownloadOriginVerdict
 {
-    /// <summary>Number of a model's holders that check whether it is still available at its download URL.</summary>
+    /// <summary>Number of nodes storing a model that check whether it is still at its download URL.</summary>
     public const int MaxWatchers = 3;
 
     private DownloadOriginVerdict(ImmutableArray<DownloadOriginWatcher> watchers, DownloadOriginCheckResult? verdict) =>
@@ -24,7 +24,7 @@ public sealed class DownloadOriginVerdict
     /// <summary>The value for a model whose download origin no node has checked.</summary>
     public static DownloadOriginVerdict Unwatched { get; } = new([], null);
 
-    /// <summary>The holders that check the download origin, ordered by hash score.</summary>
+    /// <summary>The nodes that check the model's download URL, ordered by hash score.</summary>
     public ImmutableArray<DownloadOriginWatcher> Watchers { get; }
 
     /// <summary>The majority result of checking the download origin; null until a report is conclusive.</summary>
@@ -34,13 +34,13 @@ public sealed class DownloadOriginVerdict
     public bool HasChanged => Verdict is { State: > DownloadOriginState.There };
 
     /// <summary>
-    /// Computes the hash score that selects which holders check a model's download origin. It is the same on every
-    /// node, and the lowest scores are selected.
+    /// Computes the hash score that selects which of the nodes storing a model check its download URL. It is the same
+    /// on every node, and the lowest scores are selected.
     /// </summary>
     public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
         Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
 
-    /// <summary>Computes the majority verdict on a model's download origin from its holders' reports.</summary>
+    /// <summary>Computes the majority verdict on a model's download URL from the checking nodes' reports.</summary>
     public static DownloadOriginVerdict FromReports(
         Hash256 model, IEnumerable<DownloadOriginWatcher> reports, Timings timings)
     {

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Common.Policies;
 
-/// <summary>The urgency of a replica deficit. U0 is the most urgent: only the last copy is left.</summary>
+/// <summary>How urgently a slice needs another replica. U0 is the most urgent: only one is left.</summary>
 public enum Urgency
 {
     /// <summary>At most one copy is on a recently seen node.</summary>
@@ -21,7 +21,7 @@ public enum Urgency
 /// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
 public readonly record struct ReplicaAcquireDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
 {
-    /// <summary>Maximum lifetime of a fetch claim, so that false progress cannot block other nodes forever.</summary>
+    /// <summary>Maximum lifetime of a fetch announcement, so fake progress cannot block other nodes forever.</summary>
     public long MaxFetchMs => 12 * ClaimTtlMs;
 }
 
@@ -41,46 +41,46 @@ public sealed record Timings
     public required long LeaseTtlMs { get; init; }
     /// <summary>How long an offline copy counts as durable, until a grace period is learned for its node.</summary>
     public required long GraceMs { get; init; }
-    /// <summary>A copy counts as recent when its holder was seen within this window.</summary>
+    /// <summary>A replica counts as recently seen if its node was seen within this window.</summary>
     public required long RecentMs { get; init; }
-    /// <summary>A copy counts as online when its holder was seen within this window.</summary>
+    /// <summary>A replica counts as online if its node was seen within this window.</summary>
     public required long OnlineMs { get; init; }
     /// <summary>Interval between liveness probes of a monitored node.</summary>
     public required long ProbeMs { get; init; }
-    /// <summary>Number of consecutive failed probes before a monitor reports a node down.</summary>
+    /// <summary>Number of consecutive failed liveness checks before a node is reported down.</summary>
     public required int ProbeMisses { get; init; }
     /// <summary>Processing lag at which a node considers itself degraded.</summary>
     public required long LagMs { get; init; }
     /// <summary>Interval between planner runs.</summary>
     public required long PlanMs { get; init; }
     /// <summary>
-    /// Delay between announcing the intent to delete a replica and challenging the other holders to prove that they
-    /// have theirs (W in the trim theorem).
+    /// Delay between announcing the intent to delete a replica and asking the other nodes that store the slice to prove
+    /// that they have it (W in the trim theorem).
     /// </summary>
     public required long ReleaseWaitMs { get; init; }
     /// <summary>
-    /// How long other holders' proofs of possession stay valid for deleting a replica (R in
+    /// How long other nodes' proofs that they store a slice stay valid for deleting this node's replica (R in
     /// docs/internals/releases.md).
     /// </summary>
     public required long ProofValidityMs { get; init; }
     /// <summary>
-    /// Lifetime of an announced intent to delete a replica. Exceeds the release wait, proof validity and clock skew
-    /// combined.
+    /// Lifetime of an announced intent to delete a replica. Exceeds the sum of <see cref="ReleaseWaitMs"/>,
+    /// <see cref="ProofValidityMs"/> and the clock skew.
     /// </summary>
     public required long IntentTtlMs { get; init; }
-    /// <summary>Backoff after an abandoned replica deletion: the retry waits one to two times this value.</summary>
+    /// <summary>Backoff before retrying an abandoned replica deletion; the actual wait is 1 to 2 times this.</summary>
     public required long ReleaseBackoffMs { get; init; }
-    /// <summary>Extra delay per rank among the holders before announcing the deletion of a surplus replica.</summary>
+    /// <summary>Extra delay before announcing a surplus replica's deletion, per rank among the slice's nodes.</summary>
     public required long ReleaseStepMs { get; init; }
     /// <summary>Maximum random delay before announcing the intent to delete a replica.</summary>
     public required long ReleaseJitterMs { get; init; }
-    /// <summary>How long a slice must have more copies than its target before one is deleted.</summary>
+    /// <summary>How long a slice must have more replicas than its target before one is deleted.</summary>
     public required long SurplusMs { get; init; }
-    /// <summary>How long after a catalogue entry changes the model's copies cannot be deleted as surplus.</summary>
+    /// <summary>Time after a catalogue entry changes during which its surplus replicas are not deleted.</summary>
     public required long EntrySettleMs { get; init; }
     /// <summary>
-    /// Like <see cref="EntrySettleMs"/>, for changes by a curator: long enough for the founder to notice a stolen key.
-    /// Models catalogued within this period rank below all older ones.
+    /// Like <see cref="EntrySettleMs"/>, for changes by a curator (a key allowed to add models). Long enough for the
+    /// network's founder to notice a stolen key. Models added within this period rank below all older ones.
     /// </summary>
     public required long CuratorSettleMs { get; init; }
     /// <summary>Interval between audits of each copy.</summary>
@@ -88,25 +88,26 @@ public sealed record Timings
     /// <summary>Base timeout of an audit challenge; the transfer time of its bytes is added.</summary>
     public required long AuditTimeoutMs { get; init; }
     /// <summary>
-    /// Delay before challenging again a holder that denied having a slice. Longer than a node's startup and than the
-    /// time its retraction takes to arrive.
+    /// Delay before re-auditing a node that denied having a slice. Longer than a node takes to start, and than its
+    /// retraction of the slice takes to arrive.
     /// </summary>
     public required long AuditConfirmMs { get; init; }
     /// <summary>
-    /// Interval between audits that ask a peer to hash, within a deadline, data from a slice that both nodes hold.
+    /// Interval between timed audits, in which a peer must hash part of a slice within a deadline. Both nodes must
+    /// store the slice.
     /// </summary>
     public required long TimedChallengeMs { get; init; }
     /// <summary>How long a removed replica's data stays in the trash before it is deleted.</summary>
     public required long TrashMs { get; init; }
     /// <summary>Approximate period in which the scrub re-reads every byte.</summary>
     public required long ScrubMs { get; init; }
-    /// <summary>Quiet period after startup, during which a node does not assess its peers.</summary>
+    /// <summary>Period after startup during which a node does not judge the state of its peers.</summary>
     public required long StartupQuietMs { get; init; }
     /// <summary>Time offline after which a node's copies are dropped from every count.</summary>
     public required long LostMs { get; init; }
-    /// <summary>How long a newly seen node stays on probation (is not relied on) in an open network.</summary>
+    /// <summary>How long a newly seen node is not yet trusted in an open network.</summary>
     public required long ProbationMs { get; init; }
-    /// <summary>Period after a node joins during which it trusts the peers it meets without probation.</summary>
+    /// <summary>Period after a node joins during which it trusts newly seen peers immediately.</summary>
     public required long SettleMs { get; init; }
     /// <summary>Maximum clock skew between two nodes before records are rejected.</summary>
     public required long ClockSkewMs { get; init; }
@@ -129,8 +130,8 @@ public sealed record Timings
     /// <summary>Approximate interval between a node's checks that a model is still at its download URL.</summary>
     public required long OriginCheckMs { get; init; }
     /// <summary>
-    /// Staggers the checks of a model's download URL: the delay before the first check, per rank among the checking
-    /// nodes. Also the minimum interval between one node's checks.
+    /// Delay before a node first checks a model's download URL, multiplied by its rank among the checking nodes to
+    /// stagger them. Also the minimum interval between one node's checks.
     /// </summary>
     public required long OriginStepMs { get; init; }
     /// <summary>Interval between periodic ticks of the node's state machine.</summary>

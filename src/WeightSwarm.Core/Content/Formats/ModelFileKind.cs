@@ -72,8 +72,9 @@ public static class ModelFileClassifier
     public static bool IsWeightsName(string path) => IsWeights(ClassifyByName(path));
 
     /// <summary>
-    /// Whether a file contains text although its name is used only for weights, unlike .bin or .pt. Takes its relative
-    /// path and its first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or all if it is shorter.
+    /// Whether a file contains text although its name implies weights. Ambiguous extensions such as .bin and .pt do not
+    /// count. Takes the relative path and the first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or the whole file if
+    /// it is shorter.
     /// </summary>
     public static bool IsTextInWeightsFile(string path, ReadOnlySpan<byte> head)
     {
@@ -85,7 +86,9 @@ public static class ModelFileClassifier
                 || name.StartsWith("adapter_model", StringComparison.Ordinal));
     }
 
-    /// <summary>Whether the file is always machine-generated, so a web page or error in it is a mistake.</summary>
+    /// <summary>
+    /// Whether files at this path are always generated, so HTML or an error message means a bad file.
+    /// </summary>
     public static bool IsMachineGenerated(string path)
     {
         var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();

@@ -3,9 +3,9 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// A request to add a model to the catalogue, from a node that holds it but has no curator key. The note may be empty,
-/// the time is in Unix milliseconds by the proposer's clock, and the rejection reason is null unless a curator rejected
-/// it.
+/// A request to add a model to the catalogue, from a node that stores the model but is not a curator (a key allowed to
+/// add models). The note may be empty. The time is in Unix milliseconds by the proposer's clock. The rejection reason
+/// is null unless rejected.
 /// </summary>
 public sealed record CatalogueProposal(
     NodeId Proposer, Entry Entry, string Note, long ProposedMs, string? RejectionReason)

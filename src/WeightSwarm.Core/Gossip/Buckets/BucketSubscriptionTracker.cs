@@ -17,9 +17,7 @@ internal sealed class BucketSubscriptionTracker(OwnBucketSubscriptions own, Swar
 
     public int GetBucket(Record record) => Bucket.Compute(record, own.Rules.Bits);
 
-    /// <summary>
-    /// Whether a node wants the records of a catalogue shard. Unknown nodes, and those that list none, want all.
-    /// </summary>
+    /// <summary>Whether a node wants a catalogue shard's records. True if it is unknown or lists no shards.</summary>
     public bool Wants(NodeId node, int bucket) =>
         bucket == Bucket.None || views.Members.FindBody(node) is not { Buckets.Count: > 0 } body ||
         body.Buckets.Contains((uint)bucket);

@@ -15,11 +15,11 @@ public sealed record ReplicaAuditHistory
     public long FailedMs { get; init; }
     /// <summary>Description of the last audit failure.</summary>
     public string Fault { get; init; } = "";
-    /// <summary>When the holder first denied having a slice that its holding record advertises.</summary>
+    /// <summary>When the audited node first denied having a slice that it advertises.</summary>
     public long DeniedMs { get; init; }
-    /// <summary>When the holder process that denied having the slice was started, by the holder's clock.</summary>
+    /// <summary>Start time, by the audited node's clock, of its process that denied having the slice.</summary>
     public long DeniedStartMs { get; init; }
-    /// <summary>Time of the last burst of audits triggered by a restart of the holder.</summary>
+    /// <summary>When a restart of the audited node last triggered a burst of audits.</summary>
     public long RestartMs { get; init; }
     /// <summary>Number of consecutive Merkle leaves proven since the last audit failure.</summary>
     public int LeavesSince { get; init; }

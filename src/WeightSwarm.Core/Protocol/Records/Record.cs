@@ -31,7 +31,7 @@ public sealed class Record
     public ulong Seq { get; }
     /// <summary>The author's wall clock when it signed, Unix milliseconds.</summary>
     public long IssuedMs { get; }
-    /// <summary>Length of the lease from the issue time, in milliseconds.</summary>
+    /// <summary>The record's lifetime from its issue time, in milliseconds.</summary>
     public long TtlMs => TtlS * 1000L;
     /// <summary><see cref="IssuedMs"/> in days since 1970-01-01; the first part of the reconciliation key.</summary>
     public uint IssuedDay => (uint)(IssuedMs / 86_400_000);
@@ -45,8 +45,8 @@ public sealed class Record
     internal uint TtlS { get; }
 
     /// <summary>
-    /// Whether the record is a charter or a catalogue entry. These are kept after their lease ends, except by version
-    /// 0.1 daemons.
+    /// Whether the record is a charter (network rules) or a catalogue entry. These are kept after they expire, except
+    /// by version 0.1 daemons.
     /// </summary>
     public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
 

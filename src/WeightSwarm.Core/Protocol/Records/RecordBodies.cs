@@ -13,7 +13,7 @@ public static class RecordBodies
     internal const int MaxTextLength = 256;
     internal const int MaxSlices = 4096;
 
-    /// <summary>Maximum number of curators, so that the charter (network rules) fits in one signed record.</summary>
+    /// <summary>Maximum number of curators (keys allowed to add models), so the charter fits in one record.</summary>
     public const int MaxCurators = 64;
     private const int MaxKeyLength = 128;
 
@@ -101,8 +101,8 @@ public static class RecordBodies
     }
 
     /// <summary>
-    /// Encodes a curator's withdrawal of a model for the network's founder to re-sign. The withdrawal keeps a curator's
-    /// authority and does not gain the founder's.
+    /// Encodes a model's withdrawal by a curator (a key allowed to add models), for the network's founder to re-sign.
+    /// The re-signed withdrawal still has only a curator's authority.
     /// </summary>
     public static V1.Entry CreateInheritedWithdrawal(Entry entry, CatalogueEntryDates dates)
     {
@@ -156,7 +156,7 @@ public static class RecordBodies
     /// <summary>Encodes a proposal.</summary>
     public static V1.Proposal MapProposal(Entry entry, string note) => new() { Entry = MapEntry(entry), Note = note };
 
-    /// <summary>Parses the body of a refusal record, in which a curator rejects a proposed model.</summary>
+    /// <summary>Parses the body of a refusal record, which rejects a model proposed for the catalogue.</summary>
     public static V1.Refusal ReadRefusal(Record record) => record.GetBody(V1.Refusal.Parser);
 
     /// <summary>Builds the subject of a record that rejects a proposal, from the model id and the proposer.</summary>
@@ -169,7 +169,7 @@ public static class RecordBodies
     /// <summary>Parses the body of a node record.</summary>
     public static V1.Node ReadNode(Record record) => record.GetBody(V1.Node.Parser);
 
-    /// <summary>Parses the body of a holding record, which lists the slices of a model that a node stores.</summary>
+    /// <summary>Parses the body of a holding record, which lists the model slices that a node stores.</summary>
     public static V1.Holding ReadHolding(Record record) => record.GetBody(V1.Holding.Parser);
 
     /// <summary>Parses the body of a claim record, which announces that a node is fetching a slice.</summary>
@@ -181,14 +181,14 @@ public static class RecordBodies
     /// <summary>Parses the body of an observation record, in which a monitor reports on another node.</summary>
     public static V1.Observation ReadObservation(Record record) => record.GetBody(V1.Observation.Parser);
 
-    /// <summary>Returns the model id of a holding, fetch claim or release intent record.</summary>
+    /// <summary>Returns the model id of a record about storing, fetching or deleting slices.</summary>
     public static Hash256 GetModel(Record record) => new(record.Subject[..32]);
 
-    /// <summary>Returns the slice number of a fetch claim or release intent record.</summary>
+    /// <summary>Returns the slice number of a record that announces a fetch or a deletion.</summary>
     public static int GetSlice(Record record) =>
         (int)(BinaryPrimitives.ReadUInt32BigEndian(record.Subject[32..]) & int.MaxValue);
 
-    /// <summary>Builds the subject of a fetch claim or release intent from the model id and slice number.</summary>
+    /// <summary>Builds the subject of a fetch or deletion announcement from the model id and slice number.</summary>
     public static byte[] CreateSliceSubject(Hash256 model, int slice)
     {
         var subject = new byte[36];

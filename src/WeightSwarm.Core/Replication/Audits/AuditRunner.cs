@@ -157,8 +157,8 @@ internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory
     }
 
     /// <summary>
-    /// Schedules a series of challenges for each other replica on a holder that failed an audit, at most once per audit
-    /// period.
+    /// After a node fails an audit, schedules a series of challenges for each of its other replicas. Does so at most
+    /// once per audit period.
     /// </summary>
     private void AuditOtherReplicas(SwarmView view, CopyKey failed, Instant now)
     {

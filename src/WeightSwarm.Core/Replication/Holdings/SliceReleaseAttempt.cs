@@ -6,23 +6,22 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>The phase of the procedure by which a node safely releases (deletes) its replica of a slice.</summary>
+/// <summary>The phase of the procedure by which a node safely deletes its replica of a model slice.</summary>
 public enum SliceReleasePhase
 {
     /// <summary>The node wants to delete the slice, but it is too early or too few other replicas are known.</summary>
     Waiting,
-    /// <summary>
-    /// The intent to delete the slice is announced; the node waits for it to reach the other holders.
-    /// </summary>
+    /// <summary>The intent to delete is announced, and is given time to reach the slice's other nodes.</summary>
     Announced,
-    /// <summary>The other holders are being challenged to prove that they have the slice.</summary>
+    /// <summary>The other nodes that store the slice are being asked to prove that they have it.</summary>
     Collecting,
     /// <summary>The node withdrew its intent to delete the slice, and will retry later.</summary>
     BackingOff,
 }
 
 /// <summary>
-/// Immutable state of this node's attempt to release (delete) one slice. <see cref="ReplicaReleaseRule"/> advances it.
+/// Immutable state of this node's attempt to delete its replica of one model slice. <see cref="ReplicaReleaseRule"/>
+/// advances it.
 /// </summary>
 internal sealed record SliceReleaseAttempt
 {
@@ -30,7 +29,7 @@ internal sealed record SliceReleaseAttempt
     public required int Slice { get; init; }
     public required SliceReleaseReason Reason { get; init; }
     public SliceReleasePhase Phase { get; init; }
-    /// <summary>Monotonic time when the phase may end (Waiting, BackingOff) or ends (Announced, Collecting).</summary>
+    /// <summary>Monotonic time when the phase ends; for Waiting and BackingOff, the earliest it may end.</summary>
     public required long DueMs { get; init; }
     /// <summary>
     /// This node's ticket, which orders competing attempts to delete the same slice. Set from
@@ -40,16 +39,16 @@ internal sealed record SliceReleaseAttempt
     /// <summary>Number of overlay neighbours when this node announced its intent to delete the slice.</summary>
     public int NeighboursAtStart { get; init; }
     /// <summary>
-    /// Holders seen with an earlier intent (smaller ticket) to delete the slice. Their replicas are not counted, even
-    /// if they withdraw that intent, because their earlier answers cannot be relied on.
+    /// Nodes that announced an earlier intent (smaller ticket) to delete the slice. Their replicas are not counted,
+    /// even if they withdraw that intent, because their earlier answers cannot be relied on.
     /// </summary>
     public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
-    /// <summary>Challenge outcomes of this attempt. Holders that were not challenged have no entry.</summary>
+    /// <summary>Results of asking other nodes to prove that they store the slice; no entry if not asked.</summary>
     public ImmutableSortedDictionary<NodeId, ChallengeOutcome> Proofs { get; init; } =
         ImmutableSortedDictionary<NodeId, ChallengeOutcome>.Empty;
-    /// <summary>Holders that were challenged and have not answered.</summary>
+    /// <summary>Nodes that were asked to prove that they store the slice and have not answered.</summary>
     public ImmutableSortedSet<NodeId> Challenged { get; init; } = [];
-    /// <summary>Describes what the release is waiting for, or why it was last withdrawn.</summary>
+    /// <summary>Describes what the deletion is waiting for, or why it was last cancelled.</summary>
     public string StatusText { get; init; } = "";
 
     /// <summary>Whether this node's intent to delete the slice is currently published.</summary>

@@ -9,7 +9,7 @@ internal static class CuratorReplyMapper
 {
     private static readonly CuratorBudgetUsage _emptyAccount = new(0, 0, 0);
 
-    /// <summary>Lists the founder, then the curators in the order in which the network rules list them.</summary>
+    /// <summary>Lists the founder, then the curators (keys allowed to add models) in charter order.</summary>
     public static IEnumerable<CuratorInfo> ListCurators(SwarmCore core, bool isFounder, Instant now)
     {
         var founder = new Core.Common.Identity.NodeId(core.Network.Hash);
@@ -40,7 +40,7 @@ internal static class CuratorReplyMapper
         }
     }
 
-    /// <summary>Lists all nodes' current catalogue proposals, then this node's queued but unproposed models.</summary>
+    /// <summary>Lists all nodes' current catalogue proposals, then those this node has yet to publish.</summary>
     public static IEnumerable<ProposalInfo> ListProposals(SwarmCore core, IReadOnlyList<PendingCatalogueOffer> offers)
     {
         var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);

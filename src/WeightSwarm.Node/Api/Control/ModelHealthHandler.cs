@@ -16,7 +16,7 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>health</c>: each model's replica count, yearly loss probability and the basis of both.</summary>
+/// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
 internal sealed class ModelHealthHandler(
     SwarmInbox inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreStore drills,
     DownloadJobManager jobs)

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ScrubStatusMapper
 {
     /// <summary>
-    /// Maps the verification state of every model with slices that are stored, possibly corrupt or being repaired.
+    /// Maps the verification state of every model that has stored, possibly corrupt or under-repair slices.
     /// </summary>
     public static IEnumerable<ModelReadInfo> MapAll(IHeldModelSource models, ScrubProgressTracker scrub)
     {

@@ -8,8 +8,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Periodically renews the charter and catalogue entries signed by this node's keys and, on the founder's node, removes
-/// curators whose term has ended. Runs only while <see cref="SwarmCore.IsCaughtUp"/>.
+/// Periodically renews the charter (network rules) and catalogue entries signed by this node's keys. On the founder's
+/// node, also removes expired curators (keys allowed to add models). Runs only while
+/// <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueMaintenance(
     NetworkService network, CatalogueKeySelector keys, CatalogueService catalogue, CuratorService curators,

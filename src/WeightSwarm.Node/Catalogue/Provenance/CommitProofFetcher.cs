@@ -9,8 +9,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
 /// <summary>
-/// Fetches the commit proofs of the models that this node holds, so that a restore years later finds the proof even if
-/// Hugging Face and the node that added the model are gone.
+/// Fetches the proofs that this node's models match their Git commits. A restore years later can then find a proof even
+/// if Hugging Face and the node that added the model are gone.
 /// </summary>
 internal sealed class CommitProofFetcher(
     CommitProofProvider proofs, ModelMetadataProvider contents, ContentAddressedStore store, SwarmInbox inbox,

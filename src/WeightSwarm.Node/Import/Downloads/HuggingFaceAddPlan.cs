@@ -28,7 +28,7 @@ internal sealed record HuggingFaceAddPlan(
     /// <summary>The matching catalogue entry; null if the model is new.</summary>
     public Entry? Known { get; init; }
 
-    /// <summary>Whether the network holds all data of the matching entry, so no download is needed.</summary>
+    /// <summary>Whether the network already stores all of this model, so no download is needed.</summary>
     public bool IsPreserved { get; init; }
 
     /// <summary>Catalogue entries that have this commit as their revision but lack some of its files.</summary>

@@ -23,7 +23,7 @@ internal sealed class ScrubDiagnostics(IHeldModelSource held, ScrubProgressTrack
     }
 
     /// <summary>
-    /// Reports slices whose scrub is overdue by at least 1/30 of the scrub period, the approximate time within which
+    /// Reports slices whose scrub is overdue by at least 1/30 of the scrub period. That period is roughly how often
     /// every byte is re-read. <paramref name="nowMs"/> is in Unix milliseconds.
     /// </summary>
     internal static IEnumerable<Diagnostic> FindOverdue(

@@ -1,13 +1,13 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Stores the node's donations (folders whose disk space is lent to the network). Thread-safe.</summary>
+/// <summary>Stores the folders whose disk space this node donates to the network. Thread-safe.</summary>
 internal sealed class DonationStore
 {
     private readonly Database _database;
 
     internal DonationStore(Database database) => _database = database;
 
-    /// <summary>Lists all donations, oldest first.</summary>
+    /// <summary>Lists all donated folders, oldest first.</summary>
     public IReadOnlyList<Donation> List() => _database.Read(session => session.Query(
         "SELECT id, path, quota_bytes, reserve_bytes, created_ms, is_returning, since_ms, reason, deadline_ms " +
         "FROM donation LEFT JOIN donation_drain ON donation_drain.donation = donation.id " +
@@ -19,7 +19,7 @@ internal sealed class DonationStore
             DeadlineMs = row.IsDBNull(8) ? null : row.GetInt64(8),
         }));
 
-    /// <summary>Durably adds the donation, or replaces the one with the same id.</summary>
+    /// <summary>Durably adds the donated folder, or replaces the one with the same id.</summary>
     public void Save(Donation donation) => _database.Write(session =>
     {
         var id = ("$id", (object?)SqliteColumnCodec.ToBlob(donation.Id));
@@ -43,17 +43,17 @@ internal sealed class DonationStore
         return true;
     });
 
-    /// <summary>Returns a donation folder's generation counter, which detects a stale database; initially 0.</summary>
+    /// <summary>Returns a donated folder's generation counter (0 at first), used to detect a stale database.</summary>
     public long GetGeneration(Guid id) => _database.Read(session => session.Scalar(
         "SELECT number FROM donation_generation WHERE donation = $id", ("$id", SqliteColumnCodec.ToBlob(id)))) ?? 0;
 
-    /// <summary>Durably saves a donation folder's generation counter, which detects a stale database.</summary>
+    /// <summary>Durably saves a donated folder's generation counter, used to detect a stale database.</summary>
     public void SaveGeneration(Guid id, long number) => _database.Write(
         "INSERT INTO donation_generation (donation, number) VALUES ($id, $number) " +
         "ON CONFLICT (donation) DO UPDATE SET number = excluded.number",
         ("$id", SqliteColumnCodec.ToBlob(id)), ("$number", number));
 
-    /// <summary>Deletes an empty donation. Returns false, changing nothing, if it still holds a local model.</summary>
+    /// <summary>Forgets a donated folder. Returns false, changing nothing, if it still contains a model.</summary>
     public bool Delete(Guid id) => _database.Write(session =>
     {
         var inUse = session.Scalar(

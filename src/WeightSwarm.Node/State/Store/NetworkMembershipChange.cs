@@ -13,7 +13,7 @@ internal sealed record NetworkMembershipChange(NetworkId? Network)
     /// <summary>The charter (network rules) and catalogue entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];
     public IReadOnlyList<PendingCatalogueOffer> Offers { get; init; } = [];
-    /// <summary>The restrictions on offering each local model to a network; they replace the stored ones.</summary>
+    /// <summary>Per-model restrictions on submitting local models to a catalogue. Replaces the stored set.</summary>
     public IReadOnlyDictionary<Hash256, ModelOfferRestriction> Restrictions { get; init; } =
         ImmutableDictionary<Hash256, ModelOfferRestriction>.Empty;
 }

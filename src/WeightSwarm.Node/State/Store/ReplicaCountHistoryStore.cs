@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A model's replica count from a time (Unix milliseconds) onwards: the number of replicas that count, for its least
+/// A model's replica count from a time (Unix milliseconds) onwards. This is the number of counted replicas of its least
 /// replicated slice.
 /// </summary>
 internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int Copies);

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The times (Unix milliseconds) at which a local slice was verified on arrival and last scrubbed, that is, read in
-/// full and found intact. A read time of null means never, and 0 means scrub it first.
+/// When a local slice was verified on arrival, and when it was last scrubbed (read in full and found intact), in Unix
+/// milliseconds. A scrub time of null means never; 0 means that the slice is to be scrubbed before others.
 /// </summary>
 internal sealed record SliceScrubTime(LocalModelKey Key, int Slice, long VerifiedMs, long? ReadMs);
 
@@ -13,8 +13,8 @@ internal sealed record SliceScrubTime(LocalModelKey Key, int Slice, long Verifie
 internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long StartedMs);
 
 /// <summary>
-/// A disk fault in a donation folder or a folder of the owner's own files, with its time (Unix milliseconds) and the
-/// number of bad pieces it counts as.
+/// A disk fault in a donated folder or a folder of the owner's own files. Has its time (Unix milliseconds) and its
+/// weight, as an equivalent number of bad pieces.
 /// </summary>
 internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string Description);
 
@@ -68,7 +68,7 @@ internal sealed class ScrubStateStore
 
     /// <summary>
     /// Marks a slice as suspect: no longer trusted, though probably mostly intact. It will be re-verified and repaired,
-    /// and scrubbed first once it is held again.
+    /// and afterwards scrubbed before other slices.
     /// </summary>
     public void MarkSuspect(LocalModelKey key, int slice) => _database.Write(session =>
     {
@@ -82,7 +82,7 @@ internal sealed class ScrubStateStore
             ToParameters(key, slice, 0));
     });
 
-    /// <summary>Clears the suspect mark of a slice that is held again.</summary>
+    /// <summary>Clears a slice's suspect flag once it has been verified again.</summary>
     public void ClearSuspect(LocalModelKey key, int slice) => _database.Write(
         "DELETE FROM doubted_slice WHERE slice = $slice AND local_model = " +
         "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)",

@@ -2,7 +2,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>An existing donation folder that the user wants this node to take over, as found on disk.</summary>
+/// <summary>An existing donated folder that the user wants this node to reuse, as found on disk.</summary>
 /// <param name="Path">Absolute, links resolved.</param>
 /// <param name="Marker">Null if it is missing or damaged.</param>
 /// <param name="UsedBytes">The size of its contents, by blocks.</param>
@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal sealed record DonationTakeOverCandidate(
     string Path, DonationMarker? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
 {
-    /// <summary>Finds the donation at a path: the folder itself, or the system service's subfolder in it.</summary>
+    /// <summary>Finds the donated folder at a path: the path itself, or the system service's subfolder.</summary>
     public static string Locate(string path)
     {
         var real = DonationPaths.Resolve(path);
@@ -20,8 +20,8 @@ internal sealed record DonationTakeOverCandidate(
     }
 
     /// <summary>
-    /// Inspects a donation folder before it is taken over, checking every directory entry. Reads no model data and
-    /// changes nothing.
+    /// Inspects an existing donated folder before this node reuses it, checking every directory entry. Reads no model
+    /// data and changes nothing.
     /// </summary>
     /// <exception cref="IOException">The disk fails.</exception>
     public static DonationTakeOverCandidate Inspect(string given, CancellationToken cancellation)

@@ -5,15 +5,16 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Computes how much data must be removed from a donation: everything if it is being given back, the node is draining
-/// or its disk failed; otherwise enough to stay within the quota and keep the volume's reserve free.
+/// Computes how much data must be removed from a donated folder. All of it must go if the owner is reclaiming the
+/// folder, the node is draining or the disk has failed. Otherwise, enough must go to meet the quota and the volume's
+/// free-space reserve.
 /// </summary>
 internal static class SpaceToFreeCalculator
 {
     /// <summary>
-    /// Returns how much space must be freed in a donation, and why; null if none, or if the donation is unavailable.
-    /// Spare bytes, such as trash, are deleted first and so count as free. The held slices are requested only if space
-    /// must be freed.
+    /// Returns how much space must be freed in a donated folder, and why; null if none, or if the folder is
+    /// unavailable. Expendable data, such as trash, is deleted first and so counts as free. The list of stored slices
+    /// is requested only if space must be freed.
     /// </summary>
     public static SpaceReleaseRequest? Compute(
         DonationStatus status, long spareBytes, NodeDrainRequest? drain,
@@ -26,7 +27,7 @@ internal static class SpaceToFreeCalculator
             : new SpaceReleaseRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, wanted.DeadlineMs, held);
     }
 
-    /// <summary>Returns the excess bytes in a donation, including trash; zero or negative if there are none.</summary>
+    /// <summary>Returns a donated folder's excess bytes, including trash; zero or negative if none.</summary>
     public static long GetExcessBytes(DonationStatus status) => status.State == DonationState.Away ? 0 : Math.Max(
         status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
         status.Donation.ReserveBytes - status.VolumeFreeBytes);

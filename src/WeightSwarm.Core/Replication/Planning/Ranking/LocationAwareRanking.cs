@@ -35,7 +35,7 @@ internal sealed class LocationAwareRanking(
         }
     }
 
-    /// <summary>Returns the count with this node's rank and any per-location replica limit that lowers it.</summary>
+    /// <summary>Adds this node's rank to the result, with any per-location replica limit that pushed it back.</summary>
     public FetchCandidateRank RankSelf(FetchCandidateRank count)
     {
         var waiting = CollectEligible();
@@ -68,8 +68,8 @@ internal sealed class LocationAwareRanking(
     }
 
     /// <summary>
-    /// Ranks the remaining candidates whose location is no more crowded with replicas than the given level. Returns
-    /// true on reaching this node.
+    /// Ranks the remaining candidates whose location's replica crowding is at most <paramref name="maxCrowding"/>.
+    /// Returns true on reaching this node.
     /// </summary>
     private bool RankUpTo(LocationCrowding maxCrowding, ref int waiting, ref int ahead)
     {

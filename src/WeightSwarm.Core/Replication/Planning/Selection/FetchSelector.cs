@@ -35,7 +35,7 @@ internal sealed class FetchSelector(
     private Int128 _reserved, _reservedInLevel;
     private bool _spaceIsScarce;
 
-    /// <summary>Under-replicated slices that this node still waits to fetch, kept for the next planner pass.</summary>
+    /// <summary>Under-replicated slices that this node is waiting to fetch, kept for the next planner pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState> StillWaiting { get; } = [];
 
     /// <summary>Returns one plan step per under-replicated slice, in order of repair priority.</summary>
@@ -131,8 +131,8 @@ internal sealed class FetchSelector(
     }
 
     /// <summary>
-    /// Returns how many turns this node lets better-placed nodes go first. Counting turns rather than time makes the
-    /// wait restart once no such node is left.
+    /// Returns how many extra turns this node waits for nodes in locations with fewer replicas. It counts turns rather
+    /// than time, so that the wait restarts once no such node is left.
     /// </summary>
     private int GetStepsToYield(FetchCandidateRank candidates, ReplicaAcquireDelays waits) =>
         (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);

@@ -23,8 +23,8 @@ internal sealed class ModelFolderScanner
     private ModelFolderScanner(string root, ModelFileFilter choice) => (_root, _choice) = (root, choice);
 
     /// <summary>
-    /// A folder waiting to be listed. Its path is relative, and empty for the root. If it is left out, only explicitly
-    /// included files are taken from it.
+    /// A folder waiting to be listed. Its path is relative, and empty for the root. If the folder is excluded, only
+    /// explicitly included files are taken from it.
     /// </summary>
     private readonly record struct PendingFolder(string Path, bool IsLeftOut);
 

@@ -18,7 +18,7 @@ internal sealed class OriginFallbackManager(
 {
     private ImmutableSortedSet<Hash256> _usable = [];
 
-    /// <summary>Forgets which download origins were reported, after the swarm core has been replaced.</summary>
+    /// <summary>Forgets which download origins were reported to <see cref="SwarmCore"/>, once it is replaced.</summary>
     public void Reset() => _usable = [];
 
     /// <summary>

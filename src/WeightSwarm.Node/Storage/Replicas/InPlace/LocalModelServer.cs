@@ -20,8 +20,8 @@ internal sealed class LocalModelServer(
         [.. store.Models.List().Where(m => m.Donation == donation)];
 
     /// <summary>
-    /// Serves a model's verified slices. <paramref name="isComplete"/> is false for an owner's folder in which some
-    /// files have changed; the engine then sees only the others.
+    /// Serves a model's verified slices. <paramref name="isComplete"/> is false if some files in the owner's own folder
+    /// have changed; the torrent engine then sees only the unchanged files.
     /// </summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     public async Task ServeAsync(

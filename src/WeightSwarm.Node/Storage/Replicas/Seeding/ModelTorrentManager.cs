@@ -22,8 +22,9 @@ internal sealed partial class ModelTorrentManager(
     private ITorrentEngine Engine => host.Engine;
 
     /// <summary>
-    /// Loads a model, and adds it to the engine if it is shared. <paramref name="trustedPieces"/> flags the trusted
-    /// pieces; null means those of held and trashed slices. Returns false if the engine rejects it.
+    /// Loads a model and, if the model is shared, adds it to the torrent engine. <paramref name="trustedPieces"/> flags
+    /// the pieces known to be good; null means all pieces of stored slices and of slices in the trash. Returns false if
+    /// the engine rejects the model.
     /// </summary>
     public async Task<bool> AddAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
     {
@@ -83,14 +84,14 @@ internal sealed partial class ModelTorrentManager(
         FailFetches(replica);
     }
 
-    /// <summary>Re-adds a model with exactly its intact pieces, after some proved corrupt or were found.</summary>
+    /// <summary>Re-adds a model with only its intact pieces, after pieces were found corrupt or recovered.</summary>
     public async Task ReloadAsync(LocalReplica replica, CancellationToken stopping)
     {
         await CloseAsync(replica, stopping);
         await ReopenAsync(replica, replica.GetPresentPieces(), stopping);
     }
 
-    /// <summary>Unbans peers that sent a corrupt piece if the fetch has stalled since.</summary>
+    /// <summary>Unbans peers that were banned for a corrupt piece, if the download has since stalled.</summary>
     public async Task LiftBansAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (!replica.Bans.MayHaveBans || replica.Stopped || replica.Fetching.IsEmpty || !replica.Flushing.IsEmpty
@@ -141,7 +142,7 @@ internal sealed partial class ModelTorrentManager(
     public Task<bool[]?> GetPiecesAsync(LocalReplica replica, CancellationToken stopping) =>
         Engine.GetPiecesAsync(replica.Key, stopping);
 
-    /// <summary>Connects to all online holders and fetchers of a model. The engine ignores known peers.</summary>
+    /// <summary>Connects to all online nodes that store or are fetching a model. Known peers are ignored.</summary>
     public async Task ConnectAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (!replica.IsShared) return;
@@ -151,7 +152,7 @@ internal sealed partial class ModelTorrentManager(
         await natHolders.CallAsync(replica.Entry.ModelId, Engine, stopping);
     }
 
-    /// <summary>Dials a peer that cannot dial this node and has asked for a connection for one model.</summary>
+    /// <summary>Connects to a peer that asked to be dialled for a model because it cannot reach this node.</summary>
     public Task ConnectAsync(Hash256 model, IPEndPoint peer, CancellationToken stopping) =>
         table.Models.TryGetValue(model, out var replica) && replica.IsShared
             ? Engine.ConnectPeerAsync(replica.Key, peer, stopping)
