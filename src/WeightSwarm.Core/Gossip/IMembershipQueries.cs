@@ -11,12 +11,12 @@ internal interface IMembershipQueries
     bool IsMember(NodeId node);
 
     /// <summary>
-    /// Whether a node is within the limit on nodes per IP address range. Only such nodes are counted and dialled, and
-    /// have their records broadcast.
+    /// Whether a node is within the limit on nodes per IP address range. Nodes over the limit are not counted or
+    /// dialled, and their records are not broadcast.
     /// </summary>
     bool IsAdmitted(NodeId node);
 
-    /// <summary>Whether a node is on probation, because it has not been known long enough to be trusted.</summary>
+    /// <summary>Whether a node is still too new to be trusted.</summary>
     bool IsOnProbation(NodeId node);
 
     /// <summary>Whether this node monitors the peer's liveness, or the peer monitors this node's.</summary>

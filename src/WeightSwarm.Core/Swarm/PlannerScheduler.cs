@@ -27,7 +27,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
 
     private Timings Timings => parts.Records.Timings;
 
-    /// <summary>Flags the planner's local input as changed if the event can affect slices, fetches or space.</summary>
+    /// <summary>Notes that the plan may be out of date if the input can affect slices, fetches or space.</summary>
     public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
         or CoreInput.Bootstrap or CoreInput.PeersRestored or CoreInput.AddressesDiscovered or CoreInput.DialBackEnded
@@ -53,7 +53,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
     public long GetNextDueMs(Instant now) =>
         Math.Max(parts.Replication.PlanDueMs, MayDiffer(now) ? long.MinValue : _validUntilMs);
 
-    /// <summary>Returns the local conditions that determine whether this node may release (delete) replicas.</summary>
+    /// <summary>Returns the local conditions that determine whether this node may delete replicas.</summary>
     public ReplicaReleaseConditions GetReleaseConditions(Instant now)
     {
         var clock = parts.Trust.ExplainClockSuspect(now);

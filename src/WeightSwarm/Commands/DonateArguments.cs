@@ -37,7 +37,7 @@ internal sealed record DonateArguments(ulong Bytes, uint Share, string Path)
         return _none;
     }
 
-    /// <summary>Whether a word is "%" or a size unit, except single letters: a folder may be named "g".</summary>
+    /// <summary>Whether a word is "%" or a size unit. Single letters are not: "g" may be a folder name.</summary>
     private static bool IsUnit(string word) => word == "%" ||
         word.Length > 1 && char.IsAsciiLetter(word[0]) && ByteSize.TryParseUnsigned("1" + word, out _);
 

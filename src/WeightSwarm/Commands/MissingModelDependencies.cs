@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Finds the dependencies of added models that the network does not have, and offers to add them.</summary>
+/// <summary>Finds models that the added models need but the network lacks, and offers to add them.</summary>
 internal static class MissingModelDependencies
 {
     private const int MaxModels = 16;

@@ -20,7 +20,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     // Settings and tokenizers, which tools rewrite in place.
     private static readonly string[] _textExtensions = [".json", ".txt", ".model", ".tiktoken", ".jinja", ".yaml"];
 
-    /// <summary>Number of large files in the user's own folder copied, not linked, because they are writable.</summary>
+    /// <summary>Number of the user's own large files copied instead of linked because they are writable.</summary>
     public int OwnersFilesCopied { get; private set; }
 
     /// <summary>

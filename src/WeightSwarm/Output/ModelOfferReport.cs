@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints the local models that this node has offered, or could offer, for the network's catalogue.</summary>
+/// <summary>Prints the local models that this node has submitted, or could submit, to the catalogue.</summary>
 internal static class ModelOfferReport
 {
     public static void WriteFields(Utf8JsonWriter writer, OffersReply reply)

@@ -4,13 +4,13 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Rates how reliably nodes fulfil their fetch claims, from this node's observations. A claim stops others from
-/// fetching, so a node that claims without fetching delays repairs. A claim is kept when its author ends up holding the
-/// slice. It is broken when another node copies the slice while the author makes no progress on any claim. That shows
-/// that the slice was available, so no node is blamed for a dead source or for fetching slices one at a time. Each node
-/// starts with eight kept claims. If it keeps fewer than four in five, its claims are ignored and no node waits for its
-/// turn. That lasts until it completes a fetch, or claims again at least a day (the timing profile's longest claim
-/// timeout) after its last broken claim. The penalty doubles each time, up to 32 days.
+/// Rates how reliably other nodes complete the fetches that they announce, as seen by this node. An announcement
+/// (claim) stops others from fetching that slice, so a false one delays repairs. It counts as kept when its author ends
+/// up storing the slice. It counts as broken when another node copies the slice while the author makes no progress on
+/// any fetch. The slice was then clearly available, so no node is blamed for a dead source or for fetching slices one
+/// at a time. Each node starts with eight kept announcements. If it keeps fewer than four in five, its announcements
+/// are ignored and no node waits for its turn. That ends when it completes a fetch, or announces one at least a day
+/// (the longest claim timeout) after its last broken one. The penalty doubles each time, up to 32 days.
 /// </summary>
 internal sealed class FetchClaimReputation
 {
@@ -36,7 +36,7 @@ internal sealed class FetchClaimReputation
 
     public bool IsUnreliable(NodeId node) => _balances.GetValueOrDefault(node).IsPoor;
 
-    /// <summary>Pardons an unreliable node that claims again after its penalty ends; returns whether it did.</summary>
+    /// <summary>Pardons an unreliable node that announces a fetch after its penalty ends; true if it did.</summary>
     public bool TryForgive(NodeId node, Timings timings, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);
@@ -60,15 +60,15 @@ internal sealed class FetchClaimReputation
     public void RecordMissingProof(NodeId node) =>
         _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
 
-    /// <summary>Whether none of the node's claimed fetches has made progress within the timeout.</summary>
+    /// <summary>Whether none of the node's announced fetches has made progress within the timeout.</summary>
     public bool IsStalled(NodeId node, long timeoutMs, long nowMs) =>
         _balances.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
 
-    /// <summary>Records that a node completed a claimed fetch; returns whether its rating changed.</summary>
+    /// <summary>Records that a node finished an announced fetch; true if its rating changed.</summary>
     public bool RecordKept(NodeId node, long nowMs) =>
         Change(node, b => (b with { Kept = b.Kept + 1, ProgressMs = nowMs }).Bounded);
 
-    /// <summary>Records that a node failed to complete a claimed fetch; returns whether its rating changed.</summary>
+    /// <summary>Records that a node did not finish an announced fetch; true if its rating changed.</summary>
     public bool RecordBroken(NodeId node, long nowMs) =>
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 

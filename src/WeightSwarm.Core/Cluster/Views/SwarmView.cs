@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// An immutable snapshot of one node's knowledge of the network: its accepted records as models, holders and claims.
-/// Two views from one node with the same <see cref="Version"/> differ only in liveness.
+/// An immutable snapshot of what one node knows about the network: the models, who stores them and who is fetching
+/// them. Two views from one node with the same <see cref="Version"/> differ only in which nodes are online.
 /// </summary>
 public sealed record SwarmView
 {
@@ -19,9 +19,9 @@ public sealed record SwarmView
     public required NodeId Self { get; init; }
     /// <summary>The network-wide settings from the charter (the signed network rules).</summary>
     public required Policy Policy { get; init; }
-    /// <summary>This epoch's salt for the rendezvous hash that assigns slices; the same on every node.</summary>
+    /// <summary>The current period's salt for assigning slices by rendezvous hashing; same on all nodes.</summary>
     public required Hash256 EpochSalt { get; init; }
-    /// <summary>The number of the current placement epoch. Fetch claims from earlier epochs take precedence.</summary>
+    /// <summary>The current slice placement period. Fetches announced in earlier periods take precedence.</summary>
     public ulong Epoch { get; init; }
     /// <summary>Every node with a live record, this one included.</summary>
     public required ImmutableSortedDictionary<NodeId, NodeView> Nodes { get; init; }
@@ -32,8 +32,8 @@ public sealed record SwarmView
     /// <summary>Whether this node tracks all models, as it does when the network is not sharded.</summary>
     public bool WatchesAll { get; init; } = true;
     /// <summary>
-    /// The models whose holders this node knows. In a sharded network, other nodes track the remaining models, and this
-    /// node's replica counts for them are meaningless.
+    /// The models for which this node tracks who stores them. In a sharded network, other nodes track the remaining
+    /// models, and this node's replica counts for those are meaningless.
     /// </summary>
     public ImmutableArray<ModelView> Watched => WatchesAll ? Models : [.. Models.Where(m => m.IsWatched)];
     /// <summary>Replicas not counted because they failed this node's audits, with the Unix time in ms.</summary>
@@ -71,7 +71,7 @@ public sealed record NodeView
     public ImmutableArray<string> Subnets { get; init; } = [];
     /// <summary>Whether the node is handing its replicas over in order to leave.</summary>
     public bool Draining { get; init; }
-    /// <summary>Whether the node takes no new slices.</summary>
+    /// <summary>Whether the node has stopped accepting new model slices.</summary>
     public bool AcceptsNothingNew { get; init; }
     /// <summary>The rules that select the models which the node refuses to store.</summary>
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
@@ -83,15 +83,14 @@ public sealed record NodeView
     public long? AbsentSinceMs { get; init; }
 
     /// <summary>
-    /// When the node stops being treated as an untrusted newcomer, on the viewing node's monotonic clock; null if it
-    /// has no probation.
+    /// When the viewing node starts to trust this new node, on its monotonic clock; null if there is no waiting period.
     /// </summary>
     public long? ProbationEndMs { get; init; }
 
-    /// <summary>Whether the node's claims are ignored because it failed to fetch slices that it claimed.</summary>
+    /// <summary>Whether the node's fetch announcements are ignored because it left too many unfulfilled.</summary>
     public bool BreaksClaims { get; init; }
 
-    /// <summary>Whether the node is on probation: the viewing node has not known it long enough to trust it.</summary>
+    /// <summary>Whether the node is still too new for the viewing node to trust it.</summary>
     public bool IsOnProbation(Instant now) => ProbationEndMs > now.MonotonicMs;
 
     /// <summary>Returns how long the node has been offline; 0 while it is online.</summary>
@@ -100,31 +99,31 @@ public sealed record NodeView
 }
 
 /// <summary>
-/// A catalogued model with its live holders, ordered by node id, and its active fetch claims, ordered by slice and then
-/// node id. Both include this node's.
+/// A catalogued model, the live nodes that store it (ordered by node id) and the announced fetches of its slices
+/// (ordered by slice, then node id). Both lists include this node.
 /// </summary>
 public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, ImmutableArray<SliceFetchClaim> Claims)
 {
-    /// <summary>Current deletion announcements, including this node's, ordered by slice and then node id.</summary>
+    /// <summary>Announced slice deletions, including this node's, ordered by slice and then node id.</summary>
     public ImmutableArray<SliceReleaseIntent> Intents { get; init; } = [];
-    /// <summary>When a curator last changed the model's catalogue entry, in Unix milliseconds; 0 if unknown.</summary>
+    /// <summary>When the model's catalogue entry was last changed, in Unix milliseconds; 0 if unknown.</summary>
     public long ChangedMs { get; init; }
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>
     public long AddedMs { get; init; }
-    /// <summary>Whether the catalogue entry was signed by the network's founder rather than by a curator.</summary>
+    /// <summary>Whether the network's founder signed the entry, not another key allowed to add models.</summary>
     public bool IsFounderEntry { get; init; } = true;
-    /// <summary>Whether the viewing node tracks this model's holders. If not, other nodes do.</summary>
+    /// <summary>Whether this node tracks who stores the model. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
-    /// <summary>The holders' verdict on whether the model is still available at its download URL.</summary>
+    /// <summary>Whether the model is still at its download URL, according to the nodes that store it.</summary>
     public DownloadOriginVerdict Origin { get; init; } = DownloadOriginVerdict.Unwatched;
 
     /// <summary>Returns the catalogue entry's replica target per slice, or else the network's default.</summary>
     public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
 
     /// <summary>
-    /// Returns the target number of replicas per slice. If the model has changed at or gone from its download URL, the
-    /// target rises by a third, but by at most two: daemons that do not check download URLs would delete any more than
-    /// that as surplus while others fetch them.
+    /// Returns the target number of replicas per slice. If the model has changed or disappeared at its download URL,
+    /// the target rises by a third, up to two extra replicas. Any more would be fetched and deleted in a loop, because
+    /// daemons that do not check URLs would treat them as surplus.
     /// </summary>
     public int GetTarget(Policy policy)
     {
@@ -162,15 +161,15 @@ public sealed record SliceFetchClaim(
     /// <summary>When the viewing node first saw this attempt to fetch the slice, on its own monotonic clock.</summary>
     public long StartedMs { get; init; } = ProgressAtMs;
 
-    /// <summary>Whether the claimant must prove its fetch progress before the viewing node accepts it.</summary>
+    /// <summary>Whether the fetching node must prove its progress before this announcement is accepted.</summary>
     public bool IsSuspect { get; init; }
 
-    /// <summary>Whether the claimant failed to prove the progress that it reported.</summary>
+    /// <summary>Whether the fetching node failed to prove the progress that it reported.</summary>
     public bool IsDisproved { get; init; }
 
     /// <summary>
-    /// Whether this fetch claim takes precedence over another. The order, by (epoch, score, node), is total and the
-    /// same on every node.
+    /// Whether this fetch announcement takes precedence over another. The order, by (epoch, score, node), is total and
+    /// the same on every node.
     /// </summary>
     public bool IsBetterThan(SliceFetchClaim other) =>
         (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;

@@ -22,7 +22,6 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
     private sealed record TensorRange(string Name, ulong Start, UInt128 End, UInt128 MinEnd, bool IsSized);
 
     public ulong Remaining { get; private set; } = count;
-    /// <summary>The parse error at the start of the most recent input buffer, or null.</summary>
     public string? Error { get; private set; }
     /// <summary>Whether the error is that the file ends too early.</summary>
     public bool IsTruncated { get; private set; }

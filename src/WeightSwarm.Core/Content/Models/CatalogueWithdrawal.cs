@@ -1,4 +1,4 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>A catalogue entry that withdraws a model, and whether the founder or only curators withdrew it.</summary>
+/// <summary>A catalogue entry that withdraws a model, and whether the network's founder withdrew it.</summary>
 public sealed record CatalogueWithdrawal(Entry Entry, bool ByFounder);

@@ -93,7 +93,7 @@ public static class SpdxLicenceValidator
             id => NameSuggestions.ComputeDistance(wanted, Normalise(id)));
     }
 
-    /// <summary>Only suggests identifiers with the typed version: "llama5" is not a typo for llama3.</summary>
+    /// <summary>Whether an identifier has the version that was typed: "llama5" is not a typo for llama3.</summary>
     private static bool HasSameVersion(string identifier, string word)
     {
         var wanted = GetVersion(word);

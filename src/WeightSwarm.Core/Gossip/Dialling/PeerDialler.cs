@@ -8,9 +8,9 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 
 /// <summary>
 /// Chooses which peers to dial: first the nodes that monitor this node, then potential neighbours. All incoming links
-/// might belong to one attacker, so at least two links go to trusted nodes that this node chose itself. In order of
-/// preference, these are the previous run's longest-lived neighbours (anchors), other peers reached in that run, and
-/// any node not on probation. Where possible, no two neighbours share an IPv4 /16 or IPv6 /32.
+/// might belong to one attacker, so at least two links go to trusted nodes that this node chose itself. It prefers the
+/// previous run's longest-lived neighbours (anchors), then other peers reached in that run, then any node known long
+/// enough to be trusted. Where possible, no two neighbours share an IPv4 /16 or IPv6 /32.
 /// </summary>
 internal sealed class PeerDialler(
     GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission, Overlay overlay,
@@ -18,9 +18,7 @@ internal sealed class PeerDialler(
 {
     private const int MaxDials = 4;
 
-    /// <summary>
-    /// Caches the last check that found all monitoring nodes connected: their list and the number of closed streams.
-    /// </summary>
+    /// <summary>The monitor list and closed-stream count when all monitors were last found connected.</summary>
     private (IReadOnlyList<NodeId>? Monitors, int Closed) _linked;
 
     public void Update(Instant now)
@@ -93,16 +91,16 @@ internal sealed class PeerDialler(
     }
 
     /// <summary>
-    /// Chooses an address that was left out of the address book by a slot collision, since it may be the only one that
-    /// works. Untrusted addresses are tried only while there is no connection, to limit eclipse attacks.
+    /// Chooses an address that did not fit in the address book because its slot was taken; it may be the only one that
+    /// works. To limit eclipse attacks, untrusted addresses are tried only while this node has no connections.
     /// </summary>
     private PeerAddress? ChooseOutsideBook(Instant now) => addresses.All
         .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsEligible(a, now))
         .MinBy(a => a.NotBeforeMs);
 
     /// <summary>
-    /// Chooses a new address for the last free dial slot when peers remembered from earlier runs keep failing. After
-    /// years offline most of those are dead, and would otherwise crowd out addresses from invites or the DHT.
+    /// Gives the last free dial slot to a newly learnt address when peers remembered from earlier runs keep failing.
+    /// After years offline most of those are dead, and would crowd out addresses from invites or the DHT.
     /// </summary>
     private PeerAddress? ChooseBesideDeadPeers(Instant now)
     {
@@ -128,9 +126,7 @@ internal sealed class PeerDialler(
         return best.Count == 0 ? null : best[(int)random.NextBelow(best.Count)];
     }
 
-    /// <summary>
-    /// Returns the trust level of an address. A node on probation has none, unless it is a saved anchor peer.
-    /// </summary>
+    /// <summary>Returns an address's trust level. A new node has none, unless it is a saved anchor peer.</summary>
     private PeerTrustLevel GetTrust(PeerAddress address) =>
         address.Trust == PeerTrustLevel.Anchor ? PeerTrustLevel.Anchor
         : address.Peer is not { } peer || members.IsOnProbation(peer) ? PeerTrustLevel.None

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// </summary>
 internal sealed class AntiEntropy(RecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
 {
-    /// <summary>Reconciliation scope ids for all records, and for only those outside every catalogue shard.</summary>
+    /// <summary>Ids of two sets to reconcile: all records, and the records in no catalogue shard.</summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
     private long _lastRandomMs = long.MinValue;
@@ -47,8 +47,8 @@ internal sealed class AntiEntropy(RecordSet records, GossipSessionTable sessions
     }
 
     /// <summary>
-    /// Reconciles with a peer, unless this node is catching up from another one and would receive the same records
-    /// twice. The wait is limited, so no peer can delay the others for long.
+    /// Reconciles with a peer, but waits while this node is catching up from another peer, to avoid receiving the same
+    /// records twice. The wait is limited, so no peer can delay the others for long.
     /// </summary>
     public void ReconcileInTurn(Session session, Instant now)
     {

@@ -5,14 +5,14 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated timed challenge for 1 to <see cref="TimedHashSpanSelector.MaxSpans"/> spans. The nonce selects the spans
-/// and is hashed before them.
+/// A validated request to hash 1 to <see cref="TimedHashSpanSelector.MaxSpans"/> byte ranges (spans) of a slice within
+/// a time limit. The nonce selects the ranges and is hashed before them.
 /// </summary>
 public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, int Spans)
 {
     internal ChallengeHeader Head => new(Nonce, Model, Slice);
 
-    /// <summary>Encodes the challenge. Older nodes see a challenge for zero leaves and do not answer.</summary>
+    /// <summary>Encodes the challenge. Older nodes read it as an empty Merkle challenge and do not answer.</summary>
     public V1.Challenge ToMessage()
     {
         var message = Head.ToMessage();
@@ -33,15 +33,13 @@ public enum TimedHashOutcome
 {
     /// <summary>No answer or an inconclusive one, for example from a version without timed challenges.</summary>
     Unknown,
-    /// <summary>The correct hash arrived in time, so the data is local to the holder.</summary>
+    /// <summary>The correct hash arrived in time, so the peer stores the data itself.</summary>
     InTime,
-    /// <summary>The correct hash arrived too late for a local read.</summary>
+    /// <summary>The hash was correct, but arrived too late to have been read from the peer's own disk.</summary>
     Slow,
-    /// <summary>The holder reports that it does not have the slice.</summary>
+    /// <summary>The peer reports that it does not have the slice.</summary>
     NotHeld,
-    /// <summary>
-    /// The holder's hash differs from this node's. A Merkle proof challenge then determines which node has wrong data.
-    /// </summary>
+    /// <summary>The peer's hash differs from this node's. A Merkle proof then shows whose data is wrong.</summary>
     Different,
 }
 
@@ -61,7 +59,7 @@ public static class TimedHashAnswer
     public static long GetTimeLimitMs(long bytes) => RoundTripMs + Allowance * 1000 * bytes / DiskBytesPerSecond;
 
     /// <summary>
-    /// Creates a signed answer. The state may be Held only with a hash: the SHA-256 of the nonce and the spans.
+    /// Creates a signed answer. The state Held requires a hash: the SHA-256 of the nonce and the requested byte ranges.
     /// </summary>
     public static V1.Answer Create(
         ISigner signer, NetworkId network, TimedHashChallenge challenge, V1.AnswerState state, Hash256? hash)

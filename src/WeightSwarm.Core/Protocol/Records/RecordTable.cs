@@ -17,7 +17,7 @@ internal sealed class RecordTable(ulong salt)
 
     public int Count { get; private set; }
 
-    /// <summary>Lower bound on the next expiry, on the monotonic clock.</summary>
+    /// <summary>No record expires before this time, on the monotonic clock.</summary>
     public long NextExpiryMs { get; private set; } = long.MaxValue;
 
     /// <summary>All records, unordered.</summary>

@@ -9,14 +9,14 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Computes who audits whom, and when. Nodes with the same view get the same schedule without communicating. <para> A
-/// replica's auditors for an epoch are selected by rendezvous hashing: among the sixteen nodes with the lowest scores
-/// for ("aud", slice, holder, epoch), the first three that share no failure domain with each other or the holder. Nodes
-/// on probation are excluded, or anyone could create keys to audit their own replicas. An epoch is one audit period on
-/// the wall clock. Epochs start at six different offsets to spread the load. </para> <para> The first auditor's turn is
-/// in the first third of the epoch, and the others follow at intervals of a third. An auditor skips its turn if an
-/// earlier one has passed the replica, so a replica is audited once per period while its first auditor is running.
-/// </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
+/// Computes who audits whom, and when. Nodes with the same view get the same schedule without communicating. <para> An
+/// epoch is one audit period on the wall clock; epochs start at six different offsets to spread the load. A replica's
+/// auditors for an epoch are selected by rendezvous hashing of ("aud", slice, holder, epoch). Of the sixteen
+/// lowest-scoring nodes, the first three are taken that share no failure domain with each other or the audited node.
+/// New, untrusted nodes are excluded, or anyone could create keys to audit their own replicas. </para> <para> The first
+/// auditor's turn is in the first third of the epoch, and the others follow at intervals of a third. An auditor skips
+/// its turn if the replica has passed an earlier one's audit, so a replica is audited once per period while its first
+/// auditor is running. </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
 /// </summary>
 internal sealed class AuditSchedule
 {
@@ -61,7 +61,7 @@ internal sealed class AuditSchedule
     public static long GetJitterMs(CopyKey copy, long boundMs) =>
         (long)Math.BigMul(SplitMix64.Mix(HashReplica(copy)), (ulong)boundMs, out _);
 
-    /// <summary>Returns the next start of any replica's audit period (epoch), in Unix milliseconds.</summary>
+    /// <summary>Returns the next time, in Unix milliseconds, at which any replica's audit period starts.</summary>
     public static long GetNextEpochStartMs(long unixMs, Timings timings)
     {
         var next = long.MaxValue;

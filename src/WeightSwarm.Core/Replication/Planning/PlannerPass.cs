@@ -9,8 +9,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// The first half of a planner pass: examines every slice once and classifies it as being fetched, held or missing.
-/// <see cref="FetchSelector"/>, the second half, decides which missing slices to fetch.
+/// The first half of a planner pass: examines every model slice once and classifies it as being fetched, held or
+/// missing. <see cref="FetchSelector"/>, the second half, decides which missing slices to fetch.
 /// </summary>
 internal sealed class PlannerPass
 {

@@ -20,7 +20,7 @@ internal static class AuditReplyMapper
                     slice => freshness.IsVerified(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
     }
 
-    /// <summary>Adds each replica's audit status to a <c>why</c> reply, explaining it for those that count.</summary>
+    /// <summary>Adds each replica's audit status to a <c>why</c> reply, with details for counted replicas.</summary>
     public static void AddTo(WhyReply reply, SwarmCore core, ModelView model)
     {
         if (core.AuditFreshness is not { } freshness) return;

@@ -120,8 +120,8 @@ internal sealed class RestoreStagingFolder : IDisposable
     public void Delete() => Directory.Delete(Folder, recursive: true);
 
     /// <summary>
-    /// Releases the lock. Removes the staging folder if it is empty, and the target folder if it is empty and this
-    /// restore created it.
+    /// Releases the lock and removes the staging folder if empty. Also removes an empty target folder that this restore
+    /// created.
     /// </summary>
     public void Dispose()
     {

@@ -23,7 +23,7 @@ internal static class ExcludedFileNotes
             yield return $"left out: {FormatNames(junk, MaxListed)}; use --include GLOB to add them";
     }
 
-    /// <summary>Warns if a catalogued model has likely keys or access tokens, which <c>add</c> excludes.</summary>
+    /// <summary>Warns if a catalogued model has files that look like secrets, which <c>add</c> excludes.</summary>
     public static IEnumerable<string> WarnOfPublishedSecrets(Entry entry, IEnumerable<string> paths)
     {
         var secrets = paths.Where(ModelFileFilter.IsSecret).Select(path => new SkippedPath(path, FileSkipReason.Secret))

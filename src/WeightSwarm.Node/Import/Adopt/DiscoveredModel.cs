@@ -38,10 +38,7 @@ public sealed record DiscoveredModel
     /// <summary>Location on disk: a folder, a single file, or a manifest that lists the files.</summary>
     public required string Path { get; init; }
 
-    /// <summary>
-    /// Whether the files are stored below <see cref="Path"/> under their paths in the model, rather than under other
-    /// names.
-    /// </summary>
+    /// <summary>Whether each file is stored below <see cref="Path"/> under the path it has in the model.</summary>
     public bool IsPlain { get; init; } = true;
 
     /// <summary>The model's files; empty if they could not be listed.</summary>
@@ -69,8 +66,8 @@ public sealed record DiscoveredModel
     public string Title => Name.Length > 0 ? Name : Path;
 
     /// <summary>
-    /// Whether the text refers to this model: by its name or the name's last segment, ignoring case, or by its page
-    /// URL, optionally followed by '@' and a revision prefix.
+    /// Whether the text refers to this model. It may be the name or the name's last segment (ignoring case), or the
+    /// model's page URL. '@' and a revision prefix may follow.
     /// </summary>
     public bool Matches(string text)
     {

@@ -10,7 +10,7 @@ internal enum SharingStatus
     Few,
     Safe,
     Shared,
-    /// <summary>This node shares the model, but no curator has accepted it yet.</summary>
+    /// <summary>This node shares the model, but no curator (a key allowed to add models) has accepted it.</summary>
     Proposed,
     /// <summary>The model is catalogued, but only other nodes track its health.</summary>
     Unknown,

@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Shares the slices of a catalogued model that are contained entirely in local files, such as one quantisation of
-/// many, or a model without its card.
+/// Shares part of a catalogued model: the slices that lie entirely within local files. For example, the user may have
+/// only one of its quantisations, or lack its model card.
 /// </summary>
 internal sealed class PartialModelAdopter(FetchQueue replica, NodeStore store, StateFolder state)
 {

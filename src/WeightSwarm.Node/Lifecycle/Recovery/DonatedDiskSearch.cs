@@ -4,7 +4,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Finds model folders from a path at, above or inside a donated folder. Read-only.</summary>
+/// <summary>Finds model folders, given a donated folder or a path above or inside one. Read-only.</summary>
 internal sealed class DonatedDiskSearch
 {
     // Deep enough for home/USER/.local/state/weightswarm/donation on the system disk of a dead machine.
@@ -14,7 +14,7 @@ internal sealed class DonatedDiskSearch
     private readonly List<string> _unreadable = [];
     private bool _hasDonation;
 
-    /// <summary>Groups the folders on all disks by model. A disk with no donation is skipped with a warning.</summary>
+    /// <summary>Groups the disks' model folders by model. Warns of and skips disks with no donated folder.</summary>
     /// <exception cref="ControlException">A path is not a folder, or no disk has a readable donation.</exception>
     public static IReadOnlyList<RecoverableDiskModel> FindModels(
         IReadOnlyList<string> disks, Action<string> warn, CancellationToken cancellation)

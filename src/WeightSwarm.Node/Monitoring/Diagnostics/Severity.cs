@@ -7,6 +7,6 @@ public enum Severity
     Note,
     /// <summary>The node works at reduced capacity until its owner acts.</summary>
     Attention,
-    /// <summary>Copies are at risk until the owner acts.</summary>
+    /// <summary>Replicas are at risk until the owner acts.</summary>
     Danger,
 }

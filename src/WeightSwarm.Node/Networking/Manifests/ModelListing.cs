@@ -22,8 +22,8 @@ internal enum ModelListingState
 internal readonly record struct ModelListing(ModelListingState State, Entry? Entry, bool IsPrivate)
 {
     /// <summary>
-    /// Whether holders seed the model. They still do after a curator withdraws it, because a curator's key alone must
-    /// not be able to make a model unavailable.
+    /// Whether nodes seed the model. They still do after a curator (a key allowed to add models) withdraws it, because
+    /// that key alone must not be able to make a model unavailable.
     /// </summary>
     public bool IsSeeded => State is not (ModelListingState.Local or ModelListingState.WithdrawnByFounder);
 
@@ -47,8 +47,8 @@ internal readonly record struct ModelListing(ModelListingState State, Entry? Ent
     }
 
     /// <summary>
-    /// Whether the local replica may be seeded and announced: the network seeds the model, and divides it into the same
-    /// slices as the catalogue entry <paramref name="local"/>.
+    /// Whether the local replica may be seeded and announced. The network must seed the model, and must slice it in the
+    /// same way as the local catalogue entry, <paramref name="local"/>.
     /// </summary>
     public bool Shares(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
 }

@@ -66,8 +66,8 @@ public sealed class ServiceSandbox
         : null;
 
     /// <summary>
-    /// Returns the service's own subfolder of an absolute path if the path is not writable and that subfolder exists;
-    /// otherwise the path itself.
+    /// Returns the service's subfolder of an absolute path if that subfolder exists and the path is not writable.
+    /// Otherwise returns the path.
     /// </summary>
     public static string ResolveServiceFolder(string path)
     {

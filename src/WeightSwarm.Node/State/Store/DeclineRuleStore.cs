@@ -42,8 +42,8 @@ internal sealed class DeclineRuleStore
     });
 
     /// <summary>
-    /// Removes a rule durably; returns false if there is none with that number. Models that were declined because their
-    /// owner stopped sharing them may then be shared again.
+    /// Removes a rule durably; returns false if there is none with that number. If the rule was created when the owner
+    /// stopped sharing a model, that model may be shared again.
     /// </summary>
     public bool Remove(int number) => _database.Write(session =>
     {

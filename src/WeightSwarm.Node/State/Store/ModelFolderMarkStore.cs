@@ -9,9 +9,7 @@ internal enum ModelFolderMark
     Scan,
     /// <summary>The owner requested the folder's deletion, which has not finished.</summary>
     Delete,
-    /// <summary>
-    /// The owner took back the donated space while the model was in the catalogue, so the replica is to be handed over.
-    /// </summary>
+    /// <summary>The owner took back the donated space, so this catalogued model must move to other nodes.</summary>
     Handover,
     /// <summary>A bitmap of the slices that became incomplete when the model's slice size changed.</summary>
     Partial,

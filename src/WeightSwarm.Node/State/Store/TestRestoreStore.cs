@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The result of one test restore. Times are in milliseconds, from the Unix epoch for the start. If every file was
-/// fetched and verified, the outcome is "ok"; otherwise it is the error code and the byte count is 0.
+/// The result of one test restore. The start is in Unix milliseconds and the duration in milliseconds. If every file
+/// was fetched and verified, the outcome is "ok". Otherwise it is the error code and the byte count is 0.
 /// </summary>
 internal sealed record TestRestoreRecord(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome);
 

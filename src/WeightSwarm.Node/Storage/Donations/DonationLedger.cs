@@ -4,8 +4,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Tracks this node's donations: their quotas, availability and free space. Every write is limited by the owner's quota
-/// and reserve. Thread-safe; calls perform disk I/O.
+/// Tracks this node's donated folders: their quotas, availability and free space. Every write is limited by the owner's
+/// quota and free-space reserve. Thread-safe; calls perform disk I/O.
 /// </summary>
 internal sealed class DonationLedger
 {
@@ -68,7 +68,7 @@ internal sealed class DonationLedger
         _rules.CheckTakeOver(quotaBytes, folder, _donations);
 
     /// <summary>
-    /// Turns an existing folder that no daemon is using into a donation of this node. The change is on disk when the
+    /// Makes an existing donated folder that no daemon is using belong to this node. The change is on disk when the
     /// call returns.
     /// </summary>
     /// <exception cref="IOException">The marker cannot be written.</exception>
@@ -97,7 +97,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Returns the donation that <see cref="Donate"/> would change for the same path; null if it would create one.
+    /// Returns the existing donated folder that <see cref="Donate"/> would change for this path; null if it would
+    /// create a new one.
     /// </summary>
     public Donation? Find(string? path)
     {
@@ -162,9 +163,7 @@ internal sealed class DonationLedger
         lock (_lock) return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? ComputeStatus(donation) : null;
     }
 
-    /// <summary>
-    /// Sum of the quotas, excluding donations that are being given back or emptied because their disk is failing.
-    /// </summary>
+    /// <summary>Total quota of the donated folders, except those being given back or on a failing disk.</summary>
     public long DonatedBytes => _donations.Where(d => !d.Returning && d.Drain is null).Sum(d => d.QuotaBytes);
 
     /// <summary>
@@ -253,8 +252,8 @@ internal sealed class DonationLedger
         cancellation);
 
     /// <summary>
-    /// Removes a donation that has been given back, along with its empty folders and, unless files remain, its marker
-    /// file. Returns false and does nothing while the database still lists a model in it.
+    /// Removes a donated folder that was given back to its owner. Deletes its empty subfolders, and its marker file if
+    /// no other files remain. Returns false and does nothing while the database still lists a model in the folder.
     /// </summary>
     public bool Forget(Guid id)
     {
@@ -280,9 +279,9 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Handles a disk failure by draining the donation and all others on its volume: they accept nothing new and their
-    /// contents are handed over. They stay <see cref="DonationState.Draining"/> until donated again. Durable on return.
-    /// Returns the donations that were not already draining.
+    /// Handles a disk failure by emptying every donated folder on the same volume. The folders accept nothing new, and
+    /// their data moves to other nodes. They stay <see cref="DonationState.Draining"/> until donated again. Durable on
+    /// return. Returns the folders that were not already draining.
     /// </summary>
     public ImmutableArray<Donation> DrainVolume(Guid donation, string reason)
     {

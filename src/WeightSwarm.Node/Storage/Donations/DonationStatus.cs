@@ -2,12 +2,12 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Whether a donation can be used now.</summary>
+/// <summary>Whether a donated folder can be used now.</summary>
 internal enum DonationState
 {
     /// <summary>The folder exists and belongs to this node.</summary>
     Present,
-    /// <summary>The folder is unreachable or has been replaced. This implies nothing about its contents.</summary>
+    /// <summary>The folder is unreachable or has been replaced. Its data may still be intact.</summary>
     Away,
     /// <summary>The folder is available, and its space is being given back to its owner.</summary>
     Returning,
@@ -15,7 +15,6 @@ internal enum DonationState
     Draining,
 }
 
-/// <summary>The current status of a donation.</summary>
 /// <param name="Donation">The donation.</param>
 /// <param name="State">Whether it can be used.</param>
 /// <param name="Fault">The reason that it is away, draining or backing off; otherwise null.</param>
@@ -43,7 +42,7 @@ internal sealed record DonationStatus(
     /// </summary>
     public long MetadataBacklogBytes { get; init; }
 
-    /// <summary>Space for recovery metadata within the quota and reserve, even while slices are not accepted.</summary>
+    /// <summary>Space left for recovery metadata, which is written even while new slices are refused.</summary>
     public long MetadataAvailableBytes { get; init; }
 
     /// <summary>The donation's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>

@@ -40,9 +40,7 @@ internal sealed partial class ModelLoader(
         return !failed;
     }
 
-    /// <summary>
-    /// Stops advertising a model, cancels its fetches and pending slice releases, and removes its torrents.
-    /// </summary>
+    /// <summary>Stops advertising a model, cancels its fetches and deletions, and removes its torrents.</summary>
     public async Task UnloadAsync(Hash256 model, CancellationToken stopping)
     {
         holdings.PublishDropped(model);
@@ -50,7 +48,7 @@ internal sealed partial class ModelLoader(
         if (table.Models.TryGetValue(model, out var replica)) await torrents.CancelAndUnloadAsync(replica, stopping);
     }
 
-    /// <summary>Cancels the fetches and slice releases of a model (null: all models) that have not started.</summary>
+    /// <summary>Cancels a model's (null: all models') fetches and slice deletions that have not started.</summary>
     public async Task CancelQueuedAsync(Hash256? model, CancellationToken stopping)
     {
         // After this round trip, every request that the core based on earlier reports is in the queue.

@@ -9,8 +9,8 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Copies slices from a second folder of a model into the folder that it is served from. A disk that was taken over may
-/// have other slices of the model, possibly the last copies. They are copied within the quota, then verified and
+/// Copies slices from a second folder of a model into the folder that the model is served from. A disk inherited from
+/// another node may have further slices, possibly the last copies. They are copied within the quota, then verified and
 /// recorded by a scan. The source folder is only read.
 /// </summary>
 internal sealed class SliceImporter(

@@ -4,16 +4,16 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Keeps corrupt bytes in their donation for later analysis. Limited to 256 MiB and a tenth of the donation, evicting
-/// the oldest first, and always within the owner's quota and reserve. A failure is only logged, because the repair
-/// matters more.
+/// Keeps corrupt bytes in their donated folder for later analysis. Uses at most 256 MiB or a tenth of the donated
+/// space, whichever is less, and evicts the oldest first. Respects the owner's quota and free-space reserve. A failure
+/// is only logged, because the repair matters more.
 /// </summary>
 internal sealed partial class CorruptPieceQuarantine(
     DonationLedger ledger, TimeProvider time, ILogger<CorruptPieceQuarantine> log)
 {
     private const long MaxBytes = 256L << 20;
 
-    /// <summary>Copies corrupt bytes to quarantine, and moves any entry that is not a regular file there.</summary>
+    /// <summary>Copies corrupt bytes to quarantine. Anything that is not a regular file is moved there.</summary>
     public void Add(HeldModel model, IEnumerable<BadPiece> bad)
     {
         if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)

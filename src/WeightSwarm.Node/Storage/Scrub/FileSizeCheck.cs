@@ -3,10 +3,10 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>Finds held pieces that have no data from file sizes alone: one stat call per file, no reads.</summary>
+/// <summary>Uses file sizes alone to find stored pieces that have gone: one stat per file, no reads.</summary>
 internal static class FileSizeCheck
 {
-    /// <summary>Returns one result for each slice with pieces in missing or truncated files, in slice order.</summary>
+    /// <summary>Returns a result for each slice that overlaps a missing or truncated file, in slice order.</summary>
     public static IReadOnlyList<SliceVerificationResult> FindAbsent(HeldModel model, IScrubReader reader)
     {
         var entry = model.Content.Entry;

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Explains to users whether each replica of a slice counts, as "counted: reason" or "not counted: reason". Must run
-/// before the next slice is counted, because it reads the marks left by the count.
+/// Explains to users whether each replica of a slice counts towards the target, as "counted: reason" or "not counted:
+/// reason". It reads state left by counting that slice, so it must run before the next slice is counted.
 /// </summary>
 internal sealed class ReplicaVerdictFormatter(
     PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, SliceReplicaTally count)

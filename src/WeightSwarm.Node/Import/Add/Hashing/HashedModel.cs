@@ -37,7 +37,7 @@ internal sealed record HashedModel(
 internal enum ModelHashStatus
 {
     Complete,
-    /// <summary>A file changed since the scan or while it was being read.</summary>
+    /// <summary>A file was modified after the scan or while it was being read.</summary>
     Changed,
     Unreadable,
     /// <summary>The files cannot form a single torrent.</summary>

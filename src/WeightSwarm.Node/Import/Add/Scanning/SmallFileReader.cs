@@ -22,7 +22,7 @@ internal static class SmallFileReader
         }
     }
 
-    /// <summary>Reads trimmed lines; yields no text if the file cannot be read.</summary>
+    /// <summary>Reads a file's lines, trimmed. An unreadable file is treated as empty.</summary>
     public static string[] ReadLines(string path, int max = MaxBytes) =>
         Encoding.UTF8.GetString(ReadBytes(path, max)).Split('\n', StringSplitOptions.TrimEntries);
 }

@@ -11,16 +11,16 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal readonly record struct DonatedFile(LocalReplica Replica, int Index)
 {
     /// <summary>
-    /// Minimum size to deduplicate. Otherwise one licence file would make hundreds of models depend on one disk block.
+    /// Smaller files are not deduplicated, or hundreds of models would depend on the one disk block that holds their
+    /// common licence file.
     /// </summary>
     public const long MinBytes = 64 << 10;
 
-    /// <summary>The size, pieces and pieces root. Files with equal size and root are identical.</summary>
+    /// <summary>The file's size, pieces and Merkle root. Files with equal size and root are identical.</summary>
     public MetainfoFile Layout => Replica.Content.Metainfo.Files[Index];
 
     public ManifestFile ManifestEntry => Replica.Content.Manifest.Files[Index];
 
-    /// <summary>The absolute path.</summary>
     public string Path => System.IO.Path.Combine(Replica.SaveFolder, Replica.Content.Metainfo.Name, Layout.Path);
 
     public IEnumerable<int> Slices => GetSlices(0, Layout.Bytes);

@@ -8,8 +8,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Records held slices in the database and advertises them to peers. A slice is recorded before it is advertised, and
-/// withdrawn from the network before anything else happens to it, so a crash never leaves a missing slice advertised.
+/// Records stored slices in the database and advertises them to peers. A slice is recorded before it is advertised, and
+/// stops being advertised before it is changed or deleted. A crash therefore never leaves a missing slice advertised.
 /// </summary>
 internal sealed partial class HoldingTracker(
     SwarmInbox inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
@@ -51,7 +51,7 @@ internal sealed partial class HoldingTracker(
     public void Withdraw(LocalReplica replica, int slice, string reason) =>
         Withdraw(replica, slice, reason, SliceState.Missing);
 
-    /// <summary>Stops advertising a slice and marks it for re-verification, to avoid refetching good pieces.</summary>
+    /// <summary>Stops advertising a slice until it is re-verified, so good pieces need no refetching.</summary>
     public void MarkSuspect(LocalReplica replica, int slice, string reason)
     {
         Withdraw(replica, slice, reason, SliceState.Suspect);
@@ -87,7 +87,7 @@ internal sealed partial class HoldingTracker(
 
     /// <summary>
     /// Ends the disk space reservation of a slice that the planner no longer wants. Its partial data may then be
-    /// deleted, unless the slice was held before: then it may be the only data left.
+    /// deleted. If this node once stored the whole slice, the data is kept, since it may be the only copy left.
     /// </summary>
     public void Drop(LocalReplica replica, int slice)
     {
@@ -127,7 +127,7 @@ internal sealed partial class HoldingTracker(
         if (replica.IsShared) inbox.Post(new CoreInput.TrashHeld(replica.Entry.ModelId, replica.Trash));
     }
 
-    /// <summary>Tells the swarm core that this node no longer has any of a model.</summary>
+    /// <summary>Tells the swarm core that this node no longer stores any slice of a model.</summary>
     public void PublishDropped(Hash256 model)
     {
         _awayDonations.Remove(model);

@@ -42,6 +42,6 @@ internal sealed class ReplicaWarnings
 
     internal sealed record FullVolumeSubject(Guid Donation) : ReplicaWarningSubject;
 
-    /// <summary>Files left in a folder after the donation was given back to its owner.</summary>
+    /// <summary>Files left in a donated folder after its space was given back to the owner.</summary>
     internal sealed record LeftoverFilesSubject(string Folder) : ReplicaWarningSubject;
 }

@@ -4,9 +4,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Remembers which file changes the replica loop last handled in each folder that is served in place. The loop looks
-/// for changes both at the folder monitor's request and after a file error, so the monitor compares with this record:
-/// on its own it would miss files that disappeared and returned between two of its checks.
+/// Remembers the file changes that the replica loop last handled in each of the owner's shared folders. The loop also
+/// handles changes after a file error, without the folder monitor knowing. The monitor therefore compares with this
+/// record; otherwise it would miss files that disappeared and returned between two of its checks.
 /// </summary>
 internal sealed class InPlaceChangeTracker
 {
@@ -14,7 +14,7 @@ internal sealed class InPlaceChangeTracker
 
     public void Set(LocalModelKey key, ImmutableArray<FileChange> changes) => _found[key] = Format(changes);
 
-    /// <summary>Whether these changes are the last ones handled for the folder; false if never checked.</summary>
+    /// <summary>Whether the changes equal those last handled for the folder; false if it was never checked.</summary>
     public bool Matches(LocalModelKey key, ImmutableArray<FileChange> changes) =>
         _found.TryGetValue(key, out var found) && found == Format(changes);
 

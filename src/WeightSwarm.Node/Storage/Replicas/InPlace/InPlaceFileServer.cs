@@ -113,8 +113,8 @@ internal sealed partial class InPlaceFileServer(
     }
 
     /// <summary>
-    /// Whether a BitTorrent engine error was caused by the owner changing this file (null: any file). If so, its slices
-    /// are no longer advertised, and can be served again when the file is restored.
+    /// Whether a BitTorrent engine error was caused by the owner changing this file (null: any file). If so, the file's
+    /// slices stop being advertised until the file is restored.
     /// </summary>
     public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
     {
@@ -162,7 +162,8 @@ internal sealed partial class InPlaceFileServer(
     }
 
     /// <summary>
-    /// Forgets a model's earlier locations in which every file has changed, since it was evidently moved from there.
+    /// Forgets each earlier folder of a model whose files have all changed or gone, because the model was evidently
+    /// moved from there.
     /// </summary>
     private void ForgetOldLocations(LocalModelKey key)
     {
@@ -195,8 +196,8 @@ internal sealed partial class InPlaceFileServer(
     }
 
     /// <summary>
-    /// Whether a model has no slices to serve or re-verify. Suspect slices are not served, but the model must be loaded
-    /// into the BitTorrent engine to re-verify them.
+    /// Whether a model has no slices to serve and none to re-verify. Re-verifying also needs the model to be loaded
+    /// into the BitTorrent engine.
     /// </summary>
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0

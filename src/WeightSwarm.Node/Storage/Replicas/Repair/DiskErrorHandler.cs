@@ -83,8 +83,8 @@ internal sealed partial class DiskErrorHandler(
     }
 
     /// <summary>
-    /// Pauses writes to the replica's donation. If its disk is broken, it accepts no data until the owner donates it
-    /// again.
+    /// Pauses writes to the replica's donated folder. If the disk is broken, the pause lasts until the owner donates
+    /// the folder again.
     /// </summary>
     private async Task BackOffAsync(LocalReplica replica, bool isDiskError, string detail, CancellationToken stopping)
     {
