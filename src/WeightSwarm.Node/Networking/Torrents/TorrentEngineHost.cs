@@ -24,6 +24,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
 
     private readonly ILogger _log;
 
+    /// <summary>Starts the daemon's torrent engine.</summary>
     /// <exception cref="DaemonSetupException">The port is unavailable.</exception>
     public TorrentEngineHost(
         DaemonOptions options, ITorrentEngineFactory factory, ILogger<TorrentEngineHost>? log = null)

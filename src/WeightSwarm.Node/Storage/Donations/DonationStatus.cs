@@ -15,6 +15,7 @@ internal enum DonationState
     Draining,
 }
 
+/// <summary>The current status of a donated folder.</summary>
 /// <param name="Donation">The donation.</param>
 /// <param name="State">Whether it can be used.</param>
 /// <param name="Fault">The reason that it is away, draining or backing off; otherwise null.</param>
@@ -42,7 +43,7 @@ internal sealed record DonationStatus(
     /// </summary>
     public long MetadataBacklogBytes { get; init; }
 
-    /// <summary>Space left for recovery metadata, which is written even while new slices are refused.</summary>
+    /// <summary>Space for recovery metadata within the quota and reserve, even while slices are refused.</summary>
     public long MetadataAvailableBytes { get; init; }
 
     /// <summary>The donation's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
