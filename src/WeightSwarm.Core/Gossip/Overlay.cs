@@ -42,7 +42,7 @@ internal sealed class Overlay(
 
     private Timings Timings => records.Timings;
 
-    /// <summary>Whether this node dialled the peer itself and the peer is not on probation.</summary>
+    /// <summary>Whether this node dialled the peer itself and the peer is past its trial period.</summary>
     public bool IsOwnChoice(Session session) => session.Outbound && !members.IsOnProbation(session.Peer);
 
     /// <summary>Requests links from peers that are already connected.</summary>
@@ -140,8 +140,8 @@ internal sealed class Overlay(
     }
 
     /// <summary>
-    /// Whether a link to the peer serves one of this node's catalogue shards (buckets), and so does not count as one of
-    /// the six neighbours.
+    /// Whether a link to the peer exists to exchange one of this node's catalogue shards. Such a link does not count as
+    /// one of the six neighbours.
     /// </summary>
     public bool ServesBucket(NodeId peer) =>
         records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
@@ -152,8 +152,9 @@ internal sealed class Overlay(
         records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
 
     /// <summary>
-    /// Whether an overlay link can be granted. Nodes on probation get at most half of the links, and each IPv4 /16 or
-    /// IPv6 /32 only a few, so an attacker with many nodes cannot crowd out peers that have no alternative.
+    /// Whether a peer's link request can be granted. New, untrusted nodes get at most half of the links, and each IPv4
+    /// /16 or IPv6 /32 only a few. An attacker with many nodes therefore cannot crowd out peers that have no
+    /// alternative.
     /// </summary>
     private bool HasCapacityFor(Session session, int max)
     {

@@ -35,8 +35,8 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     /// <summary>
-    /// Updates the wake time for a new record. Another node's holding, fetch claim or audit report may change the plan,
-    /// but whether a planner pass is due can be checked without a tick.
+    /// Updates the next tick time for a new record. Another node's record of its slices, fetches or audits may change
+    /// the replication plan, but no tick is needed to check whether replanning is due.
     /// </summary>
     public void OnRecord(Record record)
     {
@@ -47,8 +47,8 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     /// <summary>
-    /// Updates the time of the next tick after an input. Any input other than a tick may bring it forward, except
-    /// frames that only postpone work, close no stream and bring no peer back online.
+    /// Updates the time of the next tick after an input. Any input other than a tick may bring it forward. The
+    /// exception is a frame that only postpones work, without closing a stream or bringing a peer back online.
     /// </summary>
     public void OnInputHandled(CoreInput input, Instant now)
     {
@@ -80,9 +80,9 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
         : WakeNeed.Tick;
 
     /// <summary>
-    /// Whether a set reconciliation message may trigger another round soon: because it is deferred while this node is
-    /// busy, ends a long exchange with differences left, or compares all records with a node that follows only some
-    /// shards.
+    /// Whether a set reconciliation message may trigger another round soon. This happens if the message is deferred
+    /// because this node is busy, if a long exchange ends with differences left, or if all records are compared with a
+    /// node that follows only some catalogue shards.
     /// </summary>
     private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
         (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);

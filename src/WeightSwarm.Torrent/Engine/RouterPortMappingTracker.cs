@@ -28,8 +28,8 @@ internal sealed class RouterPortMappingTracker
     }
 
     /// <summary>
-    /// Records a request to forward an additional local port. <paramref name="others"/> are the mapping numbers for
-    /// that port, and <paramref name="own"/> those for the engine's own port, which was requested again.
+    /// Records a request to forward an additional local port. <paramref name="others"/> are its mapping numbers. The
+    /// engine's own port is requested again with it; <paramref name="own"/> are that port's mapping numbers.
     /// </summary>
     public void RecordRequest(int port, IEnumerable<int> others, IEnumerable<int> own)
     {

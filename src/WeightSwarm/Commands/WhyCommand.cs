@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>why MODEL</c>: shows each slice's holders, which copies count, and the next action.</summary>
+/// <summary><c>why MODEL</c>: shows where each slice is, which copies count, and the next action.</summary>
 internal static class WhyCommand
 {
     internal sealed record Options(string Model);

@@ -85,8 +85,8 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     }
 
     /// <summary>
-    /// Counts the monitored nodes and those that are responding. Nodes on probation are excluded, or a large number of
-    /// silent ones could convince this node that it is cut off.
+    /// Counts the monitored nodes and those that respond. New, untrusted nodes are excluded, or many silent ones could
+    /// convince this node that it is cut off.
     /// </summary>
     public (int Reached, int Watched) CountResponding(Instant now, Timings timings)
     {
@@ -112,8 +112,8 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     }
 
     /// <summary>
-    /// Returns when the next up or down report is due: the last tick's deadline, postponed by any frames received
-    /// since, or the current time if a monitored node has fallen silent.
+    /// Returns when the next up or down report is due. Frames received since the last tick postpone it. It is due now
+    /// if a monitored node has fallen silent.
     /// </summary>
     public long RefreshDueMs(Timings timings, Instant now)
     {
@@ -151,7 +151,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     private bool IsSilent(Watched watched, Timings timings, Instant now) =>
         now.MonotonicMs - watched.HeardMs >= timeout.GetSilenceMs(timings);
 
-    /// <summary>Whether a node reported down is still silent. Only a frame ends that, not a longer timeout.</summary>
+    /// <summary>Whether a node reported down has sent nothing since, even if the timeout has grown.</summary>
     private bool IsStillSilent(NodeId subject, Watched watched) =>
         _last.GetValueOrDefault(subject) is { Down: true } last && watched.HeardMs <= last.AtMs;
 

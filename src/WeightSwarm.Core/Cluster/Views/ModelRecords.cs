@@ -8,12 +8,12 @@ internal sealed class ModelRecords
 {
     public SortedDictionary<NodeId, AuthoredCatalogueEntry> Entries { get; } = [];
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
-    /// <summary>The active fetch claims, by slice and claimant.</summary>
+    /// <summary>The active announcements that a node is fetching a slice, by slice and node.</summary>
     public SortedDictionary<(int Slice, NodeId Node), SliceFetchClaim> Claims { get; } = [];
-    /// <summary>The progress that this node has observed for each fetch claim, including cancelled ones.</summary>
+    /// <summary>The observed progress of each announced fetch, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaimAttempt> Attempts { get; } = [];
     public SortedDictionary<(int Slice, NodeId Node), SliceReleaseIntent> Intents { get; } = [];
-    /// <summary>Each node's report on whether the model is still at its download URL, including non-holders.</summary>
+    /// <summary>Each node's report on whether the model is still at its download URL.</summary>
     public SortedDictionary<NodeId, DownloadOriginCheckResult> OriginReports { get; } = [];
     /// <summary>The cached view; null after a change.</summary>
     public ModelView? View { get; set; }

@@ -1,11 +1,9 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>Decides which of a removed curator's catalogue entries the network's founder re-signs as its own.</summary>
+/// <summary>Decides which entries the founder re-signs after revoking a key's right to add models.</summary>
 public static class CuratorEntryTakeover
 {
-    /// <summary>
-    /// Returns the catalogue entry or withdrawal for the founder to re-sign, or null if the curator's entry is dropped.
-    /// </summary>
+    /// <summary>Returns the entry or withdrawal for the founder to re-sign, or null to drop it.</summary>
     /// <param name="entry">The curator's entry.</param>
     /// <param name="isWithinBudget">False if the entry never counted; taking it over would bypass the budget.</param>
     /// <param name="sinceMs">When the key was stolen, Unix milliseconds; 0 if it was not.</param>

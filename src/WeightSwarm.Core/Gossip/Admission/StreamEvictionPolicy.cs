@@ -14,10 +14,10 @@ internal readonly record struct StreamEvictionCandidate(
     SessionId Session, AddressGroup? Network, long OpenedMs, long RttMs, long LastDeliveryMs);
 
 /// <summary>
-/// Selects the stream to evict for a new one, as in Bitcoin Core (Heilman, Kendler, Zohar and Goldberg, 2015). It
-/// protects streams from a few unpredictable address ranges, those with the lowest latency, those that most recently
-/// delivered a new record, and the older half of the rest. An attacker can rarely win in all of these. It then evicts
-/// the newest stream from the range with the most remaining streams.
+/// Selects the incoming stream to close to make room for a new one, as in Bitcoin Core (Heilman, Kendler, Zohar and
+/// Goldberg, 2015). Four groups are protected: streams from a few unpredictable address ranges, the lowest-latency
+/// ones, those that last delivered a new record, and the older half of the rest. An attacker can rarely dominate all
+/// four. The newest stream from the address range with the most unprotected streams is closed.
 /// </summary>
 internal static class StreamEvictionPolicy
 {

@@ -28,7 +28,7 @@ public abstract record CoreOutput
     /// <summary>Close a stream and send the reason to the peer.</summary>
     public sealed record Close(SessionId Session, string Reason) : CoreOutput;
 
-    /// <summary>Reject connections from a peer early, and from its address if the ban list covers it.</summary>
+    /// <summary>Reject a peer's connections early. Its address is blocked too if on the ban list.</summary>
     public sealed record Ban(Messages.PeerBan Details) : CoreOutput;
 
     /// <summary>Save the address of a peer that was dialled successfully.</summary>
@@ -49,7 +49,7 @@ public abstract record CoreOutput
     /// <summary>Cancel the fetch of a slice.</summary>
     public sealed record StopFetch(Hash256 Model, int Slice) : CoreOutput;
 
-    /// <summary>Challenge a holder to prove possession of a slice. The core is always given the outcome.</summary>
+    /// <summary>Challenge a node to prove that it has a slice. The core is always given the outcome.</summary>
     public sealed record RequestProof(NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long TimeoutMs)
         : CoreOutput;
 
@@ -60,14 +60,14 @@ public abstract record CoreOutput
     public sealed record RequestAudit(CopyKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Ask a holder to hash 1 to <see cref="TimedHashSpanSelector.MaxSpans"/> spans, selected by the nonce, of a slice
-    /// that this node also holds. The outcome is always reported to the core.
+    /// Ask a node to hash 1 to <see cref="TimedHashSpanSelector.MaxSpans"/> spans of a slice that this node also holds.
+    /// The nonce selects the spans. The outcome is always reported to the core.
     /// </summary>
     public sealed record RequestTimedHash(CopyKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Challenge a node that is fetching a slice to prove one Merkle leaf, selected by the nonce, from the parts that
-    /// its fetch claim lists as downloaded. The outcome is always reported to the core.
+    /// Challenge a node that is fetching a slice to prove that it has one Merkle leaf. The nonce selects the leaf from
+    /// the parts that the node has announced as downloaded. The outcome is always reported to the core.
     /// </summary>
     public sealed record RequestProgressProof(CopyKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
         : CoreOutput;
@@ -76,9 +76,9 @@ public abstract record CoreOutput
     public sealed record SaveAudits(CopyKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
 
     /// <summary>
-    /// Move a released slice, which is no longer advertised, to the trash. <c>CopiesLeft</c> counts the replicas
-    /// elsewhere, either proven or taken from this node's view. <c>Unproven</c> means that the slice was released
-    /// without proofs because the owner's deadline had passed.
+    /// Move a slice that is no longer advertised to the trash. <c>CopiesLeft</c> counts the replicas on other nodes,
+    /// either proven or as this node last knew them. <c>Unproven</c> means that the owner's deadline passed, so the
+    /// slice is being deleted without proof of those replicas.
     /// </summary>
     public sealed record MoveToTrash(
         Hash256 Model, int Slice, SliceReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;

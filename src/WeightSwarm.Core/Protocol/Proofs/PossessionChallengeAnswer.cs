@@ -30,8 +30,8 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
 }
 
 /// <summary>
-/// The result of checking a holder's answer to a challenge. <c>TicketMs</c> is the time at which the holder announced
-/// that it intends to delete the slice, or 0 if it has not. <c>Fault</c> is empty if there is none.
+/// The result of checking a node's answer to a challenge. <c>TicketMs</c> is when that node announced that it intends
+/// to delete the slice, or 0 if it has not. <c>Fault</c> is empty if there is none.
 /// </summary>
 public sealed record ChallengeVerdict(ChallengeOutcome Outcome, long TicketMs, string Fault);
 
@@ -52,7 +52,7 @@ public static class PossessionChallengeAnswer
         return answer;
     }
 
-    /// <summary>Checks a holder's answer against the manifest alone. Never throws, even on malformed input.</summary>
+    /// <summary>Checks a node's answer using only the manifest. Never throws, even on malformed input.</summary>
     public static ChallengeVerdict Check(
         V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, PossessionChallenge challenge,
         SliceMerkleLeafMap layout)

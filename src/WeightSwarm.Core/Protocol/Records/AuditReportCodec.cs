@@ -8,9 +8,9 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Reads and writes audit reports: one record per auditor that lists the replicas that passed its audits. Each item has
-/// an eight-byte id for the holder and model, a slice bitmap and an age. A report only shows other nodes that a replica
-/// was audited recently; it never changes whether the replica is counted.
+/// Reads and writes audit reports: one record per auditing node, listing the replicas that passed. Each item has an
+/// eight-byte id for the node and model, a slice bitmap and an age. A report only tells other nodes that a replica was
+/// audited recently; it never changes whether the replica counts.
 /// </summary>
 public static class AuditReportCodec
 {
@@ -35,7 +35,7 @@ public static class AuditReportCodec
     public static Record? Find(RecordSet records, NodeId auditor) =>
         records.Find(RecordKey.Create(auditor, RecordKind.AuditReport, []));
 
-    /// <summary>Returns the eight-byte id of a holder and model, as a big-endian number.</summary>
+    /// <summary>Returns the eight-byte id of a node and model pair, as a big-endian number.</summary>
     public static ulong ComputeCopyId(NodeId holder, Hash256 model)
     {
         Span<byte> bytes = stackalloc byte[Domain.Length + 2 * Hash256.Size];
@@ -76,8 +76,8 @@ public static class AuditReportCodec
         body.Passes.All(p => p.Slices.Length is > 0 and <= RecordBodies.MaxSlices / 8 && p.Ago <= 1 << 10);
 
     /// <summary>
-    /// Returns when a replica last passed an audit by the report's author, in Unix milliseconds by the author's clock,
-    /// rounded down to an eighth of an audit period; 0 if the report does not list the replica.
+    /// Returns when the report's author last audited a replica successfully, or 0 if it is not listed. The time is in
+    /// Unix milliseconds by the author's clock, rounded down to an eighth of an audit period.
     /// </summary>
     public static long GetPassedMs(Record report, CopyKey copy, Timings timings)
     {

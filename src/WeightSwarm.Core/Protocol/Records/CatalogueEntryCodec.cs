@@ -116,8 +116,8 @@ internal static class CatalogueEntryCodec
         (body.Facts is null || ModelFactsCodec.IsValid(body.Facts));
 
     /// <summary>
-    /// Whether the name and revision are ones that <c>add</c> accepts. This is not part of <see cref="IsValid"/>,
-    /// because older daemons keep such records, and all nodes must keep the same ones.
+    /// Whether <c>add</c> would accept the name and revision. <see cref="IsValid"/> does not check this: older daemons
+    /// keep records with invalid names, and all nodes must keep the same records.
     /// </summary>
     public static bool HasValidNames(V1.Entry body) => IsName(body.Model) && IsRevision(body.Revision);
 

@@ -7,19 +7,19 @@ internal enum AuditCause
 {
     /// <summary>It is this node's turn to audit the replica under the regular schedule.</summary>
     Turn,
-    /// <summary>The holder has restarted.</summary>
+    /// <summary>The node that stores the replica has restarted.</summary>
     Restart,
     /// <summary>The replica is newly advertised.</summary>
     FirstHolding,
-    /// <summary>The holder denied having the slice in an earlier challenge.</summary>
+    /// <summary>In an earlier challenge, the node said that it did not have the slice.</summary>
     Denial,
-    /// <summary>This replica, or another on the same holder, failed an audit.</summary>
+    /// <summary>This replica, or another on the same node, failed an audit.</summary>
     Failure,
 }
 
 /// <summary>
-/// A pending audit of one replica, due at a monotonic time. <c>Leaves</c> is per challenge, <c>Challenges</c> counts
-/// those still to pass, and <c>Tries</c> counts attempts without a clear answer.
+/// A pending audit of one replica, due at a monotonic time. <c>Leaves</c> is the number of Merkle leaves per challenge,
+/// <c>Challenges</c> counts those still to pass, and <c>Tries</c> counts attempts without a clear answer.
 /// </summary>
 internal sealed record ScheduledAudit(
     CopyKey Copy, AuditCause Cause, long DueMs, int Leaves, int Challenges = 1, int Tries = 0);

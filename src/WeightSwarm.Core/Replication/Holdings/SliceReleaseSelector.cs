@@ -8,7 +8,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>A slice that this node has selected for release (deletion).</summary>
+/// <summary>A model slice that this node has selected for deletion.</summary>
 /// <param name="Reason">The reason for the release.</param>
 /// <param name="DelayMs">Delay before the intent may be announced.</param>
 /// <param name="DeadlineUnixMs">Time after which the slice is released without proofs, or null for never.</param>
@@ -17,9 +17,9 @@ internal sealed record SliceReleaseCandidate(
     SliceReleaseReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason);
 
 /// <summary>
-/// Selects the slices to release (delete): enough to free the space that the owner asked for, safest first, and those
-/// whose replica count has exceeded the target plus a margin for a week. Surplus replicas are kept if the model has
-/// changed at, or disappeared from, its download origin.
+/// Selects the model slices to delete from this node. When the owner wants space back, the best-replicated slices go
+/// first. Slices that have exceeded their replica target plus a margin for a week are also selected, unless the model
+/// has changed or disappeared at its download origin.
 /// </summary>
 internal sealed class SliceReleaseSelector(NodeId self, ReplicationState replication, SplitMix64 random)
 {
@@ -126,9 +126,9 @@ internal sealed class SliceReleaseSelector(NodeId self, ReplicationState replica
     }
 
     /// <summary>
-    /// Returns how long this node waits before deleting a surplus replica, so that the worst-placed replicas go first:
-    /// those that share a failure domain, then those last in rendezvous order. The first <paramref name="surplus"/>
-    /// holders start together, and each further one a step later.
+    /// Returns how long this node waits before deleting a surplus replica. Badly placed replicas go first: those that
+    /// share a failure domain, then those last in rendezvous hash order. The first <paramref name="surplus"/> nodes
+    /// start together, and each further node one step later.
     /// </summary>
     private long ComputeTrimDelayMs(
         SwarmView view, ModelView model, int slice, ReplicaReleaseInputsReader reader, int surplus)

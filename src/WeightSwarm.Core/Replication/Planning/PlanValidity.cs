@@ -7,13 +7,14 @@ namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
 /// Computes how long a replication plan stays valid. With unchanged inputs, only time can change a plan: nodes and
-/// volumes stay offline for longer, probation periods end, fetch claims expire, and the plan's own delays elapse.
+/// volumes stay offline for longer, new nodes become trusted, fetch announcements expire, and the plan's own delays
+/// elapse.
 /// </summary>
 internal static class PlanValidity
 {
     /// <summary>
-    /// Returns the monotonic time until which a pass over the same view would give the same plan, or now if that is
-    /// unknown.
+    /// Returns the monotonic time until which the plan stays valid if the network view does not change; the current
+    /// time if unknown.
     /// </summary>
     public static long GetValidUntilMs(SwarmView view, Plan plan, Instant now)
     {
@@ -34,9 +35,10 @@ internal static class PlanValidity
     }
 
     /// <summary>
-    /// Returns the monotonic time of the next planner pass: normally a minute later, but sooner if an urgent delay ends
-    /// (two seconds for the first node in line to copy a last replica) or a replica no longer counts as recently seen.
-    /// The minimum interval, half the delay between ranks at top urgency, keeps short delays from causing many passes.
+    /// Returns the monotonic time of the next planner run, normally a minute away. It is sooner if an urgent fetch's
+    /// delay ends (two seconds for the first node in line to copy a last replica), or a replica stops counting as
+    /// recently seen. So that short delays do not cause many runs, runs are at least half a top-urgency delay step
+    /// apart.
     /// </summary>
     public static long GetNextPassMs(SwarmView view, Plan plan, Instant now)
     {
@@ -52,8 +54,8 @@ internal static class PlanValidity
     }
 
     /// <summary>
-    /// Whether time alone can change a model's plan, because it has unavailable slices or unfinished fetch claims. A
-    /// claim is finished once its node holds the slice.
+    /// Whether time alone can change a model's plan: some slices are unavailable, or a node has announced a fetch and
+    /// does not yet hold that slice.
     /// </summary>
     private static bool IsTimeDependent(ModelView model)
     {

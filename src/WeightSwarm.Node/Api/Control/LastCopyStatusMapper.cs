@@ -5,12 +5,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Reports for how many models this node holds one of the last replicas.</summary>
+/// <summary>Counts the models for which this node holds one of the last replicas.</summary>
 internal static class LastCopyStatusMapper
 {
     /// <summary>
-    /// Adds to the status reply how many models have a slice stored only on this node, and how many have one with at
-    /// most one other replica.
+    /// Adds two counts to the status reply: models for which this node holds the only replica of some slice, and models
+    /// for which it holds one of the last two.
     /// </summary>
     public static void AddTo(
         StatusReply reply, SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, Instant now)

@@ -18,7 +18,7 @@ internal sealed class UnshareHandler(
     SwarmInbox inbox, DeclineRuleService consent, NodeStore store, StateFolder state, FetchQueue replica,
     DonationLedger ledger)
 {
-    /// <summary>The reason recorded in the rule with which <c>unshare</c> declines a model.</summary>
+    /// <summary>The reason stored in the rule that <c>unshare</c> adds to block a model.</summary>
     public const string Reason = "not shared any more";
 
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
@@ -42,8 +42,8 @@ internal sealed class UnshareHandler(
     }
 
     /// <summary>
-    /// Adds the rule that stops this node from storing the model. Rules that name a model are published, so a model
-    /// that is not in the catalogue gets an unpublished rule instead.
+    /// Adds a rule that stops this node from storing the model. Rules are normally published, which would reveal the
+    /// model's name, so the rule stays private if the model is not in the catalogue.
     /// </summary>
     private int AddRule(Entry entry, ModelListing listing)
     {

@@ -31,8 +31,8 @@ internal sealed record ServedModelFile(ModelContent Content, int Index, string G
     public bool IsRawPointer => IsPointer && File.Bytes > MaxRawBytes;
 
     /// <summary>
-    /// Creates a file of a model that has no commit proof. Its Git object id is unknown, so it is presented as a Git
-    /// LFS file.
+    /// Creates a file for a model that has no proof of its Git commit. The file's Git object id is unknown, so it is
+    /// presented as a Git LFS file.
     /// </summary>
     public static ServedModelFile CreateWithoutProof(ModelContent content, int index)
     {

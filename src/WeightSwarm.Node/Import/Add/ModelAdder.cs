@@ -57,8 +57,8 @@ internal sealed record AddModelRequest(
     public Guid? Donation { get; init; }
 
     /// <summary>
-    /// Fetches the commit proof, given the commit ID and file paths. If null, the proof is read from the folder where
-    /// possible.
+    /// Fetches the proof that the files belong to a Git commit, given the commit id and file paths. If null, the proof
+    /// is read from the folder where possible.
     /// </summary>
     internal Func<string, IReadOnlyList<string>, CancellationToken, Task<GitCommitProof>>? FetchProof { get; init; }
 }
@@ -76,13 +76,14 @@ internal sealed record AddModelResult(
     /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
     public bool AlreadyHeld { get; init; }
 
-    /// <summary>Whether the entry is only a proposal that a curator must accept.</summary>
+    /// <summary>Whether the entry still needs approval by a curator (a key allowed to add models).</summary>
     public bool Proposed { get; init; }
 }
 
 /// <summary>
-/// Hashes a user's model files and seeds them in place. The model joins a matching catalogue entry, becomes a new
-/// entry, or is proposed if this node is not a curator. The BitTorrent engine does not hash the files again.
+/// Hashes a user's model files and seeds them in place. The model joins a matching catalogue entry or becomes a new
+/// one. If this node is not allowed to add models, the entry is proposed for approval. The BitTorrent engine does not
+/// hash the files again.
 /// </summary>
 internal sealed class ModelAdder(
     NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue replica, ModelMetadataProvider contents,
@@ -147,8 +148,8 @@ internal sealed class ModelAdder(
     }
 
     /// <summary>
-    /// Shares the folder as a copy of a catalogued model that also includes files which the scan skipped. Returns null
-    /// if there is no such model.
+    /// Tries to match the folder to a catalogued model by also using files that the scan skipped, and shares it as that
+    /// model. Returns null if nothing matches.
     /// </summary>
     private async Task<AddModelResult?> TryJoinWithSpareFilesAsync(PendingModelAdd add, CancellationToken cancellation)
     {
@@ -268,7 +269,7 @@ internal sealed class ModelAdder(
         return previews;
     }
 
-    /// <summary>Checks before a download that the new model will not be rejected afterwards.</summary>
+    /// <summary>Checks a new model's licence and the proposal limit before it is downloaded.</summary>
     /// <exception cref="ControlException">There is no network or no licence, or the proposal limit is
     /// reached.</exception>
     internal async Task CheckNewAsync(

@@ -31,8 +31,9 @@ internal sealed class ModelDownload(
     private long _written;
 
     /// <summary>
-    /// Checks what is already downloaded, creates the other files, and returns the number of bytes left to download.
-    /// Files in <paramref name="held"/> (paths of other models' files in the donation, by SHA-256) are linked instead.
+    /// Checks what is already downloaded, creates the other files, and returns the bytes left to download.
+    /// <paramref name="held"/> lists other models' files in the donated folder by SHA-256; a matching file is linked
+    /// instead of downloaded.
     /// </summary>
     public long Prepare(ILookup<string, string> held)
     {

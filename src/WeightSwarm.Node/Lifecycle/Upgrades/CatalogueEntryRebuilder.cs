@@ -10,9 +10,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Lifecycle.Upgrades;
 
 /// <summary>
-/// At startup, rebuilds the catalogue entries of local models that version 0.1 deleted irrecoverably, from each model's
-/// stored .torrent and manifest. A rebuilt entry is not published until the owner offers the model, because the lost
-/// record may have withdrawn the model from the network.
+/// At startup, rebuilds catalogue entries that version 0.1 deleted, from each local model's stored .torrent and
+/// manifest. The lost record may have withdrawn the model from the network, so a rebuilt entry is not published until
+/// the owner submits the model again.
 /// </summary>
 internal sealed partial class CatalogueEntryRebuilder(
     NodeStore store, StateFolder state, SwarmInbox inbox, FetchQueue replica, ILoggerFactory logs,

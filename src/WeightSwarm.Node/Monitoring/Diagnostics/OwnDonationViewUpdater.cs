@@ -6,8 +6,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 internal static class OwnDonationViewUpdater
 {
     /// <summary>
-    /// Returns the network view with this node's current donated space. Views are built from the node's published
-    /// record, which lags by minutes.
+    /// Returns the network view updated with this node's current donated space. The view otherwise uses the node's
+    /// published record, which lags by minutes.
     /// </summary>
     public static SwarmView ApplyTo(SwarmView view, DonationLedger ledger)
     {

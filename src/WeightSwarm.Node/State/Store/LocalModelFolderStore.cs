@@ -58,8 +58,8 @@ internal sealed class LocalModelFolderStore
     });
 
     /// <summary>
-    /// Adds a model with no verified slices; the donation is null for in-place files. An existing model keeps its
-    /// slices and donation, but its file stamps are replaced.
+    /// Adds a model with no verified slices; <paramref name="donation"/> is null for the owner's own files. An existing
+    /// model keeps its slices and donated folder, but its file stamps are replaced.
     /// </summary>
     public void Add(LocalModelKey key, Guid? donation, IEnumerable<InPlaceFileStamp> files) =>
         _database.Write(session =>
@@ -83,7 +83,7 @@ internal sealed class LocalModelFolderStore
             "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
     });
 
-    /// <summary>Atomically marks a model's donation folders for deletion and forgets their slices.</summary>
+    /// <summary>Atomically flags a model's folders in donated space for deletion and forgets their slices.</summary>
     internal void MarkForDeletion(Hash256 model) => _database.Write(session =>
     {
         foreach (var row in session.Query(

@@ -5,8 +5,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A private key of a node, founder or curator. ECDSA over P-256, stored as PKCS#8 in PEM (RFC 7468) and readable only
-/// by its owner. Thread-safe.
+/// The private key of a node, the network's founder or a curator (who may add models). ECDSA over P-256, stored as
+/// PKCS#8 in PEM (RFC 7468) and readable only by its owner. Thread-safe.
 /// </summary>
 internal sealed class NodeKey : ISigner, IDisposable
 {

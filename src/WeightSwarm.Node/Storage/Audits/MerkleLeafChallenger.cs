@@ -5,12 +5,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Challenges a holder for random Merkle leaves of a slice and checks them against the manifest.</summary>
+/// <summary>Asks a node for random Merkle leaves of a slice and checks them against the manifest.</summary>
 internal sealed class MerkleLeafChallenger(ProofChallengeExchange exchange, SwarmInbox inbox)
 {
     private readonly EcdsaVerifier _verifier = new();
 
-    /// <summary>Challenges a holder, dialling it if necessary, and verifies its response.</summary>
+    /// <summary>Challenges a node, dialling it if necessary, and verifies its response.</summary>
     /// <returns>The verdict and the answer, which is null if none arrived.</returns>
     internal async Task<(ChallengeVerdict Verdict, Answer? Answer)> ChallengeAsync(
         NodeId holder, PossessionChallenge challenge, SliceMerkleLeafMap layout, TimeSpan timeout,

@@ -29,8 +29,8 @@ internal sealed class LowSpacePolicy(FreeSpaceShortageStore store, Clock clock)
     public static long GetDeadlineMs(Timings timings) => timings.TrashMs;
 
     /// <summary>
-    /// Applies the grace period and deadline to a demand to free space on a nearly full volume, returning null during
-    /// the grace period. Demands with other reasons pass through unchanged. Must be called periodically.
+    /// Applies the grace period and deadline to a request to free space on a nearly full volume. Returns null during
+    /// the grace period. Requests made for other reasons are returned unchanged. Must be called periodically.
     /// </summary>
     public SpaceReleaseRequest? Apply(Guid donation, SpaceReleaseRequest? demand, Timings timings)
     {

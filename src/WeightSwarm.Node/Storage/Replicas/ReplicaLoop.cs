@@ -11,14 +11,15 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Turns the planner's decisions into torrent calls, and their results into holdings. <para> The data may be the last
-/// copy of a model. Safety depends on ordering: a crash between any two of the steps below loses nothing and advertises
-/// nothing that is missing. </para> <para> Adding a slice: reserve space; obtain the manifest and .torrent and check
-/// that they agree; fetch and hash-verify the pieces; flush and fsync the files and their parent folders; record the
-/// slice in the store; advertise it. </para> <para> Removing a slice: withdraw it from the network, then from the
-/// store; have the engine close its files; delete the data only if the slice was released and its time in the trash has
-/// expired. The owner's own files are never modified or deleted. </para> Work items run one at a time, in order. Slow
-/// operations (getting metadata from peers, disk scans, fsync) run in the background and queue their results.
+/// Carries out the replication planner's decisions in the BitTorrent engine, and advertises the resulting slices.
+/// <para> The data may be the last copy of a model. Safety depends on ordering: a crash between any two of the steps
+/// below loses nothing and advertises nothing that is missing. </para> <para> Adding a slice: reserve space; obtain the
+/// manifest and .torrent and check that they agree; fetch and hash-verify the pieces; flush and fsync the files and
+/// their parent folders; record the slice in the store; advertise it. </para> <para> Removing a slice: withdraw it from
+/// the network, then from the store; have the engine close its files; delete the data only if its deletion was approved
+/// and its time in the trash has expired. The owner's own files are never modified or deleted. </para> Work items run
+/// one at a time, in order. Slow operations (getting metadata from peers, disk scans, fsync) run in the background and
+/// queue their results.
 /// </summary>
 internal sealed class ReplicaLoop(
     FetchQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,

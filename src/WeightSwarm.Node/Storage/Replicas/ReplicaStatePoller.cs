@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Polls, once a second, the replica state that raises no events: volumes, download origins, BitTorrent v1 torrents,
-/// fetch progress, duplicate files and space that must be freed.
+/// Once a second, polls the replica state that raises no events: volumes, download origins, BitTorrent v1 torrents,
+/// fetch progress, duplicate files and space to be freed.
 /// </summary>
 internal sealed class ReplicaStatePoller(
     SwarmInbox inbox, DonationLedger ledger, ReplicaTable table, HoldingTracker holdings, ModelTorrentManager torrents,
@@ -58,8 +58,8 @@ internal sealed class ReplicaStatePoller(
     }
 
     /// <summary>
-    /// Stops draining the node and returns the number of slices restored from the trash. Demands to free space are
-    /// withdrawn first; otherwise the swarm core would release the slices again.
+    /// Cancels the handover of this node's replicas, and returns the number of slices restored from the trash. Requests
+    /// to free space are withdrawn first, or the swarm core would delete the slices again.
     /// </summary>
     public int EndDrain()
     {
@@ -67,7 +67,10 @@ internal sealed class ReplicaStatePoller(
         return trash.RestoreDrained();
     }
 
-    /// <summary>Tells the swarm core how much to free, empties the trash, then removes returned donations.</summary>
+    /// <summary>
+    /// Tells the swarm core how much space to free, empties the trash, then removes the donated folders that the owner
+    /// has taken back.
+    /// </summary>
     private async Task ReleaseAsync(CancellationToken stopping)
     {
         (var timings, _isClockSuspect) = await inbox.QueryAsync(

@@ -5,12 +5,12 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
 /// Finds the nodes that failed this node's audits for at least two slices. Their other slices may be bad too, so only a
-/// limited number of their replicas and fetch claims count, as for nodes on probation
-/// (<see cref="ModelReplicaCounter"/>). This lasts until fewer than two failures remain, because they were cleared or
-/// the slices are long gone from the node's holdings. <para> Counting each replica as half would be fairer, but the
-/// planner works with whole replicas, and the limit has a similar effect. A slice's only replica on such a node still
-/// counts, so one bad disk does not trigger mass repairs. With a target of 3 to 5 replicas, only one of two such
-/// replicas counts if other nodes could take over. </para>
+/// limited number of their replicas and announced fetches count, as for new, untrusted nodes
+/// (<see cref="ModelReplicaCounter"/>). The limit is lifted when fewer than two failures remain. A failure ends when it
+/// is cleared, or long after the node stops advertising the slice. <para> Counting each replica as half would be
+/// fairer, but the planner works with whole replicas, and the limit has a similar effect. If such a node has a slice's
+/// only replica, it still counts, so one bad disk does not trigger mass repairs. With a target of 3 to 5 replicas, only
+/// one of two such replicas counts if other nodes could take over. </para>
 /// </summary>
 internal static class DiscreditedNodes
 {

@@ -4,18 +4,18 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>Whether a holder's replica was counted, and if not, why.</summary>
+/// <summary>Whether a node's replica counts towards the target, and if not, why.</summary>
 internal enum ReplicaCountStatus
     : byte
 { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
-/// <summary>Whether a fetch claim was counted as a replica in progress, and if not, why.</summary>
+/// <summary>Whether an announced fetch counts as a replica in progress, and if not, why.</summary>
 internal enum ClaimCountStatus : byte
 {
     Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
 }
 
-/// <summary>The result of counting the replicas of one slice, as numbers without explanations.</summary>
+/// <summary>The replica counts of one model slice.</summary>
 /// <param name="Counts">The counts that the need depends on.</param>
 /// <param name="Need">Number of additional replicas needed.</param>
 /// <param name="NeedBeforeClaims">The need if claims are ignored.</param>
@@ -33,9 +33,10 @@ internal readonly record struct SliceReplicaTally(
 }
 
 /// <summary>
-/// Counts the replicas of each slice of one model, without allocating per slice. Holders are resolved and sorted by
-/// preference once, and each slice then takes one pass over its holders and fetch claims. The pass leaves marks in the
-/// <see cref="PlannerNodeTable"/> for choosing new holders, and a status per holder for explanations.
+/// Counts the replicas of each slice of one model, without allocating per slice. The nodes that store the model are
+/// sorted by preference once. Each slice then takes one pass over those nodes and the announced fetches. The pass flags
+/// nodes in the <see cref="PlannerNodeTable"/>, for placing new replicas, and records why each replica does or does not
+/// count.
 /// </summary>
 internal sealed class ModelReplicaCounter
 {
@@ -72,24 +73,24 @@ internal sealed class ModelReplicaCounter
 
     public ModelView Model { get; }
 
-    /// <summary>How many more replicas on new or distrusted nodes would count for the last counted slice.</summary>
+    /// <summary>How many more replicas of the current slice may count on new or distrusted nodes.</summary>
     public int ProbationLeft => _probation.Remaining;
 
-    /// <summary>Limit on replicas and fetch claims of new or distrusted nodes for the last counted slice.</summary>
+    /// <summary>How many replicas and fetches of the current slice may count on new or distrusted nodes.</summary>
     public int ProbationMax => _probation.GetMax();
 
-    /// <summary>Whether each replica of the last counted slice counts, in the order of the model's holders.</summary>
+    /// <summary>Whether each replica of the current slice counts, in the order of the model's nodes.</summary>
     public ReadOnlySpan<ReplicaCountStatus> Statuses => _statuses;
 
-    /// <summary>Each holder's position in the node index, or -1.</summary>
+    /// <summary>The node table index of each node that stores the model, or -1.</summary>
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
-    /// <summary>The valid fetch claims on the last counted slice, best first, each with its node's index.</summary>
+    /// <summary>The valid fetch announcements for the current slice, best first, with node indexes.</summary>
     public IReadOnlyList<(SliceFetchClaim Claim, int Node)> ValidClaims => _valid;
 
     /// <summary>
-    /// Counts the replicas of one slice. The planner excludes this node's own fetch claim to see whether that fetch is
-    /// still needed.
+    /// Counts the replicas of one slice and makes it the current slice. The planner leaves out this node's own fetch to
+    /// see whether that fetch is still needed.
     /// </summary>
     public SliceReplicaTally Count(int slice, bool withOwnClaim)
     {
@@ -105,7 +106,7 @@ internal sealed class ModelReplicaCounter
             ReplicaNeedRule.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
     }
 
-    /// <summary>Returns the index of the first fetch claim on the given slice or a later one.</summary>
+    /// <summary>Returns the index of the first fetch announcement for the given slice or a later one.</summary>
     public int FindFirstClaim(int slice)
     {
         var low = 0;
@@ -119,7 +120,7 @@ internal sealed class ModelReplicaCounter
         return low;
     }
 
-    /// <summary>Determines whether a fetch claim is valid, ignoring failure domains.</summary>
+    /// <summary>Checks a node's announcement that it is fetching a slice, ignoring failure domains.</summary>
     public ClaimCountStatus EvaluateClaim(SliceFetchClaim claim, int node, Urgency urgency) =>
         node < 0 ? ClaimCountStatus.NoRecord
         : _nodes.IsHolding(node) ? ClaimCountStatus.Holds
@@ -195,11 +196,11 @@ internal sealed class ModelReplicaCounter
         return volume > node ? volume : node;
     }
 
-    /// <summary>Whether the holder reports that the slice's volume is unavailable.</summary>
+    /// <summary>Whether the node reports that the volume with this slice is unavailable.</summary>
     public bool IsAway(int holder, int slice) =>
         !Model.Holders[holder].Away.IsEmpty && Model.Holders[holder].Away.Contains(slice);
 
-    /// <summary>Returns how long the holder's volume has been unavailable, at least 1 ms.</summary>
+    /// <summary>Returns how long a node's storage volume has been unavailable, at least 1 ms.</summary>
     public long GetAwayMs(int holder)
     {
         var awayMs = _nodes.Now.UnixMs - Model.Holders[holder].AwaySinceMs;
@@ -283,7 +284,7 @@ internal sealed class ModelReplicaCounter
         _valid.RemoveAll(_doesNotFit);
     }
 
-    /// <summary>Only the best fetch claim per failure domain counts, as a second replica there would not.</summary>
+    /// <summary>Whether a fetch is uncounted: its failure domain is taken or too many nodes are new.</summary>
     private bool DoesNotFit((SliceFetchClaim Claim, int Node) claim)
     {
         if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;

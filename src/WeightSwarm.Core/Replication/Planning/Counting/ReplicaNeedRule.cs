@@ -51,8 +51,8 @@ internal static class ReplicaNeedRule
     public static Urgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
-    /// Returns the repair urgency, U0 (highest) to U2, for a number of recently seen replicas. Ignores fetch claims,
-    /// because their lifetime depends on the result.
+    /// Returns the repair urgency, U0 (highest) to U2, for a number of recently seen replicas. Ignores fetch
+    /// announcements, because their lifetime depends on the urgency.
     /// </summary>
     public static Urgency GetClass(int target, int recent) =>
         recent <= 1 ? Urgency.U0
@@ -60,9 +60,9 @@ internal static class ReplicaNeedRule
         : Urgency.U2;
 
     /// <summary>
-    /// Returns a slice's repair urgency: none if no replica is needed, and U3 (lowest) instead of U2 if enough replicas
-    /// exist but some share a failure domain. <paramref name="physical"/> counts the staying replicas within the grace
-    /// period, including those that share a failure domain.
+    /// Returns a slice's repair urgency, or none if no replica is needed. If there are enough replicas but some share a
+    /// failure domain, it is U3 (lowest) instead of U2. <paramref name="physical"/> counts replicas in any failure
+    /// domain that are not being removed or offline beyond the grace period.
     /// </summary>
     public static Urgency GetUrgency(ReplicaCounts counts, int need, int physical)
     {

@@ -7,9 +7,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Predicts which node will fetch a slice: the first eligible one in rendezvous hash order. Established nodes are
-/// preferred to those on probation, then nodes already subscribed to the model's catalogue shard (bucket), then nodes
-/// in locations with few replicas (<see cref="LocationReplicaCounts"/>). Scores are computed once per placement group.
+/// Predicts which node will fetch a model slice: the first eligible one in rendezvous hash order. It prefers
+/// established nodes to new, untrusted ones, then nodes subscribed to the model's catalogue shard, then nodes in
+/// locations with few replicas (<see cref="LocationReplicaCounts"/>). Scores are computed once per placement group.
 /// </summary>
 internal sealed class ReplicaPlacementPredictor
 {
@@ -26,7 +26,7 @@ internal sealed class ReplicaPlacementPredictor
         _scores = new ulong[_candidates.Length];
     }
 
-    /// <summary>Returns the index of the node expected to fetch the last counted slice, or -1.</summary>
+    /// <summary>Returns the index of the node expected to fetch the slice, or -1.</summary>
     public int FindFirst(Entry model, int slice, long bytes, bool withProbation)
     {
         SelectGroup(model, slice);

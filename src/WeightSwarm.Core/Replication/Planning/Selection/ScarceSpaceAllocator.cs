@@ -6,12 +6,11 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Allocates scarce free space among the slices that need replicas, assigning each slice to one node. <para> With a
-/// ranking alone, claims decide who takes what, and claims take time to propagate. Nodes with little space that plan at
-/// the same moment would fill up with the same slices, while other slices never got a second replica. Each node
-/// therefore computes the whole allocation: slices with the fewest replicas first, each to the highest-ranked candidate
-/// that still has space. The free space comes from the node records, so all nodes get the same result without relying
-/// on claims. </para>
+/// Allocates scarce free space among the slices that need replicas, assigning each slice to one node. <para> Normally
+/// nodes avoid duplicate work by announcing their fetches, but announcements take time to spread. Nearly full nodes
+/// that plan at the same moment would fill up with the same slices, while other slices never got a second replica. Each
+/// node therefore computes the whole allocation: slices with the fewest replicas first, each to the highest-ranked node
+/// that still has space. Free space is read from the published node records, so all nodes get the same result. </para>
 /// </summary>
 internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, FetchCandidateRanker candidates)
 {
@@ -21,8 +20,8 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, FetchCandidat
         ModelReplicaCounter Tally, int Slice, (bool IsAddition, Urgency Urgency, int Copies) Level);
 
     /// <summary>
-    /// Adds the last counted slice to the allocation if it needs replicas, even if this node holds or is fetching it,
-    /// since other nodes make the next replica. <paramref name="count"/> includes this node's own fetch claim.
+    /// Adds the current slice to the allocation if it needs replicas. This applies even if this node has or is fetching
+    /// the slice, since another node may need to copy it. <paramref name="count"/> includes this node's own fetch.
     /// </summary>
     public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
     {
@@ -33,7 +32,8 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, FetchCandidat
 
     /// <summary>
     /// Ranks this node first for the slices allocated to it, and behind other nodes for the rest. If other nodes are
-    /// eligible, it waits to see their fetch claims, because there is no space to correct a bad choice.
+    /// eligible, this node first waits for them to announce their fetches, because it has no space to correct a bad
+    /// choice.
     /// </summary>
     public void Apply(List<ReplicaDeficit> deficits)
     {

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Finds slices that need replicas but that no node can store, and explains why. Nodes on probation count as eligible.
-/// An instance is valid for one view at one time, and is not thread-safe.
+/// Finds model slices that need replicas but that no node can store, and explains why. New, untrusted nodes count as
+/// eligible. An instance is valid for one network view at one time, and is not thread-safe.
 /// </summary>
 public sealed class UnplaceableSliceFinder
 {

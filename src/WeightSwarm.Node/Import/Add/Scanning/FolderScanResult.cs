@@ -65,7 +65,7 @@ internal sealed record FolderScanResult(
         return paths.All(path => present.Contains(path) || ModelFileFilter.IsSkippedByDefault(path));
     }
 
-    /// <summary>Returns a copy of the scan whose model consists of those of the given paths that exist.</summary>
+    /// <summary>Returns a copy of the scan that selects only the given paths, where they exist.</summary>
     internal FolderScanResult WithFiles(IReadOnlySet<string> paths)
     {
         var all = Files.Concat(Spare).OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare))

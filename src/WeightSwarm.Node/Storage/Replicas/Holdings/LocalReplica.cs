@@ -23,7 +23,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public Entry Entry => Content.Entry;
     public LocalModelKey LocalKey => key;
 
-    /// <summary>The donation that holds the files; null for the owner's own files.</summary>
+    /// <summary>The id of the donated folder that holds the files; null for the owner's own files.</summary>
     public Guid? Donation => donation;
     public bool InPlace => donation is null;
 
@@ -32,7 +32,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
 
     public required ModelDiskLayout DiskFiles { get; init; }
 
-    /// <summary>The state of the owner's own files when they were hashed; empty for a donation.</summary>
+    /// <summary>The state of the owner's own files when they were hashed; empty for a donated folder.</summary>
     public ImmutableArray<InPlaceFileStamp> Files { get; set; } = [];
 
     /// <summary>
@@ -110,7 +110,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
 
     /// <summary>
-    /// Slices whose existing data is already counted in the donation's usage, because an earlier fetch left it or it is
+    /// Slices whose data already counts towards the donated folder's usage, because an earlier fetch left it or it is
     /// in a file shared with another model.
     /// </summary>
     public HashSet<int> PartlyCounted { get; } = [];
@@ -119,8 +119,8 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public HashSet<int> Dropped { get; } = [];
 
     /// <summary>
-    /// Slices that this model does not hold, but whose bytes remain in a hard-linked file because another model used to
-    /// need them.
+    /// Slices that this model does not hold, but whose bytes are still on disk in a file that was hard-linked with
+    /// another model.
     /// </summary>
     public HashSet<int> LeftByOthers { get; } = [];
 
@@ -149,8 +149,9 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public IReadOnlyList<int> Wanted => [.. Scanning.Slices.Concat(Fetching.Slices).Order()];
 
     /// <summary>
-    /// Whether this replica in a donation should be replaced by the owner's own folder, which is available again and
-    /// has the given slices. A model is served from one place, and the owner's folder wins if it has a strict superset.
+    /// Whether to serve the model from the owner's own folder, now available again, instead of this donated folder. A
+    /// model is served from only one place. True if the owner's folder (<paramref name="others"/>) has all of this
+    /// replica's slices and more.
     /// </summary>
     public bool IsSupersededBy(SliceSet others) =>
         !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);

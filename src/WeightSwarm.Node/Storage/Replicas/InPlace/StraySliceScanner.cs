@@ -8,9 +8,8 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Scans a folder once for slices that the database lists as missing. A database that is older than the donation does
-/// not record later fetches, which may be the last copy. Complete slices are held again; nothing is fetched for the
-/// others.
+/// Scans a folder once for model slices that are on disk but not in the database. An out-of-date database omits later
+/// fetches, which may be the last copy. Complete slices are recorded and served again; incomplete ones are not fetched.
 /// </summary>
 internal sealed partial class StraySliceScanner(
     Func<IScrubReader> readers, FetchQueue queue, ReplicaTable table, ModelTorrentManager torrents,
@@ -31,10 +30,7 @@ internal sealed partial class StraySliceScanner(
         queue.RunInBackground(() => scan);
     }
 
-    /// <summary>
-    /// Clears the folder's needs-scan mark (<see cref="ModelFolderMark.Scan"/>) once the results of the scan are in the
-    /// database.
-    /// </summary>
+    /// <summary>Clears the folder's needs-scan flag once the scan's results are in the database.</summary>
     public void Update(LocalReplica replica)
     {
         if (!replica.NeedsScan || replica.IsScanningForStrays || replica.IsBusy) return;
@@ -42,7 +38,7 @@ internal sealed partial class StraySliceScanner(
         replica.NeedsScan = false;
     }
 
-    /// <summary>Flushes the complete slices found by a scan. Slices requested since are scanned separately.</summary>
+    /// <summary>Flushes the complete slices that a scan found, except any requested in the meantime.</summary>
     public async Task OnScannedAsync(FetchQueue.StrayPiecesScanned strays, CancellationToken stopping)
     {
         var replica = strays.Replica;
