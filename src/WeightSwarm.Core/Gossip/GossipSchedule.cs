@@ -21,8 +21,8 @@ internal sealed class GossipSchedule(
     private long _overlayDueMs;
 
     /// <summary>
-    /// Returns the monotonic time of the next work if no input arrives; the current time if work is due at every tick.
-    /// <paramref name="onlyPostponed"/> means that all inputs since the last call only postponed deadlines.
+    /// Returns the monotonic time at which work is next due if no input arrives, or now if every tick has work. Set
+    /// <paramref name="onlyPostponed"/> if no input since the last call could have brought a deadline forward.
     /// </summary>
     public long GetNextDueMs(Instant now, bool onlyPostponed)
     {
@@ -33,8 +33,8 @@ internal sealed class GossipSchedule(
     }
 
     /// <summary>
-    /// Returns the time up to which upcoming probes and reconciliations run together with one that is due now. This
-    /// coalesces timers, so that a node wakes about once per probe period instead of once per stream.
+    /// Returns a cut-off time: pings and reconciliations due before it run early, together with one that is due now. A
+    /// node then wakes about once per ping period instead of once per stream.
     /// </summary>
     public Instant GetHorizon(Instant now)
     {

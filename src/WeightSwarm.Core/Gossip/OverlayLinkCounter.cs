@@ -8,7 +8,7 @@ internal sealed class OverlayLinkCounter
     /// <summary>Number of overlay links that both ends have agreed to.</summary>
     public int Active { get; private set; }
 
-    /// <summary>Number of links, pending or accepted, that this node has requested for its six neighbours.</summary>
+    /// <summary>Number of neighbour links (target: six) that this node has requested, pending or accepted.</summary>
     public int Requested { get; private set; }
 
     /// <summary>Invalidates the cached link counts after a stream closes.</summary>

@@ -44,7 +44,7 @@ internal static class NetworkOfferCommand
         return (all, includePrivate);
     }
 
-    /// <summary>Returns the models that the command line selects to offer to the network; null if none.</summary>
+    /// <summary>Returns the models selected on the command line for submission; null if none.</summary>
     public static OfferSelection? ReadSelection(
         ParseResult parsed, string[]? models, Option<bool> all, Option<bool> includePrivate) =>
         models is null or [] && !parsed.GetValue(all) ? null : new OfferSelection
@@ -54,7 +54,7 @@ internal static class NetworkOfferCommand
             IncludePrivate = parsed.GetValue(includePrivate),
         };
 
-    /// <summary>Asks which local models to offer after joining or creating a network, or prints a hint.</summary>
+    /// <summary>After joining or creating a network, asks which local models to submit, or prints a hint.</summary>
     public static async Task FollowUpAsync(DaemonConnection daemon, Session session, bool mayAsk)
     {
         if (session.Json) return;

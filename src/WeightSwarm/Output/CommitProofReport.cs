@@ -51,8 +51,7 @@ internal static class CommitProofReport
     }
 
     /// <summary>
-    /// Returns a sentence, with <paramref name="files"/> as its subject, on whether they match the git commit; empty if
-    /// there is no proof.
+    /// Formats a sentence on whether <paramref name="files"/> match the git commit; empty without a proof.
     /// </summary>
     public static string FormatResult(string files, ProofInfo? proof) =>
         proof is null ? ""

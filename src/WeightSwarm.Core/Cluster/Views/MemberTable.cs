@@ -28,7 +28,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>The node records by author, as last accepted.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _nodes;
 
-    /// <summary>The admitted members that can be dialled, and can therefore be monitors.</summary>
+    /// <summary>The admitted members that can be dialled, and so can monitor other nodes' liveness.</summary>
     public IReadOnlyCollection<NodeId> Reachable => _reachable;
 
     /// <summary>Increases whenever a member joins, leaves, or gains or loses its address.</summary>
@@ -37,7 +37,9 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Increases whenever a member leaves or loses its address.</summary>
     public long Departures { get; private set; }
 
-    /// <summary>The members that joined or gained an address since the last departure, in order.</summary>
+    /// <summary>
+    /// The members that joined or gained an address since <see cref="Departures"/> last rose, in order.
+    /// </summary>
     public IReadOnlyList<MemberArrival> Arrivals => _arrivals;
 
     /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>
@@ -97,12 +99,12 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         RecordDeparture();
     }
 
-    /// <summary>Marks a member's cached view as stale, for example after its claim reputation changed.</summary>
+    /// <summary>Marks a member's cached view as stale, e.g. when it is found to be an unreliable fetcher.</summary>
     internal void Invalidate(NodeId node) => _changed.Add(node);
 
     /// <summary>
-    /// Returns the current views of all admitted members. Only <paramref name="suspects"/> may be offline, and
-    /// <paramref name="absentSinceMs"/> returns the monotonic time since which a node is, or null.
+    /// Returns the current views of all admitted members. Only <paramref name="suspects"/> may be offline.
+    /// <paramref name="absentSinceMs"/> gives the monotonic time at which a node went offline, or null.
     /// </summary>
     internal ImmutableSortedDictionary<NodeId, NodeView> GetViews(
         Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchClaimTracker claims)

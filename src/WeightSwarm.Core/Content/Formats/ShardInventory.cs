@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The present and missing shards of a model, judging by file names. Parts of split files count as shards. All missing
-/// shards are counted, but only the first <see cref="MaxNamed"/> are named. Duplicates have the same shard number as
-/// another file in their set. Immutable.
+/// A model's present and missing weight shard files, judging by file names. Parts of split files count as shards. All
+/// missing shards are counted, but only the first <see cref="MaxNamed"/> are named. Duplicates have the same shard
+/// number as another file in their set. Immutable.
 /// </summary>
 public sealed record ShardInventory(
     ImmutableArray<string> Present, ImmutableArray<string> Missing, int MissingCount, ImmutableArray<string> Duplicates)
@@ -11,7 +11,7 @@ public sealed record ShardInventory(
     /// <summary>Maximum number of missing shards listed by name.</summary>
     public const int MaxNamed = 64;
 
-    /// <summary>Groups a model's paths into shard sets.</summary>
+    /// <summary>Groups a model's weight shard files into numbered sets.</summary>
     public static ShardInventory FromPaths(IEnumerable<string> paths)
     {
         var sets = new SortedDictionary<string, SortedDictionary<int, ShardFileName>>(StringComparer.Ordinal);
@@ -36,8 +36,8 @@ public sealed record ShardInventory(
     }
 
     /// <summary>
-    /// Lists and counts missing shards. Numbering starts at 1, or at 0 if that shard exists, in which case the total
-    /// may be either the count or the last number.
+    /// Lists and counts missing shards. Numbering starts at 1 unless shard 0 exists. In that case the total in the file
+    /// names may mean either the shard count or the last shard's number.
     /// </summary>
     private static int CollectMissing(SortedDictionary<int, ShardFileName> set, List<string> missing)
     {

@@ -1,9 +1,8 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The immutable paths of the parts of one file that was split by size: those present, in order, and those missing, as
-/// far as the other names reveal them. <paramref name="NextPath"/> is the part that would follow the last one, or null
-/// if the names give the total.
+/// The parts of one file that was split by size: the paths present, in order, and those that the names show to be
+/// missing. <paramref name="NextPath"/> is the part after the last one, or null if the names give the total. Immutable.
 /// </summary>
 public sealed record SplitFileParts(
     string OriginalPath, ImmutableArray<string> Parts, ImmutableArray<string> Missing, string? NextPath)

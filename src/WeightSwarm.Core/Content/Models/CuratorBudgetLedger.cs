@@ -4,25 +4,26 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>A catalogue entry with its author (a curator or the founder) and its dates by the author's clock.</summary>
+/// <summary>A catalogue entry, the key that signed it, and its dates by the signer's clock.</summary>
 public sealed record AuthoredCatalogueEntry(NodeId Author, Entry Entry, CatalogueEntryDates Dates)
 {
     /// <summary>
-    /// Whether this is a removed curator's withdrawal of a model, re-signed by the founder. Unlike the founder's own
-    /// withdrawals, it does not override other curators' entries.
+    /// Whether the founder re-signed this withdrawal of a model on behalf of a removed curator. Unlike the founder's
+    /// own withdrawals, it does not override other curators' entries.
     /// </summary>
     public bool IsInherited { get; init; }
 }
 
 /// <summary>
-/// A curator's usage of its storage budget, the limit on the total size of the models that it may add: the number and
-/// size of its active entries within the budget, and the number over it, which are not replicated.
+/// How much of its storage budget a curator (a key allowed to add models) has used. <c>Entries</c> and <c>Bytes</c>
+/// count its active entries that fit. <c>OverBudget</c> counts the rest, which are not replicated.
 /// </summary>
 public sealed record CuratorBudgetUsage(int Entries, long Bytes, int OverBudget);
 
 /// <summary>
-/// Determines which catalogue entries fit in their curator's storage budget, taking them in the order they were added.
-/// Nodes with the same records reach the same result, and a stolen key cannot demand more storage than its owner could.
+/// Determines which catalogue entries fit in the storage budget of their curator (a key allowed to add models), in the
+/// order they were added. Nodes with the same records reach the same result, and a stolen key cannot demand more
+/// storage than its owner could.
 /// </summary>
 public sealed class CuratorBudgetLedger
 {

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// A local model that this node's owner wants added to the catalogue. It is kept after the proposals that announce it
-/// to the network expire.
+/// A local model that this node's owner has submitted to the catalogue. It is stored locally even after the gossiped
+/// proposals for it expire.
 /// </summary>
 /// <param name="Entry">The entry to propose or to catalogue.</param>
 /// <param name="OfferedMs">When the owner offered it, Unix milliseconds.</param>

@@ -42,7 +42,7 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
             Set(address, new AddressFamilyReachability(address, false, false));
     }
 
-    /// <summary>Discards earlier results, and any from open streams, when the external IPv4 port changes.</summary>
+    /// <summary>Discards reachability results, even pending ones, when the external IPv4 port changes.</summary>
     public void OnPortChanged(Instant now) =>
         (_portSinceMs, IPv4) = (now.MonotonicMs, IPv4 with { Reached = false, Unreached = false });
 

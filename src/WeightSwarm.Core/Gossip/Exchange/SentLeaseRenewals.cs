@@ -7,7 +7,8 @@ internal sealed class SentLeaseRenewals(long sinceMs)
     public long SinceMs { get; } = sinceMs;
 
     /// <summary>
-    /// Maps a lease renewal's short id to whether it was pushed ahead of its records and has not been requested since.
+    /// The lease renewals pushed before the records they renew, by short id. The value becomes false once the peer
+    /// requests that renewal.
     /// </summary>
     public SortedDictionary<ulong, bool> SentAhead { get; } = [];
 }

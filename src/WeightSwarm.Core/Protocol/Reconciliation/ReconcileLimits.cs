@@ -11,7 +11,7 @@ internal static class ReconcileLimits
     /// <summary>Maximum number of ids that a peer may list in one range.</summary>
     public const int MaxListedIds = 1_024;
 
-    /// <summary>Highest valid scope number in a message, which denotes the last catalogue shard (bucket).</summary>
+    /// <summary>Highest valid scope number in a message. It stands for the last catalogue shard.</summary>
     public const int MaxScope = (1 << 10) + 1;
 
     /// <summary>Maximum number of messages that the initiator sends in one session.</summary>

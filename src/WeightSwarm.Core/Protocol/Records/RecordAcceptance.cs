@@ -8,13 +8,13 @@ public enum RecordAcceptance
     /// <summary>The record is already in the set.</summary>
     Duplicate,
     /// <summary>
-    /// A later record is stored under the same key, or one with the same sequence number and a larger id (in which case
-    /// the author is flagged for equivocation).
+    /// Superseded: the stored record with this key is newer, or has the same sequence number and a larger id. In the
+    /// latter case, the author is flagged for signing conflicting records.
     /// </summary>
     Stale,
     /// <summary>
-    /// The record has the same sequence number as a different stored one, and replaced it because its id is larger. The
-    /// author is flagged for equivocation.
+    /// The record replaced one with the same sequence number, because its id is larger. The author is flagged for
+    /// signing conflicting records.
     /// </summary>
     Equivocation,
     /// <summary>The envelope is invalid, or the subject or body is invalid for its kind.</summary>
@@ -26,8 +26,8 @@ public enum RecordAcceptance
     /// <summary>The lease exceeds the maximum for its kind.</summary>
     TooLongLived,
     /// <summary>
-    /// The author may not publish this record: it is not the network's founder or a curator, or the model is outside
-    /// the curator's scope.
+    /// The author may not publish this record: it is not the founder or a curator (a key allowed to add models), or the
+    /// model is outside the curator's scope.
     /// </summary>
     NotAuthorised,
     /// <summary>The signature is invalid.</summary>

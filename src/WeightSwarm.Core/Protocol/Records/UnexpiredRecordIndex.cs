@@ -3,9 +3,8 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// A reconciliation index of the records that <paramref name="includes"/> selects, without charters and catalogue
-/// entries whose lease has ended. Version 0.1 daemons reject those, so reconciling the full index with them would never
-/// converge.
+/// An index for set reconciliation of the records that <paramref name="includes"/> selects. It omits expired charters
+/// and catalogue entries: version 0.1 daemons reject those, so reconciling with such a daemon would never converge.
 /// </summary>
 internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool> includes)
 {

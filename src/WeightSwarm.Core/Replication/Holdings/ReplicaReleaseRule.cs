@@ -10,26 +10,26 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal enum ReplicaReleaseAction
 {
     None,
-    /// <summary>Publish the intent to delete the slice, with the ticket that orders it among other intents.</summary>
+    /// <summary>Announce the intent to delete the slice, with a ticket that decides which node goes first.</summary>
     Announce,
-    /// <summary>Challenge the holders in <see cref="SliceReleaseAttempt.Challenged"/>.</summary>
+    /// <summary>Ask the nodes in <see cref="SliceReleaseAttempt.Challenged"/> to prove their replicas.</summary>
     Challenge,
     /// <summary>Publish that this node no longer intends to delete the slice.</summary>
     Withdraw,
     /// <summary>Enough other replicas are proven: stop advertising the slice, then move it to the trash.</summary>
     Complete,
-    /// <summary>Delete the slice without proof of other replicas: the owner's deadline for space has passed.</summary>
+    /// <summary>Delete the slice without proof of other replicas: the deadline to free space has passed.</summary>
     CompleteUnproven,
-    /// <summary>Discard the attempt: the slice no longer needs to be deleted, and no intent is published.</summary>
+    /// <summary>Abandon the attempt: the deletion is no longer needed and is not currently announced.</summary>
     Drop,
 }
 
 internal sealed record ReplicaReleaseStep(SliceReleaseAttempt Release, ReplicaReleaseAction Action);
 
 /// <summary>
-/// The procedure for safely releasing (deleting) a replica: announce the intent, wait, then collect fresh proofs of
-/// possession from other holders. It is the only way in which this node gives up a verified slice. Deterministic for
-/// the same inputs, time and random numbers. See docs/internals/releases.md for the safety proof.
+/// The procedure for safely deleting a replica: announce the intent, wait, then collect fresh proofs that other nodes
+/// store the slice. It is the only way in which this node gives up a verified slice. Deterministic for the same inputs,
+/// time and random numbers. See docs/internals/releases.md for the safety proof.
 /// </summary>
 internal sealed class ReplicaReleaseRule(NodeId self, Timings timings, SplitMix64 random)
 {
@@ -39,7 +39,7 @@ internal sealed class ReplicaReleaseRule(NodeId self, Timings timings, SplitMix6
     /// </summary>
     public const int TrimMargin = 2;
 
-    /// <summary>Maximum number of holders challenged per attempt.</summary>
+    /// <summary>Maximum number of nodes asked to prove their replica per deletion attempt.</summary>
     public const int MaxChallenged = 64;
 
     public ReplicaReleaseStep Advance(SliceReleaseAttempt release, ReplicaReleaseInputs facts, Instant now)
@@ -60,9 +60,9 @@ internal sealed class ReplicaReleaseRule(NodeId self, Timings timings, SplitMix6
     }
 
     /// <summary>
-    /// Records the outcome of a challenge to another holder. <paramref name="ticketMs"/> is when that holder announced
-    /// its own intent to delete the slice, or 0. An earlier intent excludes the holder's replica from the count, even
-    /// if it has not arrived by gossip.
+    /// Records another node's answer to a storage challenge. <paramref name="ticketMs"/> is when that node announced
+    /// that it will delete the slice too, or 0. If it announced first, its replica is not counted, even if gossip has
+    /// not yet delivered the announcement.
     /// </summary>
     public static SliceReleaseAttempt RecordProof(
         SliceReleaseAttempt release, NodeId holder, ChallengeOutcome outcome, long ticketMs)
@@ -78,9 +78,10 @@ internal sealed class ReplicaReleaseRule(NodeId self, Timings timings, SplitMix6
     }
 
     /// <summary>
-    /// Greedily counts holders in distinct failure domains, in the given order. A holder without domains shares none.
-    /// Holders on probation come last and count for at most a third of the target (rounded down), because one operator
-    /// may control them all. The planner exceeds that limit when too few other nodes exist, but a deletion never does.
+    /// Greedily counts nodes in distinct failure domains, in the given order. A node with no known domain conflicts
+    /// with no other. New nodes that are not yet trusted come last and count for at most a third of the target (rounded
+    /// down), because one operator may control them all. The planner exceeds that limit when nodes are scarce; a
+    /// deletion never does.
     /// </summary>
     public static int CountIndependent(IEnumerable<OtherSliceHolder> holders, int target)
     {
@@ -101,13 +102,13 @@ internal sealed class ReplicaReleaseRule(NodeId self, Timings timings, SplitMix6
         return count;
     }
 
-    /// <summary>Counts the independent replicas on other nodes according to the view.</summary>
+    /// <summary>Counts other nodes' replicas in distinct failure domains, as known from gossip.</summary>
     public static int CountSeen(ReplicaReleaseInputs facts) =>
         CountIndependent(facts.Holders.Where(h => h.Counts), facts.Target);
 
     /// <summary>
-    /// Counts the replicas in distinct failure domains whose holders do not intend to delete them and could prove
-    /// possession.
+    /// Counts replicas in distinct failure domains on nodes that could prove they store them and do not intend to
+    /// delete them.
     /// </summary>
     public static int CountAvailable(ReplicaReleaseInputs facts) =>
         CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);

@@ -8,7 +8,7 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Maps pending replica releases (deletions) and the contents of the trash to control API replies.</summary>
+/// <summary>Maps pending replica deletions and the contents of the trash to control API replies.</summary>
 internal static class ReplicaReleaseMapper
 {
     /// <summary>Lists pending replica deletions, merging consecutive slices that are in the same state.</summary>

@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Import.Add;
 internal static class DonatedFilesCheck
 {
     /// <summary>
-    /// Throws if the files of a complete scan come from donated storage, or, unless forced, if they resemble a copy of
-    /// such files. Only returns a warning if a file is sparse but otherwise looks normal.
+    /// Throws if the scanned files come from donated storage. Unless forced, also throws if they look like a copy of
+    /// such files. A sparse file that otherwise looks normal only causes a warning.
     /// </summary>
     public static IEnumerable<string> Run(FolderScanResult scan, bool force)
     {

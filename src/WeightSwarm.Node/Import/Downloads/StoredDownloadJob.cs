@@ -40,7 +40,7 @@ internal sealed record StoredDownloadJob(
     public ModelName ParseName() => ModelName.Parse(Model, out var fault)
         ?? throw new ControlException(ControlExit.Failure, "bad-job", fault);
 
-    /// <summary>Returns the job's download folder within a donation's folder.</summary>
+    /// <summary>Returns the job's download folder within a donated folder.</summary>
     public ModelDownloadFolder GetDownloadFolder(string donation) =>
         ModelDownloadFolder.For(donation, ParseName(), Key);
 

@@ -12,8 +12,8 @@ internal sealed class DonationTakeOver(
     Clock clock)
 {
     /// <summary>
-    /// Takes over a donated folder (an absolute path, or empty for the default), or only sets the positive quota if it
-    /// is already a working donation of this node. Warns of models that cannot be adopted now. If cancelled, the folder
+    /// Takes over a donated folder (an absolute path, or empty for the default). If this node already uses the folder,
+    /// only sets the quota, which must be positive. Warns of models that cannot be loaded now. If cancelled, the folder
     /// keeps its owner.
     /// </summary>
     /// <exception cref="ControlException">A running daemon uses the folder.</exception>

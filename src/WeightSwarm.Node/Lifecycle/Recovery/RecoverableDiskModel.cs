@@ -18,7 +18,7 @@ internal sealed record RecoverableDiskModel(Hash256 Id, IReadOnlyList<string> Fo
     /// <summary>The model's readable catalogue entries on the disks; empty without recovery metadata.</summary>
     public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
 
-    /// <summary>Reads both the unsigned and the signed entry of a folder, in case the former is damaged.</summary>
+    /// <summary>Reads a folder's unsigned catalogue entry, and the signed one in case that is damaged.</summary>
     public static IEnumerable<Entry> ReadEntries(string folder) =>
         Read(folder, RecoveryMetadataFiles.Entry, RecordEnvelopeCodec.MaxBytes)
             .Select(bytes => RecordBodies.ParseEntry(bytes))

@@ -28,7 +28,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
     private readonly ConcurrentDictionary<LocalReplica, Attempt> _attempts = new();
 
-    /// <summary>The inputs whose change triggers a metadata update. Epoch counts the daily checks.</summary>
+    /// <summary>The values whose change triggers a metadata update. <c>Epoch</c> rises with each daily check.</summary>
     private sealed record Inputs(ModelContent Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
 
     private sealed record Outcome(long MissingBytes, string? Error);

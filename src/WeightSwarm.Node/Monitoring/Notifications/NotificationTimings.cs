@@ -12,8 +12,8 @@ internal sealed record NotificationTimings(long SettleMs, long GapMs, long DayMs
     public long MaxGapMs => 16 * GapMs;
 
     /// <summary>
-    /// Maximum delay before notifying of an alert that puts replicas at risk. Also how long deliveries must fail before
-    /// the receiver is reported as unreachable.
+    /// Maximum delay before sending an alert that replicas are at risk. Also how long deliveries must fail before the
+    /// receiver is reported as unreachable.
     /// </summary>
     public long TimeoutMs => 4 * GapMs;
 

@@ -13,8 +13,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
 /// <summary>
-/// Checks whether this node's models are still available at their origins (the URLs they came from), and reports the
-/// results to the network. Sends one report per planning period, the rate at which every daemon version relays them.
+/// Checks whether this node's models can still be downloaded from their original URLs, and tells the network. Sends one
+/// report per planning period, because that is the rate that every daemon version relays.
 /// </summary>
 internal sealed partial class DownloadOriginMonitor(
     SwarmInbox inbox, ReplicaTable held, HuggingFaceOriginProbe hubs, WebOriginProbe web, LiveSettings settings,

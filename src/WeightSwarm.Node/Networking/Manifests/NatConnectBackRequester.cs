@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
-/// <summary>Asks holders behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
+/// <summary>Asks peers behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
 internal sealed class NatConnectBackRequester(SwarmInbox inbox, GossipStreamTable sessions, Clock clock)
 {
     // Stays far below a peer's rate limit, however many models are being fetched.
@@ -20,7 +20,7 @@ internal sealed class NatConnectBackRequester(SwarmInbox inbox, GossipStreamTabl
     private readonly Dictionary<NodeId, long> _lastMs = [];
 
     /// <summary>
-    /// Asks each connected holder of the model that is behind NAT to open a BitTorrent connection to this node.
+    /// Asks each connected peer that stores the model and is behind NAT to open a BitTorrent connection to this node.
     /// Rate-limited, so it can be called repeatedly.
     /// </summary>
     public async Task CallAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)

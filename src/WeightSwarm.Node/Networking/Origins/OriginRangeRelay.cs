@@ -56,7 +56,7 @@ internal sealed partial class OriginRangeRelay(OriginHttpClient client, Func<Tim
 
     private long ComputeDeadline() => clock.Now.MonotonicMs + HoldStalls * timings().OriginStallMs;
 
-    /// <summary>Waits for the origin's backoff to end; false if that would take too long.</summary>
+    /// <summary>Waits until the download server may be retried; false if that would take too long.</summary>
     private async Task<bool> WaitForBackoffAsync(OriginModelState model, long until, CancellationToken cancellation)
     {
         while (true)

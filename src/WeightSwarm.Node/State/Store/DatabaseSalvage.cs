@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Salvages from a corrupt database the data that neither the disks nor other nodes can restore: the network
-/// membership, the donations and the owner's settings. Replicas are rediscovered from the disks.
+/// membership, the donated folders and the owner's settings. Replicas are rediscovered from the disks.
 /// </summary>
 internal static class DatabaseSalvage
 {

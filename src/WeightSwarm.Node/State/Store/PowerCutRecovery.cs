@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.State.Store;
 internal static class PowerCutRecovery
 {
     /// <summary>
-    /// After a power cut, slices verified within this many milliseconds of the last verified slice are re-verified.
-    /// That slice preceded the cut, so the window reaches back at least this far before it.
+    /// After a power cut, slices verified up to this many milliseconds before the last verified slice are re-verified.
+    /// The time of the cut is unknown but later, so at least this long before the cut is covered.
     /// </summary>
     internal const long SuspectWindowMs = 10 * 60_000;
 

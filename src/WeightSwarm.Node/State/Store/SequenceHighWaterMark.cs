@@ -10,7 +10,7 @@ internal sealed class SequenceHighWaterMark(string path)
 {
     private const int Digits = 19; // of the largest 64-bit integer
 
-    /// <summary>Returns the mark, or 0 if there is no valid file. Any lower number may have been issued.</summary>
+    /// <summary>Returns the stored number, or 0 without a valid file. Any lower one may have been issued.</summary>
     internal long Read()
     {
         try
@@ -25,7 +25,7 @@ internal sealed class SequenceHighWaterMark(string path)
         }
     }
 
-    /// <summary>Durably overwrites the mark in place, which is safe as so small a write is atomic on disk.</summary>
+    /// <summary>Durably overwrites the stored number in place. So small a write is atomic on disk.</summary>
     /// <exception cref="NodeStoreException">The file cannot be written.</exception>
     internal void Write(long reserved)
     {

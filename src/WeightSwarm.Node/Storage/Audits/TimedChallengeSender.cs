@@ -9,7 +9,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Challenges other holders to hash byte ranges of a slice within a deadline, hashes the same ranges locally, and
+/// Challenges another node to hash byte ranges of a model slice within a deadline. Hashes the same ranges locally, and
 /// checks that the response matches and arrived in time.
 /// </summary>
 internal sealed partial class TimedChallengeSender(
@@ -20,7 +20,7 @@ internal sealed partial class TimedChallengeSender(
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmInbox _inbox = inbox;
 
-    /// <summary>Only one at a time, because each challenge reads as much data locally as on the peer.</summary>
+    /// <summary>One challenge at a time, because each reads as much data locally as on the peer.</summary>
     protected override int MaxConcurrent => 1;
 
     protected override async Task<CoreInput> RunChallengeAsync(

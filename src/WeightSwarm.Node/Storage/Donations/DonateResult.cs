@@ -6,25 +6,25 @@ internal enum DonateOutcome
 {
     Created,
     /// <summary>
-    /// The donation already existed and now has the new quota. If it was being given back to its owner, that is
+    /// The folder was already donated and now has the new quota. Any pending return of the space to its owner is
     /// cancelled.
     /// </summary>
     QuotaChanged,
     ReturnStarted,
-    /// <summary>There is no donation to return at that path.</summary>
+    /// <summary>There is no donated folder at that path to give back.</summary>
     NotFound,
     /// <summary>The path is not absolute, or not a folder.</summary>
     BadPath,
     /// <summary>The volume is smaller than the quota plus the space that must be kept free.</summary>
     TooLargeForVolume,
-    /// <summary>The existing folder that is to become a donation holds more data than the quota allows.</summary>
+    /// <summary>The folder to be donated already holds more data than the quota allows.</summary>
     SmallerThanContents,
-    /// <summary>The folder is marked as another node's donation, or holds files that are not this node's.</summary>
+    /// <summary>The folder was donated to another node, or holds files that are not this node's.</summary>
     NotOurs,
-    /// <summary>The folder is inside a donation, contains one, or overlaps the state folder's own files.</summary>
+    /// <summary>The folder overlaps a donated folder or the state folder's own files.</summary>
     Overlaps,
     NotWritable,
-    /// <summary>The donation at that path is unavailable.</summary>
+    /// <summary>The donated folder at that path is unavailable.</summary>
     Away,
 }
 

@@ -11,9 +11,9 @@ using WeightSwarm.Node.Storage.Replicas.Repair;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Deletes a model from all donations at the owner's request, without proof of other replicas. The holding is retracted
-/// and the request stored before any file is deleted, so the deletion resumes after a crash or when a disk comes back,
-/// and missing data is never advertised. Files are only unlinked, so other hard links keep their data.
+/// Deletes a model from all donated folders at the owner's request, without proof of other replicas. First stops
+/// advertising it and stores the request, so missing data is never advertised and the deletion resumes after a crash or
+/// when a disk comes back. Files are only unlinked, so other hard links keep their data.
 /// </summary>
 internal sealed partial class ModelDeletion(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, HoldingTracker holdings,
@@ -25,7 +25,7 @@ internal sealed partial class ModelDeletion(
     private long _retryAtMs = long.MinValue;
 
     /// <summary>
-    /// Deletes a model from all donations. Folders that cannot be deleted now stay marked for deletion
+    /// Deletes a model from all donated folders. Any folder that cannot be deleted now stays flagged for deletion
     /// (<see cref="ModelFolderMark.Delete"/>).
     /// </summary>
     public async Task DeleteAsync(Hash256 model, CancellationToken stopping)

@@ -9,13 +9,13 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
 /// Stops sharing a model at the owner's request. The owner's own files are left unchanged and no longer served. Slices
-/// in donations are given up as usual, once peers have proved that they hold them, unless the owner requests deletion.
+/// in donated folders are deleted once peers prove that they have replicas, or at once if the owner requests deletion.
 /// </summary>
 internal sealed class ModelUnsharing(
     NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, InPlaceFileServer inPlace,
     SliceTrashBin trash, ModelDeletion deletion, ReplicaReconciler reconciler)
 {
-    /// <summary>Immediately stops serving in-place files, cancels fetches and clears the model's warnings.</summary>
+    /// <summary>Immediately stops serving the owner's files, cancels fetches and clears the model's warnings.</summary>
     public async Task UnshareAsync(Hash256 model, bool deleteFiles, CancellationToken stopping)
     {
         await inPlace.ForgetAsync(model, stopping);
@@ -30,7 +30,7 @@ internal sealed class ModelUnsharing(
     }
 
     /// <summary>
-    /// Returns a demand to free the space that models no longer shared take up in a donation; null if there are none.
+    /// Returns a request to delete a donated folder's models that are no longer shared; null if none.
     /// </summary>
     public SpaceReleaseRequest? GetDemand(DonationStatus status)
     {

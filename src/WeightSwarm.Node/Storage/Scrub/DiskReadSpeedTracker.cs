@@ -13,7 +13,7 @@ internal sealed class DiskReadSpeedTracker
 
     private readonly ConcurrentDictionary<string, (long Bytes, long Ms)> _read = new(StringComparer.Ordinal);
 
-    /// <summary>The speed of each donation or owner's folder that has enough samples.</summary>
+    /// <summary>The read speed of each storage folder that has enough samples.</summary>
     public IEnumerable<(string Folder, long BytesPerSecond)> All =>
         _read.Where(read => read.Value.Bytes >= MinTotalBytes)
         .Select(read => (read.Key, read.Value.Bytes * 1000 / Math.Max(1, read.Value.Ms)));

@@ -3,19 +3,18 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// When this node first saw that a slice needs replicas, per urgency class (<c>U0</c> to <c>U3</c>), and its turn to
-/// fetch it in the last pass (<c>Slot</c>). Turns are counted from no earlier than <c>SlotsFromMs</c>, when the turn
-/// last moved forward. This is the planner's only state between passes. Times are monotonic milliseconds, or null if
-/// never seen.
+/// The planner's only state between passes, for one slice. <c>U0</c> to <c>U3</c> are when the slice was first seen to
+/// need replicas at each urgency (null if never). <c>Slot</c> is this node's place in the queue to fetch it, and
+/// <c>SlotsFromMs</c> is when it last moved up, which restarts its wait. Times are monotonic milliseconds.
 /// </summary>
 internal readonly record struct DeficitWaitState(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
 {
     public static DeficitWaitState None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
 
     /// <summary>
-    /// Returns the time from which nodes take turns to fetch the slice: after the confirmation delay, and not before
-    /// this node last moved up in line. It moves up when nodes ahead drop out or a fetch claim lapses; many later nodes
-    /// may be overdue by then, and without this restart they would all act together.
+    /// Returns when nodes start taking turns to fetch the slice: after the confirmation delay, or when this node last
+    /// moved up the queue, if later. It moves up when a node ahead leaves or its announced fetch expires. Restarting
+    /// the wait then stops many overdue nodes from fetching at once.
     /// </summary>
     public long GetTurnsStartMs(Urgency urgency, long confirmMs) =>
         Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
@@ -32,15 +31,15 @@ internal readonly record struct DeficitWaitState(long? U0, long? U1, long? U2, l
     })!.Value;
 
     /// <summary>
-    /// The highest number of replicas and fetch claims seen while space was scarce. Each increase restarts this node's
+    /// The most replicas (stored or being fetched) seen while space was scarce. Each increase restarts this node's
     /// wait, so that all nodes see one replica before the next is placed.
     /// </summary>
     public int Copies { get; init; }
 
     /// <summary>
-    /// Returns a copy that records the slice's current urgency and this node's place in line at a monotonic time. An
-    /// earlier time for the same urgency is kept. <paramref name="copies"/> is the number of replicas and claims if
-    /// space is scarce, otherwise 0.
+    /// Returns a copy updated with the slice's urgency and this node's place in the queue, keeping the time that
+    /// urgency was first seen. <paramref name="copies"/> counts stored and incoming replicas if space is scarce;
+    /// otherwise it is 0.
     /// </summary>
     public DeficitWaitState WithObservation(Urgency urgency, int slot, int copies, long nowMs)
     {

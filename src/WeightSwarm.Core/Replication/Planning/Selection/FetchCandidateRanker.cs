@@ -6,9 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Ranks this node among the nodes that could store a slice: those that are reachable, accept new slices, have space,
-/// are not on probation, do not already hold, fetch or decline it, and share no failure domain with a replica. Scores
-/// are computed once per placement group, so a slice costs a few nanoseconds per candidate.
+/// Ranks this node among the nodes that could store a slice. These are reachable, trusted (not new), accept new slices,
+/// have space, do not already store, fetch or decline the slice, and share no failure domain with a replica. Scores are
+/// computed once per placement group, so a slice costs a few nanoseconds per candidate.
 /// </summary>
 internal sealed class FetchCandidateRanker
 {
@@ -45,8 +45,8 @@ internal sealed class FetchCandidateRanker
     }
 
     /// <summary>
-    /// How many bytes of the missing slices other nodes can be expected to store: per node, three quarters of its free
-    /// space, or all the slices counted so far that it is eligible for, if that is less.
+    /// Estimates how many bytes of the missing slices other nodes can store. Each node contributes the smaller of 3/4
+    /// of its free space and the size of the slices counted so far that it could take.
     /// </summary>
     public Int128 OthersUsableBytes
     {
@@ -93,7 +93,7 @@ internal sealed class FetchCandidateRanker
         return count;
     }
 
-    /// <summary>Like <see cref="Count"/>, but does not charge the slice to the candidates' free space.</summary>
+    /// <summary>Like <see cref="Count"/>, but does not add the slice to the bytes asked of each node.</summary>
     public FetchCandidateRank Peek(long bytes)
     {
         if (!_scored) ScoreAll();

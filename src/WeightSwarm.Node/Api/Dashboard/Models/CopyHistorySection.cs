@@ -11,7 +11,7 @@ internal static class CopyHistorySection
     private const int MaxRows = 50;
 
     /// <summary>
-    /// Maximum time that one recorded copy count covers in the chart. A running node records at least one a month.
+    /// The longest time for which the chart trusts one replica count. Running nodes record one at least monthly.
     /// </summary>
     private const long RowValidityMs = ReplicaCountHistoryStore.MonthMs + 24 * ReplicaCountHistoryStore.HourMs;
 

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
 /// Prepares to store a model that the planner wants and that has no local data yet: fetches its manifest and .torrent,
-/// then creates its folder in a donation.
+/// then creates its folder in donated storage.
 /// </summary>
 internal sealed partial class NewReplicaPreparer(
     SwarmInbox inbox, FetchQueue queue, ModelMetadataProvider contents, NodeStore store, DonationLedger ledger,
@@ -58,8 +58,8 @@ internal sealed partial class NewReplicaPreparer(
     }
 
     /// <summary>
-    /// Returns a model's replica, creating it in the donation with the most space if necessary. Returns null if no
-    /// donation has <paramref name="sliceBytes"/> (the largest wanted slice) free, or the folder is unusable.
+    /// Returns a model's replica, creating it if necessary in the donated folder with the most space. Returns null if
+    /// none has <paramref name="sliceBytes"/> (the largest wanted slice) free, or the folder is unusable.
     /// </summary>
     public async Task<LocalReplica?> OpenAsync(ModelContent content, long sliceBytes, CancellationToken stopping)
     {
@@ -96,8 +96,8 @@ internal sealed partial class NewReplicaPreparer(
     }
 
     /// <summary>
-    /// Chooses a donation with space, preferring one that already has the model's files. If none has space, uses the
-    /// one with the most space after emptying its trash.
+    /// Chooses a donated folder with space, preferring one that already has the model's files. If all are full, chooses
+    /// the one that has the most space once its trash is emptied.
     /// </summary>
     private async Task<Donation?> ChooseDonationAsync(ModelContent content, long bytes, CancellationToken stopping)
     {

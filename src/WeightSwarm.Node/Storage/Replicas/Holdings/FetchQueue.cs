@@ -10,8 +10,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The ordered work queue of the loop that manages local replicas: the planner's requests to fetch and release slices,
-/// and their results.
+/// The ordered work queue of the loop that manages local replicas: the planner's requests to fetch and delete model
+/// slices, and their results.
 /// </summary>
 internal sealed class FetchQueue
 {
@@ -103,9 +103,9 @@ internal sealed class FetchQueue
     }
 
     /// <summary>
-    /// Moves a complete model within a donation to its final folder and starts holding it. Every byte in
-    /// <paramref name="folder"/> must have been hashed and flushed. Completes once it is loaded into the BitTorrent
-    /// engine and recorded in the database.
+    /// Moves a complete model to its final place within a donated folder and starts serving it. Every byte in
+    /// <paramref name="folder"/> must have been hashed and flushed. Completes once the model is loaded into the
+    /// BitTorrent engine and recorded in the database.
     /// </summary>
     public Task IngestAsync(ModelContent content, Guid donation, string folder)
     {
@@ -122,7 +122,7 @@ internal sealed class FetchQueue
 
     /// <summary>
     /// Switches networks: stops sharing and fetching for the current one, lets the caller replace the swarm core, then
-    /// reports holdings and free space to the new core.
+    /// reports the stored slices and free space to the new core.
     /// </summary>
     /// <param name="replaceCore">Must not wait for the replica loop. Its exceptions are propagated.</param>
     public Task ReplaceNetworkAsync(Func<Task> replaceCore) => RunAsync(done => new ReplaceNetwork(replaceCore, done));
@@ -153,7 +153,7 @@ internal sealed class FetchQueue
     public Task ReportFindingAsync(SliceVerificationResult finding) =>
         RunAsync(done => new SliceChecked(finding, done));
 
-    /// <summary>Marks the queued fetches and releases of a model (null: all models) as stale.</summary>
+    /// <summary>Marks the queued fetches and deletions of a model (null: all models) as stale.</summary>
     internal void DiscardQueued(Hash256? model) => _staleBefore[model ?? default] = NextSequence();
 
     internal bool IsStale(Hash256 model, long sequence) =>

@@ -22,7 +22,8 @@ internal sealed class ReplicaTable
     internal bool IsCurrent(LocalReplica replica) => Models.GetValueOrDefault(replica.Entry.ModelId) == replica;
 
     /// <summary>
-    /// Finds the shared replica of a catalogue entry's model, provided that its slices are numbered as in that entry.
+    /// Finds the replica that this node serves for a catalogue entry; null if there is none or its slices are numbered
+    /// differently.
     /// </summary>
     internal LocalReplica? FindShared(Entry entry) =>
         Models.GetValueOrDefault(entry.ModelId) is { IsShared: true } replica
@@ -66,7 +67,7 @@ internal sealed class ReplicaTable
         return (held, heldBytes, trash, trashBytes);
     }
 
-    /// <summary>Returns a donation's reclaimable bytes: the trash and the partial data of cancelled fetches.</summary>
+    /// <summary>Returns a donated folder's reclaimable bytes: its trash and data from cancelled fetches.</summary>
     public long GetReclaimableBytes(Guid donation) =>
         CountSlices(donation).TrashBytes + Models.Values.Where(c => c.Donation == donation).Sum(c => c.DroppedBytes);
 

@@ -18,9 +18,8 @@ internal sealed class DhtAnnounceRound
     private readonly HashSet<string> _announced = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Returns up to <paramref name="maxCount"/> torrents not yet announced in this round: models with the fewest
-    /// holders first, then their BitTorrent v1 torrents in the same order. Includes models added since the round
-    /// started.
+    /// Returns up to <paramref name="maxCount"/> torrents not yet announced in this round: models stored by the fewest
+    /// nodes first, then their BitTorrent v1 torrents in the same order. Includes models added since the round started.
     /// </summary>
     public IReadOnlyList<string> NextBatch(IEnumerable<DhtAnnouncedModel> models, int maxCount)
     {
