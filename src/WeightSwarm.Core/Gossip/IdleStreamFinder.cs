@@ -15,7 +15,7 @@ internal sealed class IdleStreamFinder(GossipSessionTable sessions, RecordSet re
         return idle ?? [];
     }
 
-    /// <summary>Returns the monotonic time at which an unused stream is closed. Monitoring counts as use.</summary>
+    /// <summary>Returns when (monotonic) an idle stream is to be closed. Liveness checks count as use.</summary>
     public long GetDueMs(Session session, Instant now)
     {
         if (!session.Outbound || session.WeWantLink) return long.MaxValue;

@@ -34,7 +34,7 @@ internal sealed class LocalReliabilityMonitor(
 
     /// <summary>
     /// Whether startup recovery or the quiet period after startup is still running. Until both end, this node does not
-    /// retract the holding records that it published before the restart.
+    /// retract its pre-restart announcements of the slices it stores.
     /// </summary>
     public bool IsRecovering(Instant now) => !HasRecovered || IsQuiet(now);
 

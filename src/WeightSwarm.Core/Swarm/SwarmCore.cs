@@ -187,10 +187,10 @@ public sealed class SwarmCore
     public Plan Plan => _parts.Replication.Plan;
 
     /// <summary>
-    /// Time (monotonic) at which the core needs its next <see cref="CoreInput.Tick"/>; an earlier tick would do
-    /// nothing. A driver reads it after every input and ticks at the first multiple of <see cref="Timings.TickMs"/>
-    /// that is not earlier. Ticking more often only costs time. A change of the wall clock cannot be foreseen: the core
-    /// detects it at the next input, and at the next probe at the latest.
+    /// The monotonic time at which the core needs its next <see cref="CoreInput.Tick"/>. The caller reads it after
+    /// every input, and ticks at that time rounded up to a multiple of <see cref="Timings.TickMs"/>. Earlier ticks do
+    /// nothing. A change of the wall clock cannot be foreseen: the core detects it at the next input, at the latest
+    /// when it next pings a peer.
     /// </summary>
     public long NextWakeMs => _wake.NextMs;
 
@@ -202,8 +202,9 @@ public sealed class SwarmCore
     public long NextBroadcastMs => _parts.Gossip.NextBroadcastMs;
 
     /// <summary>
-    /// Whether a tick would do anything now. If incoming frames have postponed the pending work (a peer's probe
-    /// postpones this node's, for example), also moves <see cref="NextWakeMs"/> later. Calling this is optional.
+    /// Whether a tick would do anything now. Also moves <see cref="NextWakeMs"/> later if incoming frames have
+    /// postponed the pending work; for example, a ping from a peer delays the next ping to that peer. Calling this is
+    /// optional.
     /// </summary>
     /// <param name="now">The current time, not earlier than that of the last input.</param>
     public bool IsDue(Instant now) => _wake.IsDue(now);
@@ -214,7 +215,7 @@ public sealed class SwarmCore
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
     /// <summary>The slices that this node has moved to its trash but not yet deleted.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
-    /// <summary>The status of each pending release (deletion) of a local replica.</summary>
+    /// <summary>The status of each pending deletion of a local replica.</summary>
     public ImmutableArray<SliceReleaseStatus> Releases => _parts.Releases.GetStatuses(View, Now);
     /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>
     public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
@@ -234,7 +235,7 @@ public sealed class SwarmCore
     /// <summary>Returns the signed record that adds a model to the catalogue or withdraws it, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
-    /// <summary>Returns a model's withdrawal from the catalogue; null if it is listed or never withdrawn.</summary>
+    /// <summary>Returns a model's withdrawal from the catalogue; null if it is not currently withdrawn.</summary>
     public CatalogueWithdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
             ? new CatalogueWithdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited)
@@ -248,7 +249,7 @@ public sealed class SwarmCore
         .. ModelProposalListBuilder.Build(Records, View).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
-    /// <summary>The models that each curator has catalogued, and each curator's remaining size budget.</summary>
+    /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
     public CuratorBudgetLedger Curation => _parts.Views.Curation;
     /// <summary>The node records by author.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
@@ -305,8 +306,9 @@ public sealed class SwarmCore
     /// <summary>Whether the peers heard from since the wall clock was last set agree with this node's time.</summary>
     public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>
-    /// Whether this node is up to date enough to sign records automatically: peers agree with its clock, it has
-    /// synchronised with one of them, and the others have had two probe periods to disagree or send missed records.
+    /// Whether this node is up to date enough to sign records automatically. Peers must agree with its clock, and it
+    /// must have synchronised with one of them. The others must have had two ping intervals to disagree or send missed
+    /// records.
     /// </summary>
     public bool IsCaughtUp
     {
@@ -325,7 +327,7 @@ public sealed class SwarmCore
 
     /// <summary>The results of this node's audits of other nodes' replicas.</summary>
     public AuditTracker Audits => _parts.Audits.Tracker;
-    /// <summary>Results of timed challenges since startup.</summary>
+    /// <summary>Results of timed challenges (audits with a response deadline) since startup.</summary>
     public TimedChallengeTracker TimedHashes => _parts.Timed.Tracker;
     /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
     public (long Challenges, long Leaves) AuditsIssued => _parts.Audits.Issued;

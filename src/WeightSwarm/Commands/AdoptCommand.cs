@@ -133,7 +133,7 @@ internal static class AdoptCommand
         return (results, worst);
     }
 
-    /// <summary>Explains why named models are skipped. Returns a failure code if one is incomplete.</summary>
+    /// <summary>Explains why requested models are skipped. Returns a failure code if one is incomplete.</summary>
     private static ExitCode ExplainSkipped(Session session, IEnumerable<AdoptCandidate> rows)
     {
         var code = ExitCode.Ok;

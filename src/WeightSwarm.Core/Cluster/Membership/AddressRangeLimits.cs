@@ -41,7 +41,7 @@ internal sealed class AddressRangeLimits
         _order.Add(node);
     }
 
-    /// <summary>Removes a member and returns those admitted in its place.</summary>
+    /// <summary>Removes a member, and returns the waiting nodes that are admitted in its place.</summary>
     public IReadOnlyList<NodeId> Leave(NodeId node)
     {
         if (!Remove(node) || _waiting.Count == 0) return [];

@@ -11,11 +11,11 @@ internal sealed class NodeLiveness(NodeId node)
     public long HeardMs { get; set; } = long.MinValue;
 
     /// <summary>
-    /// Monotonic time of the last frame from the node; <see cref="long.MinValue"/> for none. Monitors use this because
-    /// they report on their direct stream, not on relayed records.
+    /// Monotonic time of the last frame received directly from the node; <see cref="long.MinValue"/> for none. Failure
+    /// detection uses this, because it must judge the direct connection, not relayed records.
     /// </summary>
     public long SeenMs { get; set; } = long.MinValue;
 
-    /// <summary>Whether this node finds it silent, or a monitor has reported it down since it was last heard.</summary>
+    /// <summary>Whether the node seems down: it is silent, or was reported down since it was last heard.</summary>
     public bool IsSuspect { get; set; }
 }

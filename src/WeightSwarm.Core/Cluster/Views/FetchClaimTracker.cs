@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Tracks all nodes' fetch claims: which are active, when each times out, and which nodes fulfil theirs. The claims are
-/// stored with their model's state; only the per-node history is stored here.
+/// Tracks announcements that a node is fetching a slice: which are active, when each times out, and which nodes finish
+/// their fetches. Only the per-node history is stored here; the announcements are stored with their model.
 /// </summary>
 internal sealed class FetchClaimTracker(NodeId self)
 {
@@ -17,10 +17,10 @@ internal sealed class FetchClaimTracker(NodeId self)
 
     private readonly FetchClaimReputation _history = new();
 
-    /// <summary>Whether a node has broken so many fetch claims that they are ignored.</summary>
+    /// <summary>Whether a node has abandoned so many announced fetches that its announcements are ignored.</summary>
     public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
 
-    /// <summary>Applies a new or updated fetch claim; returns whether its author just became reliable again.</summary>
+    /// <summary>Applies a fetch announcement; returns whether its author is now trusted again.</summary>
     public bool Apply(ModelRecords parts, Record record, Timings timings, Instant now)
     {
         var body = RecordBodies.ReadClaim(record);
@@ -38,7 +38,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         return _history.TryForgive(record.Author, timings, now.MonotonicMs);
     }
 
-    /// <summary>Ends a fetch claim that was cancelled or expired.</summary>
+    /// <summary>Ends a fetch announcement that was cancelled or has expired.</summary>
     public static void End(ModelRecords parts, Record record, Instant now)
     {
         var key = (RecordBodies.GetSlice(record), record.Author);
@@ -47,8 +47,8 @@ internal sealed class FetchClaimTracker(NodeId self)
     }
 
     /// <summary>
-    /// Settles the claims on slices that a node has newly acquired, and returns the nodes whose reliability changed.
-    /// The node's own claims are fulfilled, and other nodes' stalled claims on those slices are broken.
+    /// Closes the announced fetches of slices that a node has just acquired. That node's fetches count as completed,
+    /// and other nodes' stalled fetches count as abandoned. Returns the nodes whose reliability changed.
     /// </summary>
     public IReadOnlyList<NodeId> Settle(
         ModelRecords parts, NodeId holder, V1.Holding? before, V1.Holding after, Timings timings, Instant now)
@@ -69,13 +69,13 @@ internal sealed class FetchClaimTracker(NodeId self)
         return changed;
     }
 
-    /// <summary>Counts only a claim's proven progress from now on; returns whether the claim's view changed.</summary>
+    /// <summary>Counts only proven progress for a fetch from now on; returns whether its state changed.</summary>
     public static bool RequireProof(ModelRecords parts, CopyKey claim, long ttlMs, Instant now) =>
         Change(parts, claim, attempt => attempt.AsSuspect(ttlMs, now.MonotonicMs));
 
     /// <summary>
-    /// Records a claimant's valid Merkle proof for one downloaded block, which confirms the fetch progress it had
-    /// reported by that time.
+    /// Records a fetching node's valid Merkle proof for one downloaded block, which confirms the progress that it had
+    /// reported by then.
     /// </summary>
     /// <inheritdoc cref="RequireProof" path="/returns"/>
     public bool OnProven(ModelRecords? parts, CopyKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
@@ -84,10 +84,10 @@ internal sealed class FetchClaimTracker(NodeId self)
         return parts is not null && Change(parts, claim, attempt => attempt.WithProof(proven, reportedAtMs));
     }
 
-    /// <summary>Records that a claimant gave no conclusive answer to a challenge.</summary>
+    /// <summary>Records that a fetching node gave no conclusive answer when asked to prove its progress.</summary>
     public void OnUnproven(CopyKey claim) => _history.RecordMissingProof(claim.Holder);
 
-    /// <summary>Records that a claimant failed to prove the fetch progress that it reported.</summary>
+    /// <summary>Records that a fetching node failed to prove the progress that it reported.</summary>
     /// <inheritdoc cref="RequireProof" path="/returns"/>
     public bool OnDisproved(ModelRecords? parts, CopyKey claim)
     {
@@ -145,7 +145,7 @@ internal sealed class FetchClaimTracker(NodeId self)
     private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
         slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
 
-    /// <summary>Returns the fetch claim with its reported progress reduced to what this node accepts as real.</summary>
+    /// <summary>Returns a fetch announcement with its progress reduced to what this node believes.</summary>
     private static SliceFetchClaim WithAcceptedProgress(SliceFetchClaim claim, FetchClaimAttempt attempt) => claim with
     {
         ProgressAtMs = attempt.AcceptedAtMs,

@@ -48,7 +48,7 @@ public static class ByteSize
     /// <summary>Formats with an SI unit and one decimal, rounded half up: "999 B", "1.0 kB", "350.0 MB".</summary>
     public static string Format(decimal bytes) => Format(bytes, compact: false);
 
-    /// <summary>Like <see cref="Format(decimal)"/>, without ".0" or a decimal from 100 up: "350 MB".</summary>
+    /// <summary>Like <see cref="Format(decimal)"/>, but drops ".0" and, from 100 up, any decimal: "350 MB".</summary>
     public static string FormatCompact(decimal bytes) => Format(bytes, compact: true);
 
     private static string Format(decimal bytes, bool compact)

@@ -20,7 +20,7 @@ internal static class GgmlType
         return bytes > 0;
     }
 
-    /// <summary>Whether llama.cpp forks introduced the type first, with block sizes different from ggml's.</summary>
+    /// <summary>Whether llama.cpp forks used this type before ggml did, with a different block size.</summary>
     public static bool DiffersInForks(uint type) => type is 41 or 42;
 
     /// <summary>

@@ -17,7 +17,7 @@ public sealed record ModelInspectionResult(
         "tokenizer", "vocab", "embeddings", "lora",
     ];
 
-    /// <summary>Combines one result per file. Paths excluded from the model may reveal incomplete files.</summary>
+    /// <summary>Combines the results for all files. Paths left out of the model can reveal missing data.</summary>
     public static ModelInspectionResult FromFindings(
         IReadOnlyList<FileInspectionResult> files, IEnumerable<string>? excluded = null)
     {
@@ -76,9 +76,7 @@ public sealed record ModelInspectionResult(
                     path, size, $"the file is truncated: it ends here, but its tensors extend to {bytes}");
     }
 
-    /// <summary>
-    /// Collects the safety warnings. A file that another declares as its tensor data is not reported as unrecognised.
-    /// </summary>
+    /// <summary>Collects the safety warnings. External tensor data files are not reported as unrecognised.</summary>
     private static ImmutableArray<FileSafetyWarning> CollectHazards(
         IReadOnlyList<FileInspectionResult> files, List<RequiredFile> needed)
     {
@@ -91,8 +89,8 @@ public sealed record ModelInspectionResult(
     }
 
     /// <summary>
-    /// Returns the shard index files to validate. An index with none of its shards present is ignored if its folder has
-    /// the weights in another format, because its shards were then omitted on purpose.
+    /// Returns the index files of split weights that should be validated. An index is skipped if none of its shards is
+    /// present and its folder has the weights in another format: the shards were then omitted on purpose.
     /// </summary>
     private static IEnumerable<FileInspectionResult> GetRelevantIndexes(IReadOnlyList<FileInspectionResult> files)
     {
@@ -114,7 +112,7 @@ public sealed record ModelInspectionResult(
     private static bool IsSideFile(string name) => _sideFiles.Any(
         start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Counts the weight files identified by headers or names, falling back to file kinds.</summary>
+    /// <summary>Counts the weight files by their headers or names or, failing that, by file type.</summary>
     private static int CountPresent(
         IReadOnlyList<FileInspectionResult> files, List<IndexedShard> indexed, List<RequiredFile> needed,
         ShardInventory sets)

@@ -9,7 +9,7 @@ internal sealed record TorchStorageReference(string Key, long Bytes)
     /// <summary>A storage class, such as torch.FloatStorage, with its bytes per element (0 if unknown).</summary>
     internal sealed record Type(int Bytes);
 
-    /// <summary>Returns the storage class that a global names, or null for other globals.</summary>
+    /// <summary>Returns the storage class that a pickle global names, or null for other globals.</summary>
     public static Type? FindType(string module, string name) =>
         module is "torch" or "torch.cuda" or "torch.storage" && name.EndsWith("Storage", StringComparison.Ordinal)
             ? new Type(GetElementBytes(name[..^"Storage".Length]))
@@ -32,7 +32,7 @@ internal sealed record TorchStorageReference(string Key, long Bytes)
     };
 }
 
-/// <summary>The storages of one file, each counted once even if several tensors share it.</summary>
+/// <summary>The tensor data buffers of one file, each counted once even if tensors share it.</summary>
 internal sealed class TorchStorageTotals
 {
     private const int CountBytes = 8;

@@ -4,9 +4,9 @@ using WeightSwarm.Core.Content.Formats;
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// Determines from a model's card, config files and full list of paths which other models it requires and which it was
-/// derived from, excluding its own ORG/MODEL name. An adapter requires its base model; configs may name another
-/// repository's tokenizer, encoder or code.
+/// Finds the other models that a model requires or was derived from, using its card, config files and file paths. Its
+/// own ORG/MODEL name is excluded. An adapter requires its base model; configs may name another repository's tokenizer,
+/// encoder or code.
 /// </summary>
 public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string> paths)
 {
@@ -23,7 +23,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
         "processor_config.json", "tokenizer_config.json",
     ];
 
-    /// <summary>Keys of config.json that name another repository, with the component it supplies.</summary>
+    /// <summary>Keys of config.json that name another repository, and the model component that each supplies.</summary>
     private static readonly (string Key, string Part)[] _keys =
     [
         ("mm_vision_tower", "vision-encoder"), ("vision_tower", "vision-encoder"),

@@ -10,9 +10,9 @@ public sealed record Entry
     public required Hash256 ModelId { get; init; }
     /// <summary>ORG/MODEL.</summary>
     public required string Model { get; init; }
-    /// <summary>A commit, or a name derived from the content.</summary>
+    /// <summary>The model's Git commit id, or a revision name derived from its content.</summary>
     public required string Revision { get; init; }
-    /// <summary>Whether the files are the entire commit or a selection, as recorded by the curator.</summary>
+    /// <summary>Whether the model has all the files of its commit or a selection, as stated when added.</summary>
     public Extent Extent { get; init; }
     /// <summary>The v1 info-hash, 20 bytes.</summary>
     public required ImmutableArray<byte> InfoHashV1 { get; init; }
@@ -37,8 +37,8 @@ public sealed record Entry
     /// <summary>Where the model came from, as text or a URI; may be empty.</summary>
     public string Source { get; init; } = "";
     /// <summary>
-    /// The base URL of the files, as the curator wrote it; may be empty. See <see cref="Models.Origin"/>. Data from it
-    /// is always verified, and it never counts as a copy.
+    /// The base URL from which the files can be downloaded, as given when the model was added; may be empty. See
+    /// <see cref="Models.Origin"/>. Its data is always verified, and never counts as a copy.
     /// </summary>
     public string Origin { get; init; } = "";
     /// <summary>
@@ -48,7 +48,7 @@ public sealed record Entry
     public Hash256? ProofHash { get; init; }
     /// <summary>Target number of copies; 0 means the network's default.</summary>
     public int Copies { get; init; }
-    /// <summary>False once withdrawn by a curator.</summary>
+    /// <summary>False once a curator (a key allowed to add models) has withdrawn the model.</summary>
     public bool Active { get; init; } = true;
     /// <summary>The size of each slice's file data, as a number of 16 KiB Merkle leaves, rounded up.</summary>
     public required ImmutableArray<int> SliceLeaves { get; init; }

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// A rule for models that a volunteer declines to store. All conditions that are set must match. An empty rule matches
-/// nothing, so a newer version's rule with only unknown conditions is harmless.
+/// A rule that matches models a volunteer does not want to store. Every condition that is set must match. An empty rule
+/// matches nothing, so a newer version's rule with only unknown conditions is harmless.
 /// </summary>
 public sealed record ModelDeclineRule
 {

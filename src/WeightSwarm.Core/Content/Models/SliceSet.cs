@@ -27,9 +27,7 @@ public sealed class SliceSet : IEquatable<SliceSet>
         return new SliceSet(bits.ToArray());
     }
 
-    /// <summary>
-    /// Reads a bitmap, dropping bits at or beyond <paramref name="slices"/> so they cannot inflate it.
-    /// </summary>
+    /// <summary>Reads a bitmap, ignoring bits at or beyond <paramref name="slices"/> to bound the set's size.</summary>
     public static SliceSet FromBitmap(ReadOnlySpan<byte> bitmap, int slices)
     {
         var bits = bitmap[..Math.Min(bitmap.Length, (slices + 7) / 8)].ToArray();

@@ -49,7 +49,7 @@ internal sealed class SessionRateLimiter
             _ => _control.TryTake(limits.Control, ToTokens(bytes, ControlBytes), nowMs),
         };
 
-    /// <summary>Counts a record that was announced but not delivered; returns false if there were too many.</summary>
+    /// <summary>Counts a record that the peer announced but never sent; false if it did so too often.</summary>
     public bool TryChargeBrokenPromise(AdmissionLimits limits, long nowMs) =>
         _promises.TryTake(limits.Promises, 1, nowMs);
 

@@ -22,7 +22,7 @@ internal sealed class PeerReconcileState
     public bool RepeatScheduled { get; set; }
 
     /// <summary>
-    /// Time since which the next reconciliation has been waiting for one with another peer to finish;
+    /// When the next reconciliation began to wait for another peer's reconciliation to finish;
     /// <see cref="long.MaxValue"/> if it is not waiting.
     /// </summary>
     public long WaitingSinceMs { get; set; } = long.MaxValue;
@@ -49,8 +49,8 @@ internal sealed class PeerReconcileState
     }
 
     /// <summary>
-    /// Schedules another reconciliation soon. Records accepted after a new stream's first reconciliation but before it
-    /// becomes a link would otherwise be missed.
+    /// Schedules another reconciliation soon. It catches the records that arrive after a new stream's first
+    /// reconciliation, but before the peer becomes a gossip neighbour.
     /// </summary>
     public void RepeatSoon(Timings timings, Instant now) =>
         (LastMs, RepeatScheduled) = (now.MonotonicMs - timings.ReconcileMs + 2 * timings.GraftMs, true);

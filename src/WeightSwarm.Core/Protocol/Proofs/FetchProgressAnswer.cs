@@ -7,8 +7,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated challenge to a node that claims to be fetching a slice. The nonce selects one Merkle leaf from
-/// <paramref name="Parts"/>, a non-empty set of parts that the node reports as downloaded but has not yet proven.
+/// A validated request that a node prove its progress in fetching a slice. <paramref name="Parts"/> is a non-empty set
+/// of parts that it has reported as downloaded but not yet proven. The nonce selects one Merkle leaf from them.
 /// </summary>
 public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, SliceProgressMap Parts)
 {

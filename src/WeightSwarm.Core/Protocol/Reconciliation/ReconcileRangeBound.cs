@@ -7,16 +7,16 @@ public readonly record struct ReconcileRangeBound : IComparable<ReconcileRangeBo
 {
     private ReconcileRangeBound(RecordIndexItem key, bool isEnd) => (Key, IsEnd) = (key, isEnd);
 
-    /// <summary>Before every item.</summary>
+    /// <summary>The bound that precedes all items.</summary>
     public static ReconcileRangeBound Start => default;
 
-    /// <summary>After every item.</summary>
+    /// <summary>The bound that follows all items.</summary>
     public static ReconcileRangeBound End { get; } = new(default, isEnd: true);
 
     /// <summary>The smallest key at or after the bound; undefined for <see cref="End"/>.</summary>
     public RecordIndexItem Key { get; }
 
-    /// <summary>True for the bound after every item.</summary>
+    /// <summary>Whether this is the bound that follows all items.</summary>
     public bool IsEnd { get; }
 
     /// <summary>The bound just before <paramref name="key"/>.</summary>

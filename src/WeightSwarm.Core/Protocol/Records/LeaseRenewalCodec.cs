@@ -5,8 +5,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Reads and writes lease renewal records, which extend the leases of many records by listing their short ids. A node
-/// that holds a hundred models renews all of its leases with one signature and about 1,100 bytes.
+/// Reads and writes lease renewals: records that postpone the expiry of many other records by listing their short ids.
+/// A node that holds a hundred models renews all of its records with one signature and about 1,100 bytes.
 /// </summary>
 internal static class LeaseRenewalCodec
 {
@@ -19,7 +19,7 @@ internal static class LeaseRenewalCodec
     private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(CreateSubject)];
     private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Compute(s))];
 
-    /// <summary>Returns the subject of a page of lease renewals: empty for page 0, else the page number.</summary>
+    /// <summary>Returns the subject field of a renewal record: its page number, or empty for page 0.</summary>
     public static ReadOnlySpan<byte> GetSubject(int page) => _subjects[page];
 
     public static RecordKey GetKey(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
@@ -30,7 +30,7 @@ internal static class LeaseRenewalCodec
     /// <summary>Whether records of a kind can be renewed. Listing any other kind has no effect.</summary>
     public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
 
-    /// <summary>Whether a record's own lease has ended, so that it is accepted only if a renewal lists it.</summary>
+    /// <summary>Whether a record has expired by itself, and so is accepted only if a renewal lists it.</summary>
     public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 

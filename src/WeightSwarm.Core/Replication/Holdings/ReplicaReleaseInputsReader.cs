@@ -7,7 +7,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>Extracts from the network view the inputs for deciding whether a slice may be released (deleted).</summary>
+/// <summary>Reads from the network view the facts that decide whether a local slice may be deleted.</summary>
 internal sealed class ReplicaReleaseInputsReader(SwarmView view, NodeId self, Instant now)
 {
     private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];

@@ -14,12 +14,12 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>network offer</c>, which offers local models for the network's catalogue.</summary>
+/// <summary>Handles <c>network offer</c>, which submits local models to the network's catalogue.</summary>
 internal sealed class OfferModelsHandler(
     NetworkService network, CatalogueSubmissionQueue queue, FetchQueue replica, SwarmInbox inbox, NodeStore store,
     ReplicaTable table, Clock clock)
 {
-    /// <summary>Queues the selected models to be offered, and lists them with the other eligible models.</summary>
+    /// <summary>Queues the selected models for submission, and lists them with the other eligible ones.</summary>
     /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
     public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {

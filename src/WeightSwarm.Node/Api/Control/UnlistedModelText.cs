@@ -15,7 +15,7 @@ public static class UnlistedModelText
         _ => "",
     };
 
-    /// <summary>Warns that this may be the model's last copy. If it is withdrawn, adds how to delete it.</summary>
+    /// <summary>Warns that this may be the last copy. For a withdrawn model, also says how to delete it.</summary>
     public static string FormatWarning(ModelInfo model) =>
         "Yours may be the last copy." + (model.State != "withdrawn" ? ""
         : $" To remove it anyway: `weightswarm unshare {model.InfoHashV2[..12]} --now`");

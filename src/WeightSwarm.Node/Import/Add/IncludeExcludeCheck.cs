@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// </summary>
 internal static class IncludeExcludeCheck
 {
-    /// <summary>Returns a warning for each pattern that matches nothing.</summary>
+    /// <summary>Returns a warning for each pattern that matches no files.</summary>
     /// <exception cref="ControlException">An include pattern matches only some of the files that are included anyway,
     /// which suggests it was meant to exclude the others.</exception>
     public static IEnumerable<string> Run(AddModelRequest request, FolderScanResult scan)

@@ -7,8 +7,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Keeps the daemon from publishing its own secrets, or files that it can read and its caller cannot. The check is tied
-/// to the scanned inodes, and hashing fails for any other, so swapping a link afterwards does not get around it.
+/// Keeps the daemon from publishing its own secrets, or files that the requesting user cannot read. The check applies
+/// to the scanned inodes, and hashing rejects any other inode, so replacing a link afterwards cannot bypass it.
 /// </summary>
 internal sealed class PublishedFileGuard(StateFolder state, NodeStore store, LiveSettings settings)
 {

@@ -17,9 +17,9 @@ internal sealed class KnownPrivateModelCheck(
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Returns for each model why it is private, as a phrase to follow its name, or an empty string. Null models are
-    /// not checked. The endpoint is the user's HF_ENDPOINT and may be empty. Without a token Hugging Face is not
-    /// queried, because to anonymous clients a private model looks deleted.
+    /// Returns, for each model, why it is private (a phrase to follow its name) or an empty string. Null models are
+    /// skipped. The endpoint is the user's HF_ENDPOINT and may be empty. Hugging Face is queried only with a token,
+    /// because without one a private model looks deleted.
     /// </summary>
     public async Task<string[]> ExplainAsync(
         IReadOnlyList<DiscoveredModel?> models, string endpoint, string token, CancellationToken cancellation)

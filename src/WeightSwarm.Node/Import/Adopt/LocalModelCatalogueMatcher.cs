@@ -57,7 +57,7 @@ internal sealed class LocalModelCatalogueMatcher(
         return false;
     }
 
-    /// <summary>Finds the catalogued model best covered by the local files; null if none matches.</summary>
+    /// <summary>Finds the catalogued model that the local files match most completely; null if none.</summary>
     public async Task<LocalFileCoverage?> FindBestCoverageAsync(DiscoveredModel model, CancellationToken cancellation)
     {
         var catalogue = await ListAsync(cancellation);
@@ -126,7 +126,8 @@ internal sealed class LocalModelCatalogueMatcher(
     }
 
     /// <summary>
-    /// Finds the catalogue entries that contain the largest file of any given model, keyed by that file's SHA-256.
+    /// Looks up each model's largest file in the catalogue, and returns the matching entries keyed by the file's
+    /// SHA-256.
     /// </summary>
     private async Task<ILookup<string, Entry>> IndexByHashAsync(
         IEnumerable<DiscoveredModel> models, List<CatalogueItem> catalogue, CancellationToken cancellation)

@@ -8,12 +8,12 @@ using OfferSelection = WeightSwarm.V1.OfferSelection;
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
-/// A model with files on this node, which the owner may offer to a network. <c>Slices</c> counts the verified slices
-/// here, and <c>Restriction</c> is the reason why "all models" does not include it.
+/// A local model that the owner may submit to a network's catalogue. <c>Slices</c> counts its verified slices on this
+/// node. <c>Restriction</c> says why choosing "all models" would skip it.
 /// </summary>
 internal sealed record OfferableModel(Entry Entry, int Slices, ModelOfferRestriction Restriction, bool IsUnshared);
 
-/// <summary>Lists this node's models and resolves which of them the owner chose to offer to a network.</summary>
+/// <summary>Lists this node's models and finds those that the owner chose to submit to a catalogue.</summary>
 internal static class OfferableModelInventory
 {
     /// <summary>Lists all local models, ordered by name.</summary>
@@ -26,10 +26,7 @@ internal static class OfferableModelInventory
                 restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
     }
 
-    /// <summary>
-    /// Returns the models with the sharing restrictions (private or withdrawn) that will apply once the node has left
-    /// its current network.
-    /// </summary>
+    /// <summary>Returns the models, marked private or withdrawn as they will be after leaving the network.</summary>
     public static IReadOnlyList<OfferableModel> ApplyDeparture(IReadOnlyList<OfferableModel> models, SwarmCore? core)
     {
         if (core?.View is not { } view) return models;
@@ -44,14 +41,14 @@ internal static class OfferableModelInventory
     }
 
     /// <summary>
-    /// Returns the catalogue entries of the models that the owner named. Naming a model allows it to be offered even if
-    /// it is private or withdrawn.
+    /// Returns the catalogue entries of the models that the owner named. A named model may be submitted even if it is
+    /// private or withdrawn.
     /// </summary>
     /// <exception cref="ControlException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
     public static IReadOnlyList<Entry> SelectNamed(IReadOnlyList<OfferableModel> models, OfferSelection selection) =>
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
 
-    /// <summary>Returns the entries of the models that are selected by choosing "all" rather than by name.</summary>
+    /// <summary>Returns the catalogue entries of the models that the owner's choice of "all" includes.</summary>
     public static IEnumerable<Entry> SelectAll(IReadOnlyList<OfferableModel> models, OfferSelection selection) => models
         .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
             && (model.Restriction == ModelOfferRestriction.None

@@ -35,7 +35,7 @@ internal sealed class VersionDiagnostics(SwarmInbox inbox) : IDiagnosticSource
             "node keeps its data");
     }
 
-    /// <summary>Reports nodes so old that they would announce a private network's models; null if none.</summary>
+    /// <summary>Reports nodes whose old version would leak a private network's models; null if none.</summary>
     internal static Diagnostic? CheckPrivateLeaks(IEnumerable<KeyValuePair<NodeId, V1.Node>> others)
     {
         var older = others.Where(n => !n.Value.KeepsPrivate).Select(n => n.Key.ShortId).ToList();

@@ -69,7 +69,7 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
         : $"Resolved for {SentenceText.JoinFirst([.. resolved.Select(diagnostic => diagnostic.About)])}: " +
             $"{resolved.Key.Replace('-', ' ')}.";
 
-    /// <summary>Makes one line of text from other machines, so it cannot end a header or start a paragraph.</summary>
+    /// <summary>Reduces untrusted text to one line, so that it cannot end a header or start a paragraph.</summary>
     private static string SanitiseLine(string text)
     {
         var line = string.Concat(text.Select(c => IsPlain(c) ? c : '\uFFFD'));

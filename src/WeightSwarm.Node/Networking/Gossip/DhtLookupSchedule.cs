@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Schedules DHT lookups for other nodes: immediately and then with backoff while they find nothing, every half hour
-/// when connected (about the BEP 5 announce interval), and immediately when the last connected peer is lost. The
-/// half-hourly lookup reconnects a partitioned network.
+/// Schedules DHT lookups for other nodes. The first runs immediately, as does one after the last peer disconnects.
+/// Lookups that find nothing are retried with backoff. A connected node looks up every half hour (about the BEP 5
+/// announce interval), which reconnects a partitioned network.
 /// </summary>
 internal sealed class DhtLookupSchedule
 {

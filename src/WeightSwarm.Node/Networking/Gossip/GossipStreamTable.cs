@@ -91,7 +91,7 @@ internal sealed partial class GossipStreamTable(
     /// <summary>Sends a frame to a peer; returns 1 if sent, or 0 if the peer has no established stream.</summary>
     public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
 
-    /// <summary>Sends a peer a frame built from its address; returns 1, or 0 if it has no established stream.</summary>
+    /// <summary>Builds a frame from a peer's address and sends it. Returns 1, or 0 if not connected.</summary>
     public int SendTo(NodeId peer, Func<IPEndPoint, Frame> frame)
     {
         var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();

@@ -14,9 +14,9 @@ internal static class ModelSourcePeers
         [.. GetSourceNodes(core, model).SelectMany(node => PeerAddresses.GetTorrentAddresses(core, node))];
 
     /// <summary>
-    /// Returns the BitTorrent addresses of online, dialable holders, for ordinary torrent clients. This node comes
-    /// first, then those that hold the most. Ties are broken differently for each model, so that no single node appears
-    /// in every magnet link.
+    /// Returns the BitTorrent addresses of online, dialable nodes that store the model, for ordinary torrent clients.
+    /// This node comes first, then those that store the most. Ties are broken differently for each model, so that no
+    /// single node appears in every magnet link.
     /// </summary>
     public static IReadOnlyList<IPEndPoint> GetHolderAddresses(SwarmCore? core, Hash256 model)
     {

@@ -13,7 +13,7 @@ internal static class HttpRangeResponseValidator
 
     private const long MinPartBytes = 64 << 10;
 
-    /// <summary>Returns an error unless the still unread response is the range, its prefix or the whole file.</summary>
+    /// <summary>Checks a response before its body is read: it must be the range, a prefix or the whole file.</summary>
     public static OriginRequestError? Validate(
         HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
     {
@@ -35,9 +35,9 @@ internal static class HttpRangeResponseValidator
         response.StatusCode == HttpStatusCode.OK ? range.Last : response.Content.Headers.ContentRange!.To!.Value;
 
     /// <summary>
-    /// Decides whether a server that delivered only part of a range has failed; null if not. <paramref name="error"/>
-    /// is null if the response ended normally. Some servers cap the response size, openly or by disconnecting, which is
-    /// tolerated unless each request yields very little.
+    /// Checks a response that delivered only part of a range. Returns null if that is tolerable, otherwise an error.
+    /// Some servers cap the response size, openly or by disconnecting; this is tolerated unless each request yields
+    /// very little. <paramref name="error"/> is null if the response ended normally.
     /// </summary>
     public static OriginRequestError? CheckPartialDelivery(
         OriginRequestError? error, long receivedBytes, bool isComplete)

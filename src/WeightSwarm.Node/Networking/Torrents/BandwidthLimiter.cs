@@ -97,7 +97,7 @@ internal sealed class BandwidthLimiter : IDisposable
         }
     }
 
-    /// <summary>Waits until the rate limits need re-evaluating: at most a second if engines share them.</summary>
+    /// <summary>Waits until the rate limits are due for an update: at most 1 s if engines share them.</summary>
     internal async Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
     {
         var wait = maxWait;

@@ -120,7 +120,7 @@ internal sealed class NodeStore : IDisposable
     public ReplicaCountHistoryStore CopyHistory { get; }
     /// <summary>The times and results of scrubs (periodic re-verification of local data).</summary>
     public ScrubStateStore Scrubs { get; }
-    /// <summary>Slices that the node has given up but not yet deleted from disk.</summary>
+    /// <summary>Slices that the node no longer keeps but has not yet deleted from disk.</summary>
     public SliceTrashStore Trash { get; }
     /// <summary>The clock for deletion deadlines and the trash retention period.</summary>
     internal DeletionDeadlineClock Deadlines { get; }

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A slice that the node has given up but whose bytes are still on disk.</summary>
+/// <summary>A slice that the node no longer keeps, but whose bytes are still on disk.</summary>
 /// <param name="Key">The model and its folder.</param>
 /// <param name="Slice">The slice index.</param>
 /// <param name="TrashedMs">The release time, by the <see cref="DeletionDeadlineClock"/>.</param>
@@ -17,8 +17,8 @@ internal sealed record TrashedSlice(
     bool Emptying);
 
 /// <summary>
-/// Tracks the slices in the trash: given up, but not yet deleted. A slice is either verified or trashed, never both. It
-/// is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted data.
+/// Tracks the slices in the trash: no longer kept, but not yet deleted. A slice is either verified or trashed, never
+/// both. It is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted data.
 /// Thread-safe.
 /// </summary>
 internal sealed class SliceTrashStore

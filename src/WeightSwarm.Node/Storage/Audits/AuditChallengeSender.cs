@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Sends scheduled audit challenges to replica holders and stores failed responses as evidence.</summary>
+/// <summary>Sends scheduled audit challenges to nodes with replicas, and keeps failures as evidence.</summary>
 internal sealed partial class AuditChallengeSender(
     MerkleLeafChallenger challenger, AuditLeafMapCache layouts, SwarmInbox inbox, NodeStore store, Clock clock,
     BackgroundFailureHandler failure, ILogger<AuditChallengeSender> log)

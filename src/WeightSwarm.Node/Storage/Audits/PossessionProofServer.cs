@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Answers proof-of-possession challenges with a signed response of Merkle leaves read from disk.</summary>
+/// <summary>Proves to peers that this node stores a slice, with signed Merkle leaves read from disk.</summary>
 internal sealed partial class PossessionProofServer(
     ReplicaTable replica, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
     BackgroundFailureHandler failure,

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
 /// Base class for loops that answer one kind of proof challenge from peers, one at a time because each reads from disk.
-/// Challenges and responses use the gossip streams, so a holder behind NAT can respond too.
+/// Challenges and responses use the gossip streams, so a node behind NAT can respond too.
 /// </summary>
 /// <typeparam name="TChallenge">The parsed and validated challenge.</typeparam>
 internal abstract class ProofChallengeServer<TChallenge>(int maxQueued, BackgroundFailureHandler failure)

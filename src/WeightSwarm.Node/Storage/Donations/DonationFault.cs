@@ -8,7 +8,7 @@ internal enum DonationFaultCause
     /// <summary>This process has no write permission.</summary>
     NotPermitted,
     Unreadable,
-    /// <summary>The donation's disk is failing, so its data is being moved to other nodes.</summary>
+    /// <summary>The folder's disk is failing, so its data is being moved to other nodes.</summary>
     Failing,
     /// <summary>Backing off after a failed write.</summary>
     BackingOff,
@@ -16,8 +16,8 @@ internal enum DonationFaultCause
 }
 
 /// <summary>
-/// A problem that prevents normal use of a donation. The description and remedy are phrased to follow a colon. The
-/// remedy has commands in backticks, and is empty if there is none.
+/// A problem that prevents normal use of a donated folder. The description and remedy are phrased to follow a colon.
+/// The remedy has commands in backticks, and is empty if there is none.
 /// </summary>
 internal sealed record DonationFault(DonationFaultCause Cause, string Description, string Remedy)
 {

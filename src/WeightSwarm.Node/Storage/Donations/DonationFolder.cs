@@ -2,7 +2,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>The layout of a donation folder. Nothing else in the folder belongs to the daemon.</summary>
+/// <summary>The paths that the daemon uses in a donated folder. It owns nothing else there.</summary>
 public static class DonationFolder
 {
     internal const string TorrentFile = "model.torrent";
@@ -36,7 +36,7 @@ public static class DonationFolder
     /// </summary>
     internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
-    /// <summary>The folders whose contents count against the quota.</summary>
+    /// <summary>The folders whose contents count against the donated space quota.</summary>
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
@@ -48,7 +48,7 @@ public static class DonationFolder
                 yield return (model, folder);
     }
 
-    /// <summary>Whether a folder was donated to any node, even if its marker is damaged or lost.</summary>
+    /// <summary>Whether a folder was donated to any node, even if its marker file is damaged or lost.</summary>
     public static bool IsDonation(string folder) =>
         File.Exists(DonationMarker.GetPath(folder)) || ListModels(folder).Any();
 

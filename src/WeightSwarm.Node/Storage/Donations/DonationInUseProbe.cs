@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Detects whether a running daemon uses a donation: the caller creates a file, and that daemon deletes it at its next
-/// check. A lock would need an open file, which would keep an idle disk from being unmounted.
+/// Detects whether a running daemon uses a donated folder: the caller creates a test file, and that daemon deletes the
+/// file at its next check. A lock would need an open file, which would keep an idle disk from being unmounted.
 /// </summary>
 internal static class DonationInUseProbe
 {
@@ -11,7 +11,7 @@ internal static class DonationInUseProbe
     // Owners check their donations every second.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whether a daemon that uses the donation answered the probe within five seconds.</summary>
+    /// <summary>Creates a test file; returns whether a daemon using the folder deleted it within 5 s.</summary>
     /// <exception cref="IOException">The folder is not writable.</exception>
     public static async Task<bool> IsAnsweredAsync(string donation, TimeProvider time, CancellationToken cancellation)
     {
@@ -31,7 +31,7 @@ internal static class DonationInUseProbe
         }
     }
 
-    /// <summary>Deletes the probe file, if there is one, to show that this daemon uses the donation.</summary>
+    /// <summary>Deletes another process's test file, if any, to show that this daemon uses the folder.</summary>
     public static void Respond(string donation)
     {
         var path = Path.Combine(donation, FileName);

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Space reserved in a donation for a slice being fetched. Disposing releases the unwritten remainder. Thread-safe.
+/// Space reserved in a donated folder for a slice being fetched. Disposing frees the unwritten remainder. Thread-safe.
 /// </summary>
 internal sealed class SpaceReservation : IDisposable
 {

@@ -102,7 +102,7 @@ internal sealed partial class ReplicaReconciler(
             listing, store.Entries.Get(model), isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
 
-    /// <summary>Applies a model's catalogue status to its replica. Returns false if a retry is needed.</summary>
+    /// <summary>Loads a replica and shares it if its catalogue status allows. False means retry later.</summary>
     private async Task<bool> ApplyAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
     {
         var replica = table.Models.GetValueOrDefault(model);

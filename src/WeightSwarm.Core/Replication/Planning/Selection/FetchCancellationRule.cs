@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
 /// Decides whether a running fetch should be cancelled. Two nodes that could not see each other may have started to
-/// fetch the same slice. All nodes rank fetch claims in the same way, so only the lower-ranked fetch is cancelled. A
+/// fetch the same slice. All nodes rank competing fetches in the same way, so only the lower-ranked one is cancelled. A
 /// fetch that is at least 90 % done continues, since it is cheaper to finish.
 /// </summary>
 internal static class FetchCancellationRule
@@ -14,8 +14,8 @@ internal static class FetchCancellationRule
     private const int NoCancelPercent = 90;
 
     /// <summary>
-    /// Returns why the fetch should be cancelled, or null to continue. The slice must have been counted last, without
-    /// this node's claim.
+    /// Returns why the fetch should be cancelled, or null to continue. This must be the last slice that
+    /// <paramref name="tally"/> counted, and the count must exclude this node's own fetch.
     /// </summary>
     public static string? FindCancelReason(
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchClaim claim,
@@ -36,7 +36,7 @@ internal static class FetchCancellationRule
 
     /// <summary>
     /// Returns a reason to cancel the fetch if this node's failure domain already has a counted replica or a
-    /// higher-ranked fetch claim.
+    /// higher-ranked fetch.
     /// </summary>
     private static string? FindDomainConflict(PlannerNodeTable nodes, ModelReplicaCounter tally, SliceFetchClaim claim)
     {
@@ -53,7 +53,7 @@ internal static class FetchCancellationRule
         return null;
     }
 
-    /// <summary>Returns this node's fetch claim on a slice as other nodes see it once it is published.</summary>
+    /// <summary>Returns this node's announcement that it is fetching a slice, as peers will see it.</summary>
     public static SliceFetchClaim GetOwnClaim(PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
     {
         var claims = tally.Model.Claims;

@@ -3,14 +3,13 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Limits how much a node may have claimed but not yet fetched. A claim keeps other nodes from helping, so a node
-/// claims only what it can fetch soon. <para> The limit is min(4, free space / 100 GiB + 1) nominal slices (1 GiB, or
-/// the policy's slice size if larger). Counting claims alone would be slow for small slices (model tails, small models,
-/// drills), so the limit is applied in bytes, with up to four times as many claims. The first claim is always allowed,
-/// whatever its size. While the circuit breaker is open, the limit is one nominal slice. </para> <para> U0 claims have
-/// a separate budget, which the circuit breaker does not reduce, so that no other claim delays the repair of a last
-/// replica. Without it, when 30 % of 2,000 simulated nodes failed, the slowest such repairs waited half an hour behind
-/// U1 claims. </para>
+/// Limits the slices that a node has announced it will fetch but has not fetched yet. Other nodes leave such slices
+/// alone, so a node announces only what it can fetch soon. <para> The limit is min(4, free space / 100 GiB + 1) nominal
+/// slices (1 GiB, or the policy's slice size if larger). It is applied in bytes, so that small slices are not slow: up
+/// to four times as many of them fit. The first fetch is always allowed, whatever its size. While the circuit breaker
+/// is open, the limit is one nominal slice. </para> <para> Repairs of a last replica (urgency U0) have a separate
+/// limit, which the circuit breaker does not reduce, so that nothing delays them. Without it, when 30 % of 2,000
+/// simulated nodes failed, the slowest of them waited half an hour behind less urgent repairs. </para>
 /// </summary>
 internal sealed class FetchClaimBudget
 {
@@ -29,13 +28,13 @@ internal sealed class FetchClaimBudget
         ClaimsLimit = slots == 0 ? 0 : (int)Math.Min(1 << 10, own.ClaimLimit) * SmallClaimsPerClaim;
     }
 
-    /// <summary>Maximum total size of the slices claimed but not yet fetched. A single slice may exceed it.</summary>
+    /// <summary>Maximum total size of the unfinished announced fetches. A single slice may exceed it.</summary>
     public long BytesLimit { get; }
 
-    /// <summary>Maximum number of slices claimed but not yet fetched.</summary>
+    /// <summary>Maximum number of unfinished announced fetches.</summary>
     public int ClaimsLimit { get; }
 
-    /// <summary>Number of slices claimed but not yet fetched.</summary>
+    /// <summary>Number of announced fetches that have not finished.</summary>
     public int Open => _open.Claims;
 
     public void Add(long bytes, Urgency urgency)
@@ -45,7 +44,7 @@ internal sealed class FetchClaimBudget
             _openForLastCopies = (_openForLastCopies.Claims + 1, _openForLastCopies.Bytes + bytes);
     }
 
-    /// <summary>Reserves budget for another fetch claim. Returns false if the budget is used up.</summary>
+    /// <summary>Reserves room to announce one more fetch. Returns false if the limit has been reached.</summary>
     public bool TryOpen(long bytes, Urgency urgency)
     {
         if (!Fits(bytes, urgency)) return false;

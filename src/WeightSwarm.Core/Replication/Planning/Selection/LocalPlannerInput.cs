@@ -9,9 +9,7 @@ internal sealed record LocalPlannerInput
     /// Bytes available for another slice: the most on any one volume, allowing for quota, reserve and running fetches.
     /// </summary>
     public required long FreeBytes { get; init; }
-    /// <summary>
-    /// Bytes available to each model that is stored in a donated folder with less than <see cref="FreeBytes"/> free.
-    /// </summary>
+    /// <summary>Free bytes in each model's donated folder, listed only if less than <see cref="FreeBytes"/>.</summary>
     public ImmutableSortedDictionary<Hash256, long> FreeBytesByModel { get; init; } =
         ImmutableSortedDictionary<Hash256, long>.Empty;
     public required long DonatedBytes { get; init; }
@@ -26,13 +24,13 @@ internal sealed record LocalPlannerInput
     /// <summary>Whether the node has just started and does not yet report peers as down.</summary>
     public bool InStartupQuiet { get; init; }
     /// <summary>
-    /// Whether the circuit breaker is open after a mass outage or loss of neighbours, so that only the two most urgent
+    /// Whether the circuit breaker is open after a mass outage or loss of neighbours. If so, only the two most urgent
     /// classes of repair (U0 and U1) run.
     /// </summary>
     public bool CircuitBreakerOpen { get; init; }
     /// <summary>Whether another node is running with this node's key.</summary>
     public bool IsCloned { get; init; }
-    /// <summary>Whether the owner is draining the node, so that it accepts no new slices.</summary>
+    /// <summary>Whether the node is handing off its data (draining), so that it accepts no new slices.</summary>
     public bool Draining { get; init; }
     /// <summary>Whether transfers are paused, so that the node accepts no new slices.</summary>
     public bool IsPaused { get; init; }
@@ -40,8 +38,8 @@ internal sealed record LocalPlannerInput
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// Maximum number of concurrent fetch claims for slices of about 1 GiB; the planner also caps it at free space /
-    /// 100 GiB + 1. Smaller slices count by size, which allows up to four times as many claims.
+    /// Maximum number of 1 GiB slices that this node may announce it is fetching at once. The planner also caps it at
+    /// free space / 100 GiB + 1. Smaller slices count by size, so up to four times as many are allowed.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
 }

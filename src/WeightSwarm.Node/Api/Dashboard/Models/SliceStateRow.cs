@@ -16,14 +16,14 @@ internal sealed record SliceStateRow(string[] Kinds)
     /// <summary>Adjacent slices in the same state.</summary>
     internal readonly record struct SliceRun(string Kind, int First, int Count);
 
-    /// <summary>Number of slices held, including those that do not count towards the model's copies.</summary>
+    /// <summary>Number of slices stored, including those that do not count as replicas of the model.</summary>
     public int Held => Kinds.Count(kind => kind is not ("missing" or "coming"));
 
     /// <summary>Builds one node's slice states from the reply to the <c>why</c> command.</summary>
     public static SliceStateRow FromWhyReply(WhyReply why, string node, bool isHere) => new(
         [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 
-    /// <summary>Groups adjacent slices by state. Up to <paramref name="maxSeparate"/> are left ungrouped.</summary>
+    /// <summary>Groups adjacent slices by state, unless there are at most <paramref name="maxSeparate"/>.</summary>
     public List<SliceRun> GetRuns(int maxSeparate)
     {
         var runs = new List<SliceRun>();

@@ -13,8 +13,8 @@ internal sealed class ExportedFileProtector(IdenticalFileFinder identical)
     }
 
     /// <summary>
-    /// Makes a slice's exported files (those with a hard link outside the donation) read-only. Call once the slice is
-    /// stored.
+    /// Makes a slice's exported files (those with a hard link outside the donated folder) read-only. Call once the
+    /// slice is stored.
     /// </summary>
     public void Protect(LocalReplica replica, int slice)
     {

@@ -40,7 +40,7 @@ internal sealed partial class SliceTrashBin(
             LogReleased(replica.Entry.Model, release.Slice, release.Reason, release.CopiesLeft);
     }
 
-    /// <summary>Restores a trashed slice; false if it is not in the trash or its donation accepts no data.</summary>
+    /// <summary>Restores a trashed slice; false if it is not in the trash or its folder accepts no data.</summary>
     public bool Restore(LocalReplica replica, int slice)
     {
         if (replica[slice] != SliceState.Trash || replica.Donation is not { } donation) return false;
@@ -53,8 +53,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Restores all slices that were trashed while the node was draining, except those of models that are no longer
-    /// shared. Returns their number.
+    /// Restores the slices that were trashed while the node was handing off its data (draining), and returns their
+    /// number. Skips models that are no longer shared.
     /// </summary>
     public int RestoreDrained()
     {
@@ -68,7 +68,7 @@ internal sealed partial class SliceTrashBin(
         return restored;
     }
 
-    /// <summary>Deletes trash that has expired, overfills its donation, or was half deleted before a crash.</summary>
+    /// <summary>Deletes trash that has expired, exceeds the donated space, or was half deleted in a crash.</summary>
     public async Task UpdateAsync(IEnumerable<DonationStatus> donations, Timings timings, CancellationToken stopping)
     {
         var now = store.Deadlines.Read();
@@ -95,8 +95,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Frees space in a donation: first the partial data of cancelled fetches, then the trash, oldest first. Returns
-    /// whether <paramref name="bytes"/> is now available.
+    /// Frees space in a donated folder: first the partial data of cancelled fetches, then the trash, oldest first.
+    /// Returns whether <paramref name="bytes"/> is now available.
     /// </summary>
     public async Task<bool> FreeSpaceAsync(Guid donation, long bytes, CancellationToken stopping)
     {
@@ -120,7 +120,7 @@ internal sealed partial class SliceTrashBin(
             await EmptyAsync(replica, SliceSet.Create(replica.Dropped), stopping);
     }
 
-    /// <summary>Frees the parts of formerly hard-linked files that only another model needed.</summary>
+    /// <summary>Frees file ranges that were kept only for another model, whose hard link is now gone.</summary>
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
     {
         foreach (var replica in table.Models.Values.Where(

@@ -3,5 +3,5 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>Slices whose space the owner wants back, but which are not deleted without an explicit command.</summary>
+/// <summary>Slices whose space the owner wants back, but whose deletion needs an explicit command.</summary>
 internal sealed record BlockedSliceRelease(SliceReleaseReason Reason, SliceSet Slices);

@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
 /// Deletes the data of slices whose time in the trash has expired, and of models that the owner deletes. <para> A piece
-/// is in one file, but a file may span several slices. Moving released data to another folder would mean copying it out
-/// of shared files, so it stays in place and the trash is only a state in the store; it can still be served or
+/// is in one file, but a file may span several slices. Moving a trashed slice to another folder would mean copying it
+/// out of shared files, so it stays in place and the trash is only a state in the store; it can still be served or
 /// restored. On expiry, a file with nothing left to keep is deleted, and otherwise a hole is punched in it
 /// (fallocate(2)). Pieces are multiples of 16 KiB, so holes are block-aligned and do not affect neighbouring data.
 /// </para> <para> A file with other hard links also belongs to another model or to an <c>export</c> target. Its data is

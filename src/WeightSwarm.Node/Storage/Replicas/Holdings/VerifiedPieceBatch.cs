@@ -3,9 +3,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Consecutive verified pieces of one torrent, as a single queue item that grows until it is handled. The engine
-/// reports every piece of a model that is loaded, up to a million per terabyte, while the replica loop is busy loading
-/// the next one. Thread-safe.
+/// One queue item for a run of consecutive verified pieces of a torrent; it grows until it is handled. Batching is
+/// needed because loading a model reports every piece, up to a million per terabyte, while the consumer is busy loading
+/// the next model. Thread-safe.
 /// </summary>
 internal sealed record VerifiedPieceBatch(PieceVerified First) : FetchQueue.Work
 {

@@ -76,9 +76,9 @@ internal static class InPlaceFolder
         [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()];
 
     /// <summary>
-    /// Returns a file's new metadata if it has changed but the contents may be the same: only the inode number differs,
-    /// or the file is a hash-named blob, which programs touch or download again but never modify. Otherwise returns
-    /// null.
+    /// Returns a file's new metadata if the change probably left its contents intact; otherwise null. That is the case
+    /// if only the inode number differs, or if the file is named after its hash: programs may touch or redownload such
+    /// files, but never edit them.
     /// </summary>
     public static InPlaceFileStamp? FindRenewedStamp(string folder, InPlaceFileStamp file)
     {
