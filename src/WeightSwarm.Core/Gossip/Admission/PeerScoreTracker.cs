@@ -57,7 +57,7 @@ internal sealed class PeerScoreTracker
         return known.Score;
     }
 
-    /// <summary>Evicts peers not seen for a day or, failing that, the best-scored, so that penalties persist.</summary>
+    /// <summary>Evicts peers not seen for a day or, if there are none, those with the best scores.</summary>
     private void Evict(long nowMs)
     {
         var old = _peers.Where(p => nowMs - p.Value.SeenMs > RetentionMs).Select(p => p.Key).ToList();

@@ -12,10 +12,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed record OtherSliceHolder(
     NodeId Node, ImmutableArray<string> Domains, bool Counts, bool OnProbation = false);
 
-/// <summary>
-/// The inputs for deciding whether this node may delete a model slice: what it knows about the slice's other replicas
-/// and about its own state.
-/// </summary>
+/// <summary>What this node knows when deciding whether it may delete its replica of a model slice.</summary>
 internal sealed record ReplicaReleaseInputs
 {
     public required int Target { get; init; }
