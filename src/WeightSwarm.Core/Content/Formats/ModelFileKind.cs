@@ -72,9 +72,8 @@ public static class ModelFileClassifier
     public static bool IsWeightsName(string path) => IsWeights(ClassifyByName(path));
 
     /// <summary>
-    /// Whether a file contains text although its name implies weights. Ambiguous extensions such as .bin and .pt do not
-    /// count. Takes the relative path and the first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or the whole file if
-    /// it is shorter.
+    /// Whether a file contains text although its extension is used only for weights (not .bin or .pt). Takes the
+    /// relative path and the first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or the whole file if shorter.
     /// </summary>
     public static bool IsTextInWeightsFile(string path, ReadOnlySpan<byte> head)
     {
@@ -86,9 +85,7 @@ public static class ModelFileClassifier
                 || name.StartsWith("adapter_model", StringComparison.Ordinal));
     }
 
-    /// <summary>
-    /// Whether files at this path are always generated, so HTML or an error message means a bad file.
-    /// </summary>
+    /// <summary>Whether such a file is always generated, so HTML or an error in it means a bad file.</summary>
     public static bool IsMachineGenerated(string path)
     {
         var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();

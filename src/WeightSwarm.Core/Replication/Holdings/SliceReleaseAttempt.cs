@@ -20,8 +20,7 @@ public enum SliceReleasePhase
 }
 
 /// <summary>
-/// Immutable state of this node's attempt to delete its replica of one model slice. <see cref="ReplicaReleaseRule"/>
-/// advances it.
+/// Immutable state of this node's attempt to delete one replica. <see cref="ReplicaReleaseRule"/> advances it.
 /// </summary>
 internal sealed record SliceReleaseAttempt
 {

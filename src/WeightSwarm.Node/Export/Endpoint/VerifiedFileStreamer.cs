@@ -123,9 +123,8 @@ internal sealed partial class VerifiedFileStreamer(
     }
 
     /// <summary>
-    /// Reports a slice as damaged and verifies all of it now, so that repair starts without waiting up to a minute for
-    /// the background scrub. Continues if the request is cancelled, so that the client's retry finds the slice
-    /// repaired.
+    /// Reports a slice as damaged and verifies all of it now, so that repair does not wait up to a minute for the
+    /// background scrub. Continues if the request is cancelled, so that the client's retry finds it repaired.
     /// </summary>
     private async Task RepairAsync(HeldModel model, SliceVerificationResult damage)
     {
