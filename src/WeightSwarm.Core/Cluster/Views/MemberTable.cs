@@ -37,9 +37,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Increases whenever a member leaves or loses its address.</summary>
     public long Departures { get; private set; }
 
-    /// <summary>
-    /// The members that joined or gained an address since <see cref="Departures"/> last rose, in order.
-    /// </summary>
+    /// <summary>Members that joined or gained an address since one last left or lost its address, in order.</summary>
     public IReadOnlyList<MemberArrival> Arrivals => _arrivals;
 
     /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>

@@ -19,10 +19,7 @@ public static class NetworkDeparture
             .Select(model => model.Entry)];
     }
 
-    /// <summary>
-    /// Drafts records that withdraw all this node has announced: its stored slices, fetches, model proposals and
-    /// addresses.
-    /// </summary>
+    /// <summary>Drafts retractions of this node's stored slices, fetches, model proposals and addresses.</summary>
     public static IEnumerable<RecordDraft> DraftRetractions(SwarmCore core)
     {
         if (core.Charter?.Policy.Timings.LeaseTtlMs is not { } leaseMs) return [];
