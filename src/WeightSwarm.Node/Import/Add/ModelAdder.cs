@@ -81,9 +81,8 @@ internal sealed record AddModelResult(
 }
 
 /// <summary>
-/// Hashes a user's model files and seeds them in place. The model joins a matching catalogue entry or becomes a new
-/// one. If this node is not allowed to add models, the entry is proposed for approval. The BitTorrent engine does not
-/// hash the files again.
+/// Hashes a user's model files and seeds them in place; the BitTorrent engine does not rehash them. The model joins a
+/// matching catalogue entry or becomes a new one, which is only proposed if this node may not add models.
 /// </summary>
 internal sealed class ModelAdder(
     NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue replica, ModelMetadataProvider contents,

@@ -67,10 +67,7 @@ internal sealed class ReplicaStatePoller(
         return trash.RestoreDrained();
     }
 
-    /// <summary>
-    /// Tells the swarm core how much space to free, empties the trash, then removes the donated folders that the owner
-    /// has taken back.
-    /// </summary>
+    /// <summary>Requests free space, empties the trash, then removes folders that the owner took back.</summary>
     private async Task ReleaseAsync(CancellationToken stopping)
     {
         (var timings, _isClockSuspect) = await inbox.QueryAsync(

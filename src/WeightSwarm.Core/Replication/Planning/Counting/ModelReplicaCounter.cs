@@ -34,9 +34,8 @@ internal readonly record struct SliceReplicaTally(
 
 /// <summary>
 /// Counts the replicas of each slice of one model, without allocating per slice. The nodes that store the model are
-/// sorted by preference once. Each slice then takes one pass over those nodes and the announced fetches. The pass flags
-/// nodes in the <see cref="PlannerNodeTable"/>, for placing new replicas, and records why each replica does or does not
-/// count.
+/// sorted by preference once. Each slice then takes one pass over them and the announced fetches. The pass flags nodes
+/// in the <see cref="PlannerNodeTable"/>, for placing new replicas, and records each replica's status.
 /// </summary>
 internal sealed class ModelReplicaCounter
 {
