@@ -169,7 +169,7 @@ internal sealed class GossipCoordinator
     /// </summary>
     public void OnCharterChanged(Instant now) => _antiEntropy.ReconcileWithAll(now);
 
-    /// <summary>Pings all peers after a clock change, to compare clocks without waiting up to a probe period.</summary>
+    /// <summary>Pings all peers after a clock change, to compare clocks without waiting for the next ping.</summary>
     public void OnClockSet(Instant now) => _probes.PingAll(now);
 
     /// <summary>

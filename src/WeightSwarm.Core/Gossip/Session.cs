@@ -42,16 +42,16 @@ internal sealed class Session(
     /// <summary>The peer's shared liveness state; set after the handshake.</summary>
     public NodeLiveness? Liveness { get; set; }
 
-    /// <summary>Whether this side wants the stream to be an overlay link.</summary>
+    /// <summary>Whether this node wants the peer as a neighbour in the gossip overlay.</summary>
     public bool WeWantLink { get; set => field = links.Track(field, value); }
-    /// <summary>Whether the peer wants the stream to be an overlay link.</summary>
+    /// <summary>Whether the peer wants this node as a neighbour in the gossip overlay.</summary>
     public bool PeerWantsLink { get; set => field = links.Track(field, value); }
-    /// <summary>Whether the stream is an overlay link, which requires both sides to want it.</summary>
+    /// <summary>Whether the two nodes are neighbours in the gossip overlay, which both must want.</summary>
     public bool Active => IsEstablished && WeWantLink && PeerWantsLink;
-    /// <summary>When this side last requested a link. A rejected request is not repeated for a while.</summary>
+    /// <summary>When this node last asked to be the peer's neighbour. After a refusal it waits a while.</summary>
     public long LinkRequestedMs { get; set; } = long.MinValue;
     /// <summary>
-    /// Whether the link exists for a catalogue shard (bucket), and so does not count as one of the six neighbours.
+    /// Whether the peer is linked for a catalogue shard, and so is not one of the six general gossip neighbours.
     /// </summary>
     public bool ForBucket { get; set => field = links.Track(field, value); }
 

@@ -79,7 +79,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Author == parts.Self) RestoreOwn(record);
     }
 
-    /// <summary>Treats a lease renewal that covers its author's node record as a new receipt of that record.</summary>
+    /// <summary>Treats a lease renewal that lists its author's node record as if that record arrived again.</summary>
     private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
     {
         if (parts.Records.Find(RecordKey.Create(renewal.Author, RecordKind.Node, [])) is not { } node) return;
@@ -117,8 +117,8 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     }
 
     /// <summary>
-    /// Whether a node's newer record has already refuted a delayed report that it is down. If their timestamps are more
-    /// than half a probe period apart, a clock is presumed wrong and the report remains valid.
+    /// Whether a late report that a node is down is disproved by a newer record from that node. If the record is newer
+    /// by more than half a ping interval, a clock is presumed wrong and the report remains valid.
     /// </summary>
     private bool IsRefuted(Record observation, NodeId subject) =>
         parts.Records.Find(RecordKey.Create(subject, RecordKind.Node, [])) is { } node &&

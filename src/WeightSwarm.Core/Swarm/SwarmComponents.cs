@@ -58,7 +58,7 @@ internal sealed class SwarmComponents
             Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Trust, View);
     }
 
-    /// <summary>Makes the next tick republish the node record, the holdings and the audit report.</summary>
+    /// <summary>Makes the next tick republish the node record, the stored-slice lists and the audit report.</summary>
     public void Republish()
     {
         Node.Republish();

@@ -5,7 +5,7 @@ internal static class HuggingFaceTokenFinder
 {
     private const int MaxFileBytes = 4096;
 
-    /// <summary>Returns the token; empty if there is none. The token file is not used for another server.</summary>
+    /// <summary>Returns the token, or empty. Ignores the token file if the server is not Hugging Face's own.</summary>
     public static string Find(Func<string, string?> environment, bool isOtherHub)
     {
         if (environment("HF_HUB_DISABLE_IMPLICIT_TOKEN")?.ToUpperInvariant() is "1" or "ON" or "YES" or "TRUE")

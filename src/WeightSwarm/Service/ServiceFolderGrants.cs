@@ -22,7 +22,7 @@ internal sealed class ServiceFolderGrants
 
     public bool IsEmpty => _lines.Count == 0;
 
-    /// <summary>Parses the drop-in; empty text grants no folders.</summary>
+    /// <summary>Parses the systemd drop-in file's text; empty text grants access to no folders.</summary>
     public static ServiceFolderGrants Parse(string text) =>
         new([.. text.TrimEnd().Split('\n').Where(l => l.Length > 0)]);
 

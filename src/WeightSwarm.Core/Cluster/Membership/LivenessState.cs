@@ -4,14 +4,14 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// Decides which nodes are offline. That takes a quorum of the node's monitors, with this node's own failure to hear it
-/// counting as one vote. Anything that the node signs or sends later overrides the votes, because liveness is easy to
-/// prove and absence is not. Times are monotonic. The hash table's <paramref name="salt"/> must be unknown to anyone
-/// generating node keys.
+/// Decides which nodes are offline. A node is offline once a quorum of its monitors report it down; this node's own
+/// failure to hear from it counts as one vote. Anything that the node signs or sends later overrides the votes, because
+/// liveness is easy to prove and absence is not. Times are monotonic. The hash table's <paramref name="salt"/> must be
+/// unknown to anyone generating node keys.
 /// </summary>
 internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 {
-    /// <summary>Monitors that must report a node as down; all online monitors suffice if there are fewer.</summary>
+    /// <summary>Monitors needed to declare a node down. If fewer are online, all of those must agree.</summary>
     public const int Quorum = 3;
 
     private readonly FlatMap<NodeId, NodeLiveness?> _pulses = new(salt);
@@ -26,7 +26,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     /// </summary>
     public long Version { get; private set; }
 
-    /// <summary>Nodes that this node or a monitor fails to hear from. All others are online.</summary>
+    /// <summary>Nodes that seem silent to this node or to one of their monitors. All others are online.</summary>
     public IReadOnlyCollection<NodeId> Suspects => _suspects;
 
     /// <summary>Records that a node was alive at a monotonic time, as shown by a frame or a signed record.</summary>
@@ -81,10 +81,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         UpdateSuspicion(subject);
     }
 
-    /// <summary>
-    /// Returns the monotonic time since which a node is offline, or null if it is online. Its monitors may include this
-    /// node.
-    /// </summary>
+    /// <summary>Returns when a node went offline (monotonic), or null. This node may be among its monitors.</summary>
     public long? GetAbsentSinceMs(NodeId node, IEnumerable<NodeId> monitors)
     {
         if (node == self || !IsSuspect(node)) return null;

@@ -102,9 +102,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Returns the current view of the network; null until the charter has been received. Only
-    /// <paramref name="suspects"/> may be offline, and <paramref name="absentSinceMs"/> returns the monotonic time
-    /// since which a node is, or null.
+    /// Returns the current view of the network; null until the charter (network rules) has arrived. Only
+    /// <paramref name="suspects"/> can be offline. <paramref name="absentSinceMs"/> returns when a node went offline
+    /// (monotonic), or null.
     /// </summary>
     public SwarmView? Build(Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects)
     {
@@ -140,7 +140,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     internal FetchClaimAttempt? FindAttempt(CopyKey claim) => FindModel(claim) is { } parts &&
         parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
-    /// <summary>Marks a fetch claim as suspect, so that only progress that the claimant proves counts.</summary>
+    /// <summary>Marks a node's announced slice fetch as suspect, so that only proven progress counts.</summary>
     internal void RequireProof(CopyKey claim, long ttlMs, Instant now)
     {
         if (FindModel(claim) is { } parts && FetchClaimTracker.RequireProof(parts, claim, ttlMs, now))
@@ -148,7 +148,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Records a claimant's valid Merkle proof for one downloaded block, which confirms the fetch progress it had
+    /// Records that a node fetching a slice sent a valid Merkle proof for one block, which confirms the progress it had
     /// reported by that time.
     /// </summary>
     internal void OnProven(CopyKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
@@ -156,16 +156,16 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (_claims.OnProven(FindModel(claim), claim, proven, reportedAtMs, now)) Invalidate(FindModel(claim)!);
     }
 
-    /// <summary>Records that a claimant gave no conclusive answer to a challenge.</summary>
+    /// <summary>Records that a node gave no conclusive answer when asked to prove its fetch progress.</summary>
     internal void OnUnproven(CopyKey claim) => _claims.OnUnproven(claim);
 
-    /// <summary>Records that a claimant failed to prove the fetch progress that it reported.</summary>
+    /// <summary>Records that a node fetching a slice failed to prove the progress that it reported.</summary>
     internal void OnDisproved(CopyKey claim)
     {
         if (_claims.OnDisproved(FindModel(claim), claim)) Invalidate(FindModel(claim)!);
     }
 
-    /// <summary>Each curator's catalogue entries and remaining storage budget.</summary>
+    /// <summary>The catalogue entries and remaining storage budget of each key allowed to add models.</summary>
     public CuratorBudgetLedger Curation => _curation ??=
         CuratorBudgetLedger.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
@@ -187,8 +187,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Invalidates the cached catalogue if any curator has a storage budget, since adding or removing one entry can
-    /// change which others fit.
+    /// Invalidates the cached catalogue if any key allowed to add models has a storage budget, since adding or removing
+    /// one entry can change which others fit.
     /// </summary>
     private void InvalidateBudgets()
     {
@@ -196,7 +196,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) InvalidateEntries();
     }
 
-    /// <summary>Invalidates every model's effective entry, after a change to the curators or their budgets.</summary>
+    /// <summary>Invalidates all cached catalogue entries when the keys or budgets for adding models change.</summary>
     private void InvalidateEntries()
     {
         _curation = null;

@@ -9,7 +9,7 @@ public sealed record FileSafetyWarning(string Label, string File, string Reason)
 /// <summary>The immutable result of inspecting one file.</summary>
 public sealed record FileInspectionResult
 {
-    /// <summary>Maximum number of hazards kept for an archive's members.</summary>
+    /// <summary>Maximum number of safety warnings kept for the files in one archive.</summary>
     public const int MaxHazards = 100;
 
     /// <summary>The file's relative path.</summary>

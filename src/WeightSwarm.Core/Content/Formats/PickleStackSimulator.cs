@@ -34,7 +34,7 @@ internal sealed class PickleStackSimulator
     public ImmutableArray<string> SuspiciousImports => [.. _suspicious];
     /// <summary>The reason the pickle cannot be analysed, or null.</summary>
     public string? AnalysisFailure { get; private set; }
-    /// <summary>Whether the pickle has a plausible import: one whose names are printable ASCII or untracked.</summary>
+    /// <summary>Whether the pickle imports a name that is printable ASCII or could not be determined.</summary>
     public bool HasImport { get; private set; }
     /// <summary>Total bytes of the storages that follow the pickles in torch's legacy format; 0 if none.</summary>
     public long StorageBytes => _storages.Bytes;

@@ -6,8 +6,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// The catalogue shards (buckets) that this node subscribes to. A shard counts as watched once its holding records have
-/// arrived, so that no decisions are made from incomplete data. An unsharded node subscribes to and watches all shards.
+/// The catalogue shards (buckets) that this node subscribes to. A shard counts as "watched" only once its records of
+/// who stores what have arrived, so that no decisions use incomplete data. An unsharded node subscribes to and watches
+/// all shards.
 /// </summary>
 internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules rules, long startedMs)
 {
@@ -26,7 +27,7 @@ internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules
 
     public CatalogueShardingRules Rules => rules;
 
-    /// <summary>The catalogue shard derived from this node's id, subscribed to regardless of what it stores.</summary>
+    /// <summary>The catalogue shard that this node always subscribes to, derived from its id.</summary>
     public int AssignedBucket { get; } = Bucket.GetAssigned(self, rules.Bits);
 
     /// <summary>Whether this node is in sharded mode, in which it follows only some shards of the catalogue.</summary>
@@ -51,9 +52,9 @@ internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules
         IsActive ? new SortedSet<int>(_buckets.Where(s => s.Value.Watched).Select(s => s.Key)) : null;
 
     /// <summary>
-    /// Whether to enter sharded mode, given the number of live node records and how many of them list buckets. True
-    /// above the upper threshold of network size; between the two thresholds, true only if most nodes are sharded and
-    /// this node has not left sharded mode before.
+    /// Whether to enter sharded mode, given the number of live nodes and how many are sharded. True above the upper
+    /// threshold of network size. Between the two thresholds, true only if most nodes are sharded and this node has
+    /// never left sharded mode.
     /// </summary>
     public bool ShouldShard(int members, int sharded) =>
         !IsSharded && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * sharded > members);
@@ -77,7 +78,8 @@ internal sealed class OwnBucketSubscriptions(NodeId self, CatalogueShardingRules
     }
 
     /// <summary>
-    /// Leaves sharded mode. The other catalogue shards are not assessed until their records have had time to arrive.
+    /// Leaves sharded mode. Models in the newly followed catalogue shards are ignored until their records have had time
+    /// to arrive.
     /// </summary>
     public void Unshard(Instant now) => (IsSharded, _hasLeft, _leftMs) = (false, true, now.MonotonicMs);
 

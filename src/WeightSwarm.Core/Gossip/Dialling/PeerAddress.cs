@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// <summary>How far the node at an address is trusted.</summary>
 internal enum PeerTrustLevel
 {
-    /// <summary>The node is unknown or on probation.</summary>
+    /// <summary>The node is unknown, or is new and not yet trusted.</summary>
     None,
     /// <summary>A node record lists the address.</summary>
     Known,
@@ -27,7 +27,7 @@ internal sealed class PeerAddress(IPEndPoint endPoint, bool invited) : IAddressB
     public PeerTrustLevel Trust { get; set; }
     /// <summary>The node at the address; null if unknown.</summary>
     public NodeId? Peer { get; set; }
-    /// <summary>Whether the address is from an invite or a previous run, and so kept without a node record.</summary>
+    /// <summary>Whether the address is from an invite or an earlier run; if so, no node record must list it.</summary>
     public bool Invited { get; } = invited;
     /// <summary>Whether the address is from the untrusted DHT and no response or node record confirms it.</summary>
     public bool Unconfirmed { get; set; }

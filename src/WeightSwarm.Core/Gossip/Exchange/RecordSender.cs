@@ -60,7 +60,7 @@ internal sealed class RecordSender(RecordSet records, CoreOutbox outbox)
         }
     }
 
-    /// <summary>Whether a requested lease renewal was already sent ahead of the records that it renews.</summary>
+    /// <summary>Whether a requested lease renewal has already been sent, before the records that it renews.</summary>
     private static bool WasSentAhead(Session session, Record renewal)
     {
         if (session.Renewals is not { } sent) return false;

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>The reason for releasing (deleting) a stored slice.</summary>
+/// <summary>The reason for deleting a stored model slice.</summary>
 public enum SliceReleaseReason
 {
     /// <summary>The network has more replicas than its target.</summary>
@@ -19,8 +19,8 @@ public enum SliceReleaseReason
 }
 
 /// <summary>
-/// A request to free space in one donated folder, caused by the owner or by the state of a volume. The core chooses the
-/// slices, safest to delete first, and deletes them only through its normal release procedure.
+/// A request to free space in one donated folder, caused by the owner or by the state of a volume. The swarm core
+/// chooses the slices, safest to delete first, and applies its normal safety checks before deleting them.
 /// </summary>
 /// <param name="Donation">The donation's name in reports.</param>
 /// <param name="Reason">Any reason but <see cref="SliceReleaseReason.Trim"/>, which the core determines itself.</param>

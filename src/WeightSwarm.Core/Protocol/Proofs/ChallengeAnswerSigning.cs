@@ -40,7 +40,7 @@ internal static class ChallengeAnswerSigning
         Author = ByteString.CopyFrom(signer.PublicKey),
     };
 
-    /// <summary>Returns null if the holder signed this answer for this challenge, otherwise the mismatch.</summary>
+    /// <summary>Returns null if the audited node signed this answer for this challenge, else the mismatch.</summary>
     public static string? FindFault(
         V1.Answer answer, NodeId holder, ChallengeHeader head, ISignatureVerifier verifier, byte[] signed) =>
         !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "it answers a different challenge"

@@ -9,14 +9,15 @@ namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
 /// Finds the replicas that this node must audit. Scans all replicas at startup, then only those whose model has changed
-/// or whose next audit period is starting. New replicas and those of a restarted holder are scheduled promptly.
+/// or whose next audit period is starting. New replicas, and those on a node that has restarted, are scheduled
+/// promptly.
 /// </summary>
 internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, AuditQueue queue)
 {
-    /// <summary>Merkle leaves challenged after a holder restarts, instead of the audit period's usual one.</summary>
+    /// <summary>Merkle leaves to request from a node after it restarts; a regular audit requests one.</summary>
     private const int RestartLeaves = 4;
 
-    /// <summary>Minimum number of audit periods between two audits of a replica triggered by holder restarts.</summary>
+    /// <summary>After a node restart triggers an audit, the audit periods before another restart may do so.</summary>
     private const int RestartPeriods = 30;
 
     private const int MaxDoublings = 5;
@@ -29,7 +30,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
     private long _version = -1, _scannedUnixMs = long.MinValue;
     private bool _isFirst = true;
 
-    /// <summary>A model as of the last scan. <c>Complete</c> means that every holder had a node record.</summary>
+    /// <summary>A model at the last scan. <c>Complete</c>: every node storing it had a known node record.</summary>
     private sealed record ScannedModel(ModelView View, bool Complete, SortedDictionary<NodeId, SliceSet> Advertised);
 
     /// <summary>Monotonic time at which the next audit period (epoch) starts for any replica.</summary>
@@ -150,8 +151,8 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
     }
 
     /// <summary>
-    /// Audits a restarted holder's replicas early and with more Merkle leaves, where this node is the first auditor, to
-    /// detect data lost in a crash.
+    /// Audits a restarted node's replicas early and with more Merkle leaves, to detect data lost in a crash. Applies
+    /// only to replicas for which this node is the first auditor.
     /// </summary>
     private void OnHolderRestarted(SwarmView view, NodeId id, Instant now)
     {
@@ -175,7 +176,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
 
     /// <summary>
     /// Schedules new audits of failed replicas: one Merkle leaf after one audit period, then with exponential backoff,
-    /// to limit the effort spent on dishonest holders.
+    /// to limit the effort spent on dishonest nodes.
     /// </summary>
     private void ScheduleRetries(Instant now, Timings timings)
     {

@@ -8,7 +8,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// The evidence that a replica exists, beyond its holder's word. <c>Own</c> and <c>Audited</c> count as verified; all
+/// The evidence that a replica exists, beyond its node saying so. <c>Own</c> and <c>Audited</c> count as verified; all
 /// other values count as unaudited.
 /// </summary>
 public enum ReplicaEvidence
@@ -21,21 +21,18 @@ public enum ReplicaEvidence
     Stale,
     /// <summary>No audit is known.</summary>
     None,
-    /// <summary>
-    /// No audit is known and no auditor is eligible: nodes in other failure domains are on probation.
-    /// </summary>
+    /// <summary>No audit is known, and all nodes in other failure domains are too new to be auditors.</summary>
     NoAuditor,
     /// <summary>The replica is on a local volume that is unavailable.</summary>
     Away,
-    /// <summary>The holder failed this node's audit: it returned wrong data or admitted it lacks the slice.</summary>
+    /// <summary>The replica failed this node's audit: its node sent wrong data or said it lacks the slice.</summary>
     Failed,
 }
 
 /// <summary>
-/// Determines which replicas were audited recently, either by this node or by a selected auditor that reported it.
-/// Reports from nodes that were not selected are ignored. A replica is verified while its audits are fresh and
-/// unaudited otherwise. The planner's counts do not depend on this. <paramref name="findReport"/> returns another
-/// node's audit report, or null.
+/// Determines which replicas were audited recently, either by this node or by an assigned auditor. Reports from
+/// unassigned nodes are ignored. A replica without a recent passed audit is "unaudited", but the planner still counts
+/// it. <paramref name="findReport"/> returns another node's audit report, or null.
 /// </summary>
 public sealed class AuditFreshnessEvaluator(
     SwarmView view, AuditTracker tracker, Func<NodeId, Record?> findReport, Instant now)
@@ -60,7 +57,7 @@ public sealed class AuditFreshnessEvaluator(
     /// <summary>Whether a replica counts as verified: it is this node's own or recently passed an audit.</summary>
     public bool IsVerified(CopyKey copy) => GetEvidence(copy) <= ReplicaEvidence.Audited;
 
-    /// <summary>Returns each model's lowest number of counted and verified replicas of any slice.</summary>
+    /// <summary>Returns, per model, the lowest number of counted and verified replicas among its slices.</summary>
     public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelView> models)
     {
         var nodes = new PlannerNodeTable(view, now);

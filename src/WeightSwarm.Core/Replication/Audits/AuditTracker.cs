@@ -8,12 +8,12 @@ public enum AuditVerdict
 {
     /// <summary>Inconclusive: no answer, an unclear answer, or verdicts are suspended.</summary>
     Inconclusive,
-    /// <summary>The holder proved possession.</summary>
+    /// <summary>The audited node proved that it stores the data.</summary>
     Passed,
     /// <summary>The replica had failed an audit, and has since proved enough Merkle leaves to count again.</summary>
     Cleared,
     /// <summary>
-    /// The holder denied having the slice. It is challenged again once its updated holding record has had time to
+    /// The node denied having the slice. It is challenged again once its updated list of stored slices has had time to
     /// arrive.
     /// </summary>
     Denied,
@@ -30,12 +30,12 @@ public readonly record struct AuditOutcomeContext(
     long UnixMs, bool IsAdvertised, long HolderStartMs, bool CircuitBreakerOpen);
 
 /// <summary>
-/// Tracks one auditor's verdicts, which are local and never taken over by other nodes. Passes, failures, unclear
-/// answers and missing answers are counted separately. Not thread-safe. <list type="bullet"> <item>One answer with
-/// wrong data fails the replica. Answers are signed, so loss or delay cannot cause this.</item> <item>A holder that
-/// denies a slice may have retracted it in a holding that has not arrived yet. The replica fails only if the holder
-/// denies it again later, has not restarted and still advertises it.</item> <item>Missing and unclear answers never
-/// fail a replica, and nothing does while the circuit breaker is open.</item> <item>A failed replica counts again after
+/// Tracks one auditor's verdicts, which are local and never adopted by other nodes. Passes, failures, unclear answers
+/// and missing answers are counted separately. Not thread-safe. <list type="bullet"> <item>One answer with wrong data
+/// fails the replica. Answers are signed, so loss or delay cannot cause this.</item> <item>A node that denies having a
+/// slice may have announced its removal in a record that has not arrived yet. The replica fails only if the node denies
+/// it again later, has not restarted and still advertises it.</item> <item>Missing and unclear answers never fail a
+/// replica, and nothing does during a mass outage.</item> <item>A failed replica counts again after
 /// <see cref="ClearingLeaves"/> consecutive correct leaves.</item> </list>
 /// </summary>
 public sealed class AuditTracker
@@ -58,7 +58,7 @@ public sealed class AuditTracker
     /// <summary>Restores a history saved by an earlier run.</summary>
     public void Restore(CopyKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
 
-    /// <summary>Records an audit triggered by the holder's restart, so that it is not repeated soon.</summary>
+    /// <summary>Records an audit triggered by the audited node's restart, so that it is not repeated soon.</summary>
     public void NoteRestart(CopyKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
 
     /// <summary>

@@ -10,11 +10,11 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Challenges nodes that are fetching a slice to prove their reported progress with one Merkle leaf of the data added
-/// since their last proof. A challenge is due after half of the fetch claim's lifetime, and at most once per quarter. A
-/// correct leaf extends the claim by as much as the progress report alone does on nodes that do not challenge. A
-/// missing answer has no effect. After a wrong answer or two denials, this node stops counting the claim. Results are
-/// not gossiped.
+/// Checks the progress of nodes that announced they are fetching a slice, by requesting one Merkle leaf of the data
+/// added since their last proof. A challenge is due after half of the announcement's lifetime, and at most once per
+/// quarter of it. A correct leaf extends the announcement as much as an unchecked progress report does on other nodes.
+/// A missing answer has no effect. After one wrong answer, or two denials of having the data, this node ignores the
+/// announcement. Results are not gossiped.
 /// </summary>
 internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
 {
@@ -41,7 +41,7 @@ internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilde
     /// <summary>Number of challenges since startup, and how many were answered with the correct leaf.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
 
-    /// <summary>Replaces the set of fetch claims whose reported progress must be proven.</summary>
+    /// <summary>Sets which other nodes' announced slice fetches must prove their reported progress.</summary>
     public void SetClaimsToCheck(ImmutableArray<FetchClaimCheck> checks, Instant now)
     {
         _checks = checks;
@@ -87,8 +87,8 @@ internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilde
     }
 
     /// <summary>
-    /// Schedules a retry with exponential backoff, starting at one minute. A single denial is tolerated, because the
-    /// claimant may have withdrawn its claim during the challenge.
+    /// Schedules a retry with exponential backoff, starting at one minute. A node may deny having the data once,
+    /// because it may have cancelled its fetch during the challenge.
     /// </summary>
     private void OnUnproven(CoreInput.ProgressEnded ended, Timings timings, Instant now)
     {
@@ -100,7 +100,7 @@ internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilde
         else views.OnUnproven(ended.Claim);
     }
 
-    /// <summary>Whether a fetching node is at its limit of open challenges: several if responsive, else one.</summary>
+    /// <summary>Whether a node has its maximum of unanswered challenges (just one if it is unresponsive).</summary>
     private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Responsive ? MaxPerClaimant : 1);
 
     private long GetDueMs(FetchClaimCheck check)

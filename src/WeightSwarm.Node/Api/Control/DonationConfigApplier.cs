@@ -9,8 +9,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Applies the storage donations listed in the configuration. A change made by a command overrides the configuration
-/// until the two agree again. Removing a donation from the configuration does not end it: only a command does.
+/// Applies the donated folders listed in the configuration. A change made by a CLI command overrides the configuration
+/// until the two agree again. Deleting a folder from the configuration does not stop its use: only a command does.
 /// </summary>
 internal sealed partial class DonationConfigApplier(
     LiveSettings settings, DonationHandler donations, DonationLedger ledger, NodeStore store,
@@ -21,11 +21,11 @@ internal sealed partial class DonationConfigApplier(
 
     private readonly ConcurrentDictionary<string, string> _problems = new();
 
-    /// <summary>Returns why a path's configured donation was not applied; empty if it was or soon will be.</summary>
+    /// <summary>Returns why a configured donated folder was not applied; empty if it was or soon will be.</summary>
     public string GetProblem(string path) =>
         _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
-    /// <summary>Returns the size that a command donated at a path (0 if it ended the donation), or null.</summary>
+    /// <summary>Returns the size last donated at a path by a CLI command (0 if withdrawn); null if none.</summary>
     public long? GetCommandOverride(string path)
     {
         var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
@@ -34,7 +34,7 @@ internal sealed partial class DonationConfigApplier(
         return made?.Id == known.Id && made.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
     }
 
-    /// <summary>Returns the folder named in a donation's configuration section; empty for the default folder.</summary>
+    /// <summary>Returns the path in a donated folder's configuration section; empty for the default folder.</summary>
     public static string GetPath(IEnumerable<SettingValue> section) =>
         section.FirstOrDefault(value => value.Setting == SettingTable.DonationPath)?.Values[0] as string ?? "";
 

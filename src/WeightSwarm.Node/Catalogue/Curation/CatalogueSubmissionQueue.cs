@@ -10,8 +10,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Publishes catalogue entries or proposals for the local models that the owner wants catalogued (offers). Recomputes
-/// the <see cref="CatalogueOfferPlan"/> periodically and whenever the catalogue changes.
+/// Publishes catalogue entries or proposals for the local models that the owner wants in the catalogue. Recomputes the
+/// <see cref="CatalogueOfferPlan"/> periodically and whenever the catalogue changes.
 /// </summary>
 internal sealed partial class CatalogueSubmissionQueue(
     NetworkService network, CatalogueKeySelector keys, CatalogueService catalogue, NodeKey own, NodeStore store,

@@ -9,7 +9,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Handles proposals: a node that is not a curator proposes a model, and a curator decides on it.</summary>
+/// <summary>Handles models that members propose to a curator (a key allowed to add models).</summary>
 internal sealed class ModelProposalService(
     CatalogueKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
     SwarmInbox inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)

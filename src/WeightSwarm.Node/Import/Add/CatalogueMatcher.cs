@@ -33,8 +33,8 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
         cancellation);
 
     /// <summary>
-    /// Removes candidates that are a different subset of the same commit's files: they lack one of the folder's files,
-    /// and the sizes of the rest match. The folder is not a damaged copy of those, and may be added alongside them.
+    /// Removes candidate entries that are a different subset of the same commit: they lack one of the folder's files,
+    /// and the other sizes match. Such a folder is not a damaged copy, so it may be added as a separate entry.
     /// </summary>
     public async Task<CatalogueCandidates> ExcludeSelectionsAsync(
         CatalogueCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
@@ -73,7 +73,7 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
     }
 
     /// <summary>
-    /// Adds files that the scan skipped back to it if a catalogued model includes them, matching by path and size.
+    /// Adds skipped files back to the scan result if a catalogued model includes them, matching by path and size.
     /// Returns null if no model includes any.
     /// </summary>
     public async Task<FolderScanResult?> IncludeSpareFilesAsync(
@@ -101,7 +101,7 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
         core => GetEntries(core).FirstOrDefault(
             e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
 
-    /// <summary>Gets an entry's manifest and .torrent from this node or from a holder.</summary>
+    /// <summary>Gets a catalogue entry's manifest and .torrent, locally or from a node that stores the model.</summary>
     public async Task<(ModelContent? Content, string Problem)> GetContentAsync(
         Entry entry, CancellationToken cancellation)
     {
@@ -111,8 +111,8 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
     }
 
     /// <summary>
-    /// Describes how the files differ from the closest of several entries of one name, as in "org/model@r1: 'a.bin' is
-    /// missing". Returns null if no manifest is available.
+    /// Describes how the local files differ from the most similar of several catalogue entries with the same name, as
+    /// in "org/model@r1: 'a.bin' is missing". Returns null if no manifest is available.
     /// </summary>
     public async Task<string?> DescribeClosestAsync(
         ImmutableArray<Entry> entries, Func<Manifest, IReadOnlyList<string>> differences,

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Commit">The commit that the files come from; empty if unknown.</param>
 internal sealed record ModelLocation(string Path, string Name, string Commit)
 {
-    /// <summary>Whether the requested revision selected this commit from a Hugging Face cache.</summary>
+    /// <summary>Whether this commit was picked from a Hugging Face cache because its revision was requested.</summary>
     public bool IsChosen { get; init; }
 
     /// <summary>

@@ -17,7 +17,7 @@ internal sealed record LocalFileCoverage(
 
     public bool IsComplete => Bytes == Entry.Bytes;
 
-    /// <summary>Whether the catalogued model includes every local file, so that sharing it omits nothing.</summary>
+    /// <summary>Whether the catalogued model includes every file of the given local model.</summary>
     public bool Covers(DiscoveredModel model)
     {
         var (commit, entryCommit) =
@@ -49,7 +49,7 @@ internal sealed record LocalFileCoverage(
         }));
     }
 
-    /// <summary>Matches files by SHA-256 if the storing program recorded it, otherwise by path and size.</summary>
+    /// <summary>Matches files by SHA-256 if the tool that saved them recorded it, else by path and size.</summary>
     public static LocalFileCoverage Compute(ModelContent content, DiscoveredModel model)
     {
         var byHash = model.Files.Where(file => file.Sha256.Length > 0).ToLookup(file => file.Sha256);

@@ -50,8 +50,8 @@ internal sealed class CommitCatalogueMatcher(
     }
 
     /// <summary>
-    /// Records in the matching catalogue entries that this node authored whether each covers the entire commit or only
-    /// some of its files. Returns the plan with its known entry updated.
+    /// Marks each matching catalogue entry that this node authored as having either the entire commit or only some of
+    /// its files. Returns the plan with its existing entry updated.
     /// </summary>
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {

@@ -101,7 +101,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             .ReadAsync(plan.Model, cancellation);
     }
 
-    /// <summary>Plans the add from a torrent's metadata, fetched from peers. Starts no download or job.</summary>
+    /// <summary>Plans how to add a torrent, using metadata fetched from peers. Starts no download or job.</summary>
     /// <exception cref="ControlException">The torrent is unavailable or may not be added.</exception>
     internal async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
     {
@@ -272,7 +272,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
                 + (wanted.IsTorrent ? "" : ", or download only some files with --files"));
     }
 
-    /// <summary>Returns the total size of the given files that the donation already has for other models.</summary>
+    /// <summary>Returns the total size of the given files already in the donated folder for other models.</summary>
     private long CountHeldBytes(IReadOnlyList<HuggingFaceFile> files, Donation donation)
     {
         var held = _identical.GetHeldFiles(donation.Id);

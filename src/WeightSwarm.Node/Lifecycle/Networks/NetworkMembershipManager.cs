@@ -48,7 +48,7 @@ internal sealed class NetworkMembershipManager(
 
     /// <summary>
     /// Joins the network named in an invite. An invite to the current network only adds its peer addresses. Returns
-    /// whether the network changed; if not, <paramref name="offer"/> was not applied.
+    /// whether the network changed; if not, <paramref name="offer"/> (the models to submit) is ignored.
     /// </summary>
     public async Task<bool> JoinAsync(
         string text, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)

@@ -4,8 +4,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>
-/// Tracks the models that a caller is currently waiting for. In a very large network a node learns who holds a model
-/// only after declaring an interest in it.
+/// Tracks the models that a caller is currently waiting for. In a very large network, a node learns who stores a model
+/// only after declaring an interest in that model.
 /// </summary>
 internal sealed class ModelInterestTracker(SwarmInbox inbox)
 {

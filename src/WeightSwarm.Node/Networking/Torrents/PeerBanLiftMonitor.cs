@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Decides when to lift a torrent's peer bans by re-adding it to the torrent engine. The engine bans a peer permanently
-/// for one bad piece, but that peer may be the only source of the other pieces, and it will repair the bad one. Bans
-/// stay while data arrives from other peers, and the wait doubles each time that lifting them brings no progress.
+/// Decides when to lift a torrent's peer bans, which is done by re-adding the torrent to the engine. The engine bans a
+/// peer permanently for one bad piece, but that peer may be the only source of the other pieces and will repair its own
+/// copy. Bans stay while other peers send data. The wait doubles whenever lifting them brings no progress.
 /// </summary>
 internal sealed class PeerBanLiftMonitor
 {
@@ -13,7 +13,7 @@ internal sealed class PeerBanLiftMonitor
     private volatile bool _mayHaveBans;
     private long _quietMs = MinQuietMs, _quietSinceMs, _received = -1, _doneAtLift = -1;
 
-    /// <summary>Whether peers may be banned, because a corrupt piece has arrived since bans were last lifted.</summary>
+    /// <summary>Whether any peer might be banned: a corrupt piece has arrived since bans were last lifted.</summary>
     public bool MayHaveBans => _mayHaveBans;
 
     /// <summary>Records a piece that failed its hash check. Thread-safe.</summary>

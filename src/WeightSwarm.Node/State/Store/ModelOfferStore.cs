@@ -5,12 +5,12 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A reason not to offer a local model to a network's catalogue unless the owner selects that model explicitly. The
+/// A reason not to submit a local model to a network's catalogue unless the owner selects that model explicitly. The
 /// values are persisted.
 /// </summary>
 internal enum ModelOfferRestriction
 {
-    /// <summary>No restriction: the model is included when the owner offers all local models to a network.</summary>
+    /// <summary>No restriction: the model is included when the owner submits all local models to a network.</summary>
     None = 0,
     /// <summary>The model comes from a private network.</summary>
     Private = 1,
@@ -18,17 +18,17 @@ internal enum ModelOfferRestriction
     Withdrawn = 2,
 }
 
-/// <summary>Durable, thread-safe queue of local models offered for the current network's catalogue.</summary>
+/// <summary>Durable, thread-safe queue of local models to submit to the current network's catalogue.</summary>
 internal sealed class ModelOfferStore
 {
     private readonly Database _database;
 
     internal ModelOfferStore(Database database) => _database = database;
 
-    /// <summary>Whether the queue contains no model offers, either pending or rejected.</summary>
+    /// <summary>Whether the queue has no submissions, either pending or rejected.</summary>
     public bool IsEmpty => _database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
 
-    /// <summary>Lists the queued offers, oldest first.</summary>
+    /// <summary>Lists the queued submissions, oldest first.</summary>
     public IReadOnlyList<PendingCatalogueOffer> List() =>
     [
         .. _database.Read(session => session.Query(
@@ -39,11 +39,11 @@ internal sealed class ModelOfferStore
                 : null)).OfType<PendingCatalogueOffer>(),
     ];
 
-    /// <summary>Lists the models offered to the network's catalogue that still have files on this node.</summary>
+    /// <summary>Lists the models submitted to the catalogue that still have files on this node.</summary>
     public IReadOnlyList<Hash256> ListHeld() => _database.Read(session => session.Query(
         "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.ReadHash(0)));
 
-    /// <summary>Appends offers. An offer for an already queued model replaces the old one in place.</summary>
+    /// <summary>Queues models for the catalogue. A model that is already queued is updated in place.</summary>
     public void Save(IEnumerable<PendingCatalogueOffer> offers) => _database.Write(session =>
     {
         Save(session, offers);

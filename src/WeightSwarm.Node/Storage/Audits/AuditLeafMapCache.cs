@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
 /// Caches, per model, which Merkle leaves belong to each slice, which is all that an auditor needs. The map is derived
-/// from the manifest, which is local or fetched from a holder and verified by its hash. No model data is fetched.
+/// from the manifest, which is fetched from a peer and hash-checked if it is not local. No model data is fetched.
 /// Thread-safe.
 /// </summary>
 internal sealed class AuditLeafMapCache(ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmInbox inbox)

@@ -8,8 +8,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Requests proofs of possession from other holders, which this node needs before it releases (deletes) its own
-/// replica.
+/// Asks other nodes to prove that they store a slice, which this node requires before it deletes its own replica.
 /// </summary>
 internal sealed partial class ReplicaReleaseProofRequester(
     ReplicaTable replica, MerkleLeafChallenger challenger, SwarmInbox inbox, BackgroundFailureHandler failure,

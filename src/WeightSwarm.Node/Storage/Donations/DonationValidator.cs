@@ -3,10 +3,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Checks whether a folder can be a donation, without changing it. A null result means it passed.</summary>
+/// <summary>Checks, without changing it, whether a folder can be donated. Checks return null on success.</summary>
 internal sealed class DonationValidator(NodeId self, string stateFolder, IVolumeInspector volumes)
 {
-    /// <summary>The default donation path: the only folder inside the state folder that may be donated.</summary>
+    /// <summary>The default donated folder: the only one inside the state folder that may be donated.</summary>
     internal string DefaultPath { get; } = Path.Combine(DonationPaths.Resolve(stateFolder), "donation");
 
     private const long Megabyte = 1_000_000;
@@ -19,7 +19,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
 
     private sealed record ProbeResult((DonationState State, DonationFault? Fault, VolumeInfo? Volume) Value);
 
-    /// <summary>Rejects a path that overlaps another donation or the daemon's own files.</summary>
+    /// <summary>Rejects a path that overlaps another donated folder or the daemon's own files.</summary>
     internal DonateResult? CheckOverlap(string path, ImmutableArray<Donation> others)
     {
         foreach (var other in others)
@@ -42,7 +42,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
         return null;
     }
 
-    /// <summary>Rejects a quota that can never fit on the volume alongside the other donations there.</summary>
+    /// <summary>Rejects a quota that can never fit on the volume alongside its other donated folders.</summary>
     internal DonateResult? CheckSize(long quotaBytes, string path, VolumeInfo volume, ImmutableArray<Donation> others)
     {
         var elsewhere = others.Where(o => GetVolume(o.Path)?.Device == volume.Device).Sum(o => o.QuotaBytes);
@@ -56,7 +56,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
             $"free{othersText}. Donate at most {ByteSize.Format(maxQuota)} ({maxQuota} bytes)");
     }
 
-    /// <summary>Detects the file layout of a folder that has a marker.</summary>
+    /// <summary>Detects the file layout of a donated folder that already has a marker file.</summary>
     /// <exception cref="InvalidDataException">The marker cannot be read.</exception>
     internal DonationLayout DetectLayout(string path)
     {
@@ -72,7 +72,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
         }
     }
 
-    /// <summary>Creates the fault for an older donation with unsplit files on a volume without sparse files.</summary>
+    /// <summary>Creates the fault for an old-layout donated folder whose volume lacks sparse file support.</summary>
     internal static DonationFault CreateNoSparseFilesFault(string path) => new(
         DonationFaultCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
@@ -80,7 +80,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
         $"give it back with `weightswarm donate 0 {ShellText.Quote(path)}`, and donate it again once other nodes " +
         "have taken its models");
 
-    /// <summary>Rejects a folder that belongs to another node, or has other files where ours would go.</summary>
+    /// <summary>Rejects a folder that belongs to another node, or has unrelated files in this node's paths.</summary>
     internal DonateResult? CheckContents(
         long quotaBytes, string path, ImmutableArray<Donation> others, out Guid? ownId)
     {
@@ -109,7 +109,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
     }
 
     /// <summary>
-    /// Rejects taking over an existing donation folder if that would mix up two disks or the quota is smaller than its
+    /// Rejects reusing a previously donated folder if that would mix up two disks, or if the quota is smaller than its
     /// contents.
     /// </summary>
     internal DonateResult? CheckTakeOver(
@@ -172,7 +172,7 @@ internal sealed class DonationValidator(NodeId self, string stateFolder, IVolume
         return new(isReadOnly ? DonationFaultCause.ReadOnly : DonationFaultCause.NotPermitted, description, remedy);
     }
 
-    /// <summary>Returns null if the folder's marker file identifies this donation, otherwise the fault.</summary>
+    /// <summary>Returns null if the marker file identifies the expected donated folder, otherwise the fault.</summary>
     internal DonationFault? CheckMarker(Donation donation)
     {
         var path = DonationMarker.GetPath(donation.Path);

@@ -14,12 +14,11 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Gives donated space back to its owner: tells the planner how much to free, and removes a donation once it is empty.
-/// <para> A donation may hold models that were removed from the catalogue. No peer will copy them, so waiting would
-/// never end, but removal of a catalogue entry does not authorise deletion. Their files are left to the owner. The same
-/// applies to a model that this node serves from another folder: the network does not know about those files and cannot
-/// take them over. If a model is withdrawn after the owner asked for the space back, the node waits for the owner.
-/// </para>
+/// Gives donated space back to its owner: tells the planner how much to free, and unregisters a donated folder once it
+/// is empty. <para> The folder may hold models that were removed from the catalogue. No peer will copy them, so waiting
+/// would never end, but removal from the catalogue does not authorise deletion. Their files are left to the owner. So
+/// are spare copies of a model that this node serves from another folder, because the network does not know about them.
+/// If a model is withdrawn after the owner asked for the space back, the node waits for the owner to decide. </para>
 /// </summary>
 internal sealed partial class DonationReturnManager(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, ReplicaTable table,
@@ -33,7 +32,7 @@ internal sealed partial class DonationReturnManager(
     private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
     private ImmutableArray<SpaceReleaseRequest> _lastDemands = [];
 
-    /// <summary>Reports to the swarm core how much space must be freed in each donation.</summary>
+    /// <summary>Tells the swarm core how much space must be freed in each donated folder.</summary>
     public void PublishDemands(ImmutableArray<DonationStatus> donations, Timings timings, bool isClockSuspect)
     {
         // Without a network there are no peers to drain to.
@@ -57,8 +56,8 @@ internal sealed partial class DonationReturnManager(
             ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
     /// <summary>
-    /// Marks the model folders whose donation the owner asked to have back while the model was in the catalogue
-    /// (<see cref="ModelFolderMark.Handover"/>). Call it before model listings are reconciled.
+    /// Sets <see cref="ModelFolderMark.Handover"/> on catalogued models in donated folders that the owner wants back.
+    /// Call it before updating which models are in the catalogue.
     /// </summary>
     public void MarkHandovers()
     {
@@ -74,7 +73,7 @@ internal sealed partial class DonationReturnManager(
         }
     }
 
-    /// <summary>Removes the donations that are being given back and are now empty.</summary>
+    /// <summary>Unregisters the donated folders that their owner asked to have back and are now empty.</summary>
     public async Task FinishReturnAsync(
         ImmutableArray<DonationStatus> donations, Timings timings, CancellationToken stopping)
     {
@@ -85,8 +84,8 @@ internal sealed partial class DonationReturnManager(
     }
 
     /// <summary>
-    /// Immediately deletes the incomplete data of a donation that is being given back, and removes the donation once it
-    /// is empty.
+    /// Immediately deletes incomplete data in a donated folder that the owner wants back, and unregisters the folder
+    /// once it is empty.
     /// </summary>
     private async Task FinishReturnAsync(Donation donation, Timings timings, CancellationToken stopping)
     {
@@ -100,8 +99,8 @@ internal sealed partial class DonationReturnManager(
     }
 
     /// <summary>
-    /// Stops managing the models that no peer can take over, once nothing else is in the donation, and returns their
-    /// descriptions. The condition must hold for a while, because catalogue entries arrive some time after startup.
+    /// Stops managing the models that no peer will copy, once they are all that is left in the donated folder, and
+    /// returns their descriptions. Waits a while first, because catalogue entries arrive some time after startup.
     /// </summary>
     private async Task<List<string>> LeaveBehindAsync(Donation donation, Timings timings, CancellationToken stopping)
     {
@@ -130,14 +129,14 @@ internal sealed partial class DonationReturnManager(
         return inbox.QueryAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
     }
 
-    /// <summary>Returns this node's replica in another folder if it has all this folder's slices, else null.</summary>
+    /// <summary>Returns a local replica in another folder that has all of this folder's slices, or null.</summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
         table.Models.TryGetValue(local.Key.Model, out var replica) && replica.LocalKey != local.Key
         && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
 
     /// <summary>
-    /// Whether giving a donation back must wait because of this model: for its trash, a deadline, running work or the
-    /// owner.
+    /// Whether this model delays returning the folder to its owner, because of trashed slices, a deadline, running work
+    /// or a pending decision by the owner.
     /// </summary>
     private bool MustWaitFor(Donation donation, LocalModelFolder local)
     {

@@ -7,19 +7,19 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Handles demands to free the space of models that are not in the catalogue. No node copies those, so waiting for
-/// other replicas would never end: they stay until the owner deletes them or the owner's deadline passes.
+/// Handles requests to free space used by models that are not in the catalogue. No node copies such models, so waiting
+/// for other replicas would never end. They stay until the owner deletes them or the owner's deadline passes.
 /// </summary>
 internal sealed class UnlistedModelReleaser(ReplicaTable table, HoldingTracker holdings, SliceTrashBin trash)
 {
-    /// <summary>Returns a demand to free space, restricted to the models that are in the catalogue.</summary>
+    /// <summary>Returns a copy of a request to free space that lists only models in the catalogue.</summary>
     public SpaceReleaseRequest KeepCatalogued(SpaceReleaseRequest demand) =>
         demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
     /// <summary>
-    /// Records the slices that cannot be freed without the owner's command, and trashes those past the deadline.
-    /// <paramref name="demands"/> must be all current demands; <paramref name="nowMs"/> is Unix time, or null if the
-    /// clock is suspect.
+    /// Records the slices that only the owner's command can free, and trashes those past the deadline.
+    /// <paramref name="demands"/> must be all current requests to free space; <paramref name="nowMs"/> is Unix time, or
+    /// null if the clock is suspect.
     /// </summary>
     public void Update(IEnumerable<SpaceReleaseRequest> demands, long? nowMs)
     {
@@ -38,8 +38,8 @@ internal sealed class UnlistedModelReleaser(ReplicaTable table, HoldingTracker h
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ModelListingState.Catalogued;
 
     /// <summary>
-    /// Selects which slices of uncatalogued models to free. Catalogued models count towards the demand first, since
-    /// other nodes can take them over.
+    /// Selects which slices of uncatalogued models to free. Catalogued models are counted as freed first, since other
+    /// nodes can take them over.
     /// </summary>
     private IEnumerable<(LocalReplica Replica, int Slice)> Choose(SpaceReleaseRequest demand)
     {

@@ -22,10 +22,10 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 /// </summary>
 public static class Rendezvous
 {
-    /// <summary>Number of consecutive slices with one ranking; they stay together as a model needs them all.</summary>
+    /// <summary>Consecutive slices placed on the same nodes, since a model is usable only with all of them.</summary>
     public const int SlicesPerGroup = 8;
 
-    /// <summary>Group size for models larger than <see cref="LargeModelBytes"/>.</summary>
+    /// <summary>Slices per placement group for models larger than <see cref="LargeModelBytes"/>.</summary>
     public const int SlicesPerLargeGroup = 32;
 
     /// <summary>Size above which a model uses larger groups of slices that are placed together: 500 GiB.</summary>
@@ -46,7 +46,7 @@ public static class Rendezvous
     public static ulong ComputeScore(ulong orderDigest, ulong nodeDigest, ulong weight) =>
         (NegLog2.Compute(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
 
-    /// <summary>Computes a uniform 64-bit hash (H64) of the epoch salt, the placement group and the node id.</summary>
+    /// <summary>Hashes the epoch salt, slice placement group and node id to a uniform 64-bit value (H64).</summary>
     public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
         SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
 
@@ -98,7 +98,7 @@ public static class Rendezvous
         return rank;
     }
 
-    /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that depends on node and slice, not pass.</summary>
+    /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that is stable for a node and slice.</summary>
     public static long GetJitterMs(ulong orderDigest, ulong nodeDigest, int slice, long boundMs)
     {
         if (boundMs <= 0) return 0;

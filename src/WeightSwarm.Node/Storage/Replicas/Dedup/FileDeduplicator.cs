@@ -8,9 +8,9 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 
 /// <summary>
-/// Replaces identical files in a donation with hard links; duplicates come from concurrent fetches or earlier versions.
-/// Both files are compared on disk first, so a good file is never replaced by a corrupt one. The replacement is a
-/// single rename, so a crash never leaves a model without the file.
+/// Replaces identical files in a donated folder with hard links; duplicates come from concurrent fetches or earlier
+/// versions. Both files are compared on disk first, so a good file is never replaced by a corrupt one. The replacement
+/// is a single rename, so a crash never leaves a model without the file.
 /// </summary>
 internal sealed partial class FileDeduplicator(
     ReplicaTable table, IdenticalFileFinder identical, ModelTorrentManager torrents, DonationLedger ledger,

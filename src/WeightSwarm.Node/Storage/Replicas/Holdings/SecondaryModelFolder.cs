@@ -1,4 +1,4 @@
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>An additional folder with data of a model that this node serves from a different folder.</summary>
+/// <summary>A second folder with data of a served model, from which missing slices can be copied.</summary>
 internal sealed record SecondaryModelFolder(Guid Donation, string Folder);
