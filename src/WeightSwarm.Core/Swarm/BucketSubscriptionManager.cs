@@ -12,9 +12,9 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Manages this node's subscriptions to catalogue shards (buckets). In a network of more than
-/// <see cref="CatalogueShardingRules.Above"/> nodes, each node follows only the buckets of the models relevant to it,
-/// plus one assigned bucket. Smaller networks are not sharded.
+/// Manages this node's subscriptions to catalogue shards. In a network of more than
+/// <see cref="CatalogueShardingRules.Above"/> nodes, each node subscribes only to the shards of the models relevant to
+/// it, plus one assigned shard. Smaller networks are not sharded.
 /// </summary>
 internal sealed class BucketSubscriptionManager(
     NodeId self, OwnBucketSubscriptions subscriptions, RecordSet records, SwarmViewBuilder views,

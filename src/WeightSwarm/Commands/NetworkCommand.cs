@@ -122,9 +122,7 @@ internal static class NetworkCommand
         return Print(session, await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary()));
     }
 
-    /// <summary>
-    /// Runs <c>network</c> without a subcommand: shows the network with hints, and succeeds even if the node has none.
-    /// </summary>
+    /// <summary>Runs plain <c>network</c>: shows the network and hints. Succeeds even if none is joined.</summary>
     private static async Task<ExitCode> ShowWithHintsAsync(ShowOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();

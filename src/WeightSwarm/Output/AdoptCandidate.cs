@@ -18,15 +18,15 @@ internal sealed record AdoptCandidate(DiscoveredModel Model, StandingInfo Status
     /// <summary>Whether the network has fewer copies of the model than it wants, or none.</summary>
     public bool NeedsCopy => Status.Standing is "missing" or "few";
 
-    /// <summary>Whether the model is uncatalogued and its name is unknown.</summary>
+    /// <summary>Whether the model has no name, either in the catalogue or locally.</summary>
     public bool HasNoName => Status.Model.Length == 0 && Model.Name.Length == 0;
 
     /// <summary>Whether the model is uncatalogued and its licence is unknown.</summary>
     public bool HasNoLicence => Status.Model.Length == 0 && Model.Licence.Length == 0;
 
     /// <summary>
-    /// Why the model may be private, so that it is shared only if the user names it; empty if it is not. Phrased to
-    /// follow the model's name. A model whose file hashes are already catalogued is not private.
+    /// Why the model may be private, as a phrase to follow its name; empty if there is no such sign. Such a model is
+    /// shared only if the user names it. A model whose file hashes are already catalogued is not private.
     /// </summary>
     public string PrivateReason =>
         Status.Model.Length > 0 && Model.Files.All(file => file.Sha256.Length > 0) ? ""

@@ -10,7 +10,7 @@ internal static class DiagnosticReport
 {
     private const string Note = "note";
 
-    /// <summary>Counts the problems that need the owner's attention. Those with one remedy count as one.</summary>
+    /// <summary>Counts the problems that need the owner's attention. Those sharing a remedy count once.</summary>
     public static int CountActionable(IEnumerable<TroubleInfo> diagnostics) => ProblemGrouper.Group(diagnostics).Count;
 
     /// <summary>Returns the summary line. For a single problem, it includes the problem and the next step.</summary>

@@ -6,9 +6,9 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// Decides whether this node can trust its wall clock. Release tickets and deadlines are wall-clock times, so a node
-/// deletes no replica while its clock has recently jumped or differs from its peers'. Peers report their time in every
-/// pong, and the majority decides, so one lying peer has no effect.
+/// Decides whether this node can trust its wall clock. Replica deletions are ordered and timed by wall clock, so a node
+/// deletes nothing if its clock has recently jumped or differs from its peers'. Peers report their time in every pong,
+/// and the majority decides, so one lying peer has no effect.
 /// </summary>
 internal sealed class ClockMonitor
 {

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Cluster.Membership;
 
-/// <summary>The timeout after which a peer counts as silent. It grows as this node's local health worsens.</summary>
+/// <summary>How long to wait before a peer counts as silent. Longer when this node is unhealthy.</summary>
 internal sealed class SilenceTimeout
 {
     /// <summary>This node's local health score, from 0 (healthy) to 8.</summary>

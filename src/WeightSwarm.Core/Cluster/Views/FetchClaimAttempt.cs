@@ -3,9 +3,9 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// One node's attempts to fetch one slice, as observed by this node, which determine when its claim times out. Claiming
-/// again or restarting the fetch does not reset the timeout. Only a new maximum of progress does, and it must be proven
-/// once this node requires proof. Times are on the observer's monotonic clock, in milliseconds.
+/// One node's attempts to fetch one model slice, as seen by this node. They determine when its fetch announcement times
+/// out. Announcing again or restarting does not reset the timeout; only exceeding its best progress does. Once this
+/// node requires proof, that progress must be proven. Times are this node's monotonic milliseconds.
 /// </summary>
 /// <param name="StartedMs">When the current or most recent claim started.</param>
 /// <param name="Best">The highest progress ever reported, in percent.</param>
@@ -14,19 +14,19 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// <param name="Open">Whether the claim is active.</param>
 internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long BestAtMs, long SeenMs, bool Open)
 {
-    /// <summary>The parts of the slice that the claimant reports as downloaded.</summary>
+    /// <summary>The parts of the model slice that the fetching node says it has downloaded.</summary>
     public SliceProgressMap Reported { get; init; } = SliceProgressMap.Empty;
 
     /// <summary>The progress proven to this node; null while no proof is required.</summary>
     public ProvenFetchProgress? Proof { get; init; }
 
-    /// <summary>Time of the claimant's last fetch progress that this node accepts as real.</summary>
+    /// <summary>When the fetching node last made progress that this node accepts as real.</summary>
     public long AcceptedAtMs => Proof?.AcceptedAtMs ?? BestAtMs;
 
-    /// <summary>The portions of the slice that the claimant reports as downloaded but has not proven.</summary>
+    /// <summary>The parts of the slice that the fetching node reports as downloaded but has not proven.</summary>
     public SliceProgressMap Unproven => Proof is { } proof ? Reported.Except(proof.Proven) : Reported;
 
-    /// <summary>Whether the claim is active, is not disproved and reports progress that is still unproven.</summary>
+    /// <summary>Whether the fetch is active, has not failed a proof, and reports progress not yet proven.</summary>
     public bool NeedsProof =>
         Open && Proof is { Failed: false } proof && BestAtMs > proof.AcceptedAtMs && !Unproven.IsEmpty;
 
@@ -46,12 +46,12 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
         return percent > Best ? updated with { Best = percent, BestAtMs = nowMs } : updated;
     }
 
-    /// <summary>Marks the fetch claim as cancelled or expired.</summary>
+    /// <summary>Marks the fetch announcement as cancelled or expired.</summary>
     public FetchClaimAttempt AsEnded(long nowMs) => this with { SeenMs = nowMs, Open = false };
 
     /// <summary>
-    /// Starts requiring the claimant to prove its fetch progress. The first proof is due within half the claim timeout,
-    /// or the remaining time if that is less.
+    /// Starts requiring the fetching node to prove its progress. The first proof is due within half the fetch
+    /// announcement's timeout, or the remaining time if that is less.
     /// </summary>
     public FetchClaimAttempt AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
         : this with
@@ -61,8 +61,8 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
         };
 
     /// <summary>
-    /// Records a valid Merkle proof for one block of the given portions of the slice, which confirms the fetch progress
-    /// reported by that time.
+    /// Records that the fetching node proved it has a sampled block from these parts of the slice. This confirms the
+    /// progress that it had reported by <paramref name="reportedAtMs"/>.
     /// </summary>
     public FetchClaimAttempt WithProof(SliceProgressMap parts, long reportedAtMs) =>
         Proof is not { } proof ? this : this with
@@ -79,7 +79,7 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
 }
 
 /// <summary>
-/// The progress that a claimant has proven to this node for one fetch: the portions for which a Merkle leaf was proven,
-/// when the latest of them was reported, and whether the claim was disproved.
+/// The download progress that a fetching node has proven to this node: the parts for which it supplied a Merkle proof,
+/// when it reported the latest of them, and whether it failed a proof.
 /// </summary>
 internal sealed record ProvenFetchProgress(long AcceptedAtMs, SliceProgressMap Proven, bool Failed);

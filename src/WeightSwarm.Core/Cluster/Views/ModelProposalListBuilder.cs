@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// <summary>Builds the list of models proposed for the catalogue from the gossiped records.</summary>
 internal static class ModelProposalListBuilder
 {
-    /// <summary>Lists proposals for models not yet in the catalogue, oldest first, each with any refusal.</summary>
+    /// <summary>Lists models proposed but not yet catalogued, oldest first. Includes rejected ones.</summary>
     public static IReadOnlyList<CatalogueProposal> Build(IEnumerable<Record> records, SwarmView? view)
     {
         var all = records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
@@ -23,7 +23,7 @@ internal static class ModelProposalListBuilder
         ];
     }
 
-    /// <summary>Returns the reason of the newest refusal after the proposal, so proposing again clears it.</summary>
+    /// <summary>Returns why a proposal was last rejected. Rejections older than the proposal are ignored.</summary>
     private static string? FindRefusalReason(IEnumerable<Record> refusals, CatalogueProposal proposal) => refusals
         .Where(r => r.IssuedMs > proposal.ProposedMs).OrderByDescending(r => r.IssuedMs)
         .Select(r => RecordBodies.ReadRefusal(r).Reason).FirstOrDefault();

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>Another node's announcement that it intends to release (delete) its replica of a slice.</summary>
+/// <summary>Another node's announcement that it intends to delete its replica of a model slice.</summary>
 public sealed record SliceReleaseIntent(int Slice, ReplicaReleaseTicket Ticket);
 
 /// <summary>

@@ -6,9 +6,9 @@ namespace WeightSwarm.Core.Common.Policies;
 public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Policy Policy)
 {
     /// <summary>
-    /// Whether the key was allowed to catalogue this model at the given time. The founder always is, and is not checked
-    /// here. Pass the entry's time, so that entries outlive their curator's term: expiry does not revoke past work, but
-    /// removing the key from the charter does.
+    /// Whether the key was allowed to add this model to the catalogue at the given time. The founder always is, and is
+    /// not checked here. Pass the time at which the entry was signed: entries stay valid when the key's permission
+    /// expires, but not when the key is removed from the charter.
     /// </summary>
     public bool IsCurator(NodeId key, string model, long unixMs) => FindCurator(key) is { } curator &&
         !curator.IsExpiredAt(unixMs) && model.StartsWith(curator.Scope, StringComparison.Ordinal);

@@ -11,7 +11,7 @@ public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
 {
     /// <summary>Maximum length of a component label, in characters.</summary>
     public const int MaxPartLength = 32;
-    /// <summary>Maximum number of components per model.</summary>
+    /// <summary>Maximum number of components (such as "tokenizer") listed for one required model.</summary>
     public const int MaxParts = 8;
 
     internal static bool IsValidPart(string text) =>
@@ -32,9 +32,7 @@ public sealed record RelatedModels(ImmutableArray<RequiredModel> Needed, Immutab
     /// <summary>Maximum combined length of all names and labels, in characters.</summary>
     public const int MaxCharacters = 1024;
 
-    /// <summary>
-    /// Creates the list from as many models as fit the size limits, skipping invalid names or labels.
-    /// </summary>
+    /// <summary>Creates the list, keeping as many models as fit and skipping invalid names or labels.</summary>
     public static RelatedModels Create(IEnumerable<RequiredModel> needed, IEnumerable<string> madeFrom)
     {
         var left = MaxCharacters;

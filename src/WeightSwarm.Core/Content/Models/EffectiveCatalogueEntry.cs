@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The catalogue entry that applies to a model for which several curators may have published one.</summary>
+/// <summary>The catalogue entry that applies to a model when several authors may have published one.</summary>
 /// <param name="Entry">The founder's entry, or else that of the smallest key with the highest requested copy
 /// count.</param>
 /// <param name="Author">The author of that entry.</param>
@@ -11,8 +11,9 @@ namespace WeightSwarm.Core.Content.Models;
 internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long ChangedMs, long AddedMs)
 {
     /// <summary>
-    /// Selects the catalogue entry that applies to a model, or returns null if none is active and within budget. The
-    /// founder's entry or withdrawal overrides all others; a curator can withdraw only its own entry.
+    /// Selects the catalogue entry that applies to a model; null if none is active and within its author's size budget.
+    /// The network founder's entry or withdrawal overrides all others. Other authors can withdraw only their own
+    /// entries.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
         IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorBudgetLedger curation)

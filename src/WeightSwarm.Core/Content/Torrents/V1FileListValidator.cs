@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>Compares a hybrid's v1 file list, including padding files (BEP 47), with its v2 file tree.</summary>
+/// <summary>Checks that a hybrid torrent's v1 file list, with BEP 47 padding, matches its v2 files.</summary>
 internal static class V1FileListValidator
 {
     /// <summary>

@@ -47,8 +47,8 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     public int TriedCount => _tried.Count;
 
     /// <summary>
-    /// Adds an entry that is not yet in the book to the new table; returns false if its slot is occupied.
-    /// <paramref name="source"/> is the peer that supplied the address, or null if it is its own source.
+    /// Adds an unknown address to the table of untried addresses; returns false if its slot is occupied.
+    /// <paramref name="source"/> is the peer that supplied the address, or null if the address came from its own node.
     /// </summary>
     public bool Add(T entry, IPAddress? source)
     {

@@ -20,7 +20,7 @@ internal sealed class PeerAdmissionControl(
 {
     private const int MaxStreamsPerPeer = 4;
 
-    /// <summary>Open streams at which an incoming stream must evict another. Monitoring nodes are exempt.</summary>
+    /// <summary>Open connections at which a new incoming one must evict another. Monitor nodes are exempt.</summary>
     private const int MaxStreams = 80;
 
     private readonly PeerScoreTracker _scores = new();
@@ -70,7 +70,7 @@ internal sealed class PeerAdmissionControl(
 
     public bool HasCapacityFor(NodeId peer) => sessions.Count < MaxStreams || members.HasMonitoringLink(peer);
 
-    /// <summary>Selects a stream to evict; null if all are protected.</summary>
+    /// <summary>Selects a peer connection to close to make room; null if all are protected.</summary>
     public Session? SelectForEviction()
     {
         var candidates = sessions.All.Where(s => !s.Outbound && !s.Active && !members.HasMonitoringLink(s.Peer))

@@ -62,7 +62,7 @@ internal sealed class PeerScore
         _minor = Math.Clamp(-(long)points, 0, -BannedAt - 1) * Point;
     }
 
-    /// <summary>Resets the score after a ban, keeping the penalty for one invalid message.</summary>
+    /// <summary>Resets the score after a ban, but leaves a penalty equal to one invalid message.</summary>
     public void ResetAfterBan(long nowMs)
     {
         Decay(nowMs);

@@ -58,7 +58,7 @@ internal sealed class PeerAddressDirectory(
         }
     }
 
-    /// <summary>Restores the peers reached before the restart, including the two anchors to dial first.</summary>
+    /// <summary>Restores the peers reached before the restart, including the two to dial first (anchors).</summary>
     public void Remember(IReadOnlyList<RememberedPeer> anchors, IReadOnlyList<RememberedPeer> reached, Instant now)
     {
         foreach (var (known, trust) in anchors.Select(a => (a, PeerTrustLevel.Anchor))
@@ -124,9 +124,7 @@ internal sealed class PeerAddressDirectory(
         if (!kept || address.IsBogus) Forget(address);
     }
 
-    /// <summary>
-    /// Records which node responded at an address. Otherwise an invite address would be redialled immediately.
-    /// </summary>
+    /// <summary>Records which node answered at an address, so that an invite's address is not redialled.</summary>
     public void OnConnected(IPEndPoint endPoint, NodeId peer)
     {
         if (Find(endPoint) is { } address) SetPeer(address, peer);
@@ -141,7 +139,7 @@ internal sealed class PeerAddressDirectory(
         outbox.Add(new CoreOutput.PeerReached(new RememberedPeer(session.Peer, address.EndPoint)));
     }
 
-    /// <summary>Records a closed stream. One that closes soon after opening is not redialled immediately.</summary>
+    /// <summary>Records a closed connection. If it was short-lived, the next dial is delayed.</summary>
     public void OnClosed(Session session)
     {
         if (Find(session.Remote) is not { } address) return;
@@ -157,9 +155,7 @@ internal sealed class PeerAddressDirectory(
     /// </summary>
     public PeerAddress? Draw(Predicate<PeerAddress> fits) => _book.Draw(random, fits);
 
-    /// <summary>
-    /// Picks a node with a known address uniformly at random, avoiding those on probation unless nearly all are.
-    /// </summary>
+    /// <summary>Picks a random node with a known address. Tries to avoid new nodes not yet trusted.</summary>
     public NodeId DrawPeer()
     {
         _peers ??= [.. _byPeer.Keys];

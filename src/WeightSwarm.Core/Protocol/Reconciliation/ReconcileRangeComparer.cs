@@ -81,7 +81,7 @@ internal sealed class ReconcileRangeComparer(RecordIndex index, RangeFingerprint
         ? _writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)
         : _writer.HasSpace(1 + ReconcileLimits.SplitInto + echoes + 2);
 
-    /// <summary>Replies with a range's local fingerprint, covering all remaining ranges if the reply is full.</summary>
+    /// <summary>Replies with a range's local fingerprint. A nearly full reply merges all remaining ranges.</summary>
     private void Echo(ReconcileRangeBound lower, List<ReceivedReconcileRange> ranges, int i, long from, long to)
     {
         ReconcileRangeBound upper = ranges[i].Upper;

@@ -18,7 +18,7 @@ internal abstract class RecordIndexNode
     /// <summary>The first item of this subtree, which must not be empty.</summary>
     public abstract RecordIndexItem First { get; }
 
-    /// <summary>Whether this node is small enough to be merged with a sibling.</summary>
+    /// <summary>Whether this tree node is small enough to be merged with a sibling.</summary>
     public abstract bool IsSparse { get; }
 
     /// <summary>Adds an item; returns the new right half when this node had to be split.</summary>

@@ -4,23 +4,23 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Divides the catalogue of a large network into shards (buckets), so that a node does not need the records of every
-/// model. These are pure functions, identical on every node; see docs/internals/protocol-buckets.md.
+/// Divides the catalogue of a large network into shards, so that a node does not need the records of every model. These
+/// are pure functions, identical on every node; see docs/internals/protocol-buckets.md.
 /// </summary>
 internal static class Bucket
 {
-    /// <summary>Maximum number of bits in a bucket number, which allows 1,024 catalogue shards.</summary>
+    /// <summary>Maximum number of bits in a shard number, which allows 1,024 catalogue shards.</summary>
     public const int MaxBits = 10;
 
     /// <summary>Maximum number of catalogue shards (buckets) that one node subscribes to.</summary>
     public const int MaxPerNode = 64;
 
-    /// <summary>The bucket number of records that belong to no catalogue shard, which every node stores.</summary>
+    /// <summary>The shard number of records that belong to no catalogue shard, which every node stores.</summary>
     public const int None = -1;
 
     private const ulong AssignmentSeed = 0x6475_7479_2D2D_7631;
 
-    /// <summary>Returns a model's bucket: the top <paramref name="bits"/> (1 to 10) bits of its id's hash.</summary>
+    /// <summary>Returns a model's shard: the top <paramref name="bits"/> (1 to 10) bits of its id's hash.</summary>
     public static int Compute(Hash256 model, int bits = MaxBits)
     {
         Span<byte> id = stackalloc byte[Hash256.Size];
@@ -28,7 +28,7 @@ internal static class Bucket
         return Compute(id, bits);
     }
 
-    /// <summary>Returns the bucket of a record's model, or <see cref="None"/> if every node stores it.</summary>
+    /// <summary>Returns the shard of a record's model, or <see cref="None"/> if all nodes keep the record.</summary>
     public static int Compute(Record record, int bits)
     {
         ArgumentNullException.ThrowIfNull(record);
@@ -37,9 +37,8 @@ internal static class Bucket
     }
 
     /// <summary>
-    /// Returns the catalogue shard (bucket) that a node subscribes to regardless of what it stores: the one with the
-    /// lowest hash score, or the first in a tie. It depends only on the node id, so a shard keeps subscribers after its
-    /// holders are gone.
+    /// Returns the catalogue shard that a node always subscribes to: the one with the lowest hash score, or the first
+    /// in a tie. It depends only on the node id, so a shard keeps subscribers even if no node stores its models.
     /// </summary>
     public static int GetAssigned(NodeId node, int bits = MaxBits)
     {
@@ -50,7 +49,7 @@ internal static class Bucket
         return assigned;
     }
 
-    /// <summary>Returns the hash score that ranks a node for a bucket; lower scores are preferred.</summary>
+    /// <summary>Returns the hash score that ranks a node for a catalogue shard; lower is preferred.</summary>
     public static ulong Score(NodeId node, int bucket) => Score(SplitMix64.Absorb(AssignmentSeed, node.Hash), bucket);
 
     private static ulong Score(ulong digest, int bucket) =>

@@ -1,17 +1,15 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>
-/// Selects the charters (network rules) and catalogue entries that their author must re-sign to renew their leases.
-/// </summary>
+/// <summary>Selects the network rules and catalogue entries that must be re-signed before they expire.</summary>
 public static class CatalogueLeaseRenewal
 {
     /// <summary>Records renewed per round, so that a large catalogue stays within the peers' rate limits.</summary>
     public const int BatchSize = 128;
 
     /// <summary>
-    /// Returns those of one author's records to renew now, in signing order: those past half their lease, since version
-    /// 0.1 daemons drop them on expiry, and those signed while the clock was ahead, which every peer rejects.
-    /// <paramref name="unixMs"/> is the time as confirmed by peers.
+    /// Returns one author's records that must be re-signed now, in signing order. A record is due halfway through its
+    /// lease, because version 0.1 daemons drop expired records. It is also due if it is dated in the future, because
+    /// peers reject it. <paramref name="unixMs"/> is the time as confirmed by peers.
     /// </summary>
     public static IReadOnlyList<Record> SelectDue(IReadOnlyList<Record> records, long unixMs, long clockSkewMs)
     {

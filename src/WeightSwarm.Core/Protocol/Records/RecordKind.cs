@@ -5,9 +5,9 @@ public enum RecordKind
 {
     /// <summary>No kind; never accepted.</summary>
     None = 0,
-    /// <summary>The network's name, curators and policy, signed by the founder.</summary>
+    /// <summary>The network's name, policy and keys allowed to add models, signed by the founder.</summary>
     Charter = 1,
-    /// <summary>A curator's catalogue entry.</summary>
+    /// <summary>A model's catalogue entry, signed by a key that is allowed to add models.</summary>
     Entry = 2,
     /// <summary>A node's addresses, space and labels.</summary>
     Node = 3,
@@ -23,9 +23,9 @@ public enum RecordKind
     AuditReport = 8,
     /// <summary>A node's request to add a model to the catalogue.</summary>
     Proposal = 9,
-    /// <summary>A curator's rejection of a proposal.</summary>
+    /// <summary>A rejection of a request to add a model to the catalogue.</summary>
     Refusal = 10,
-    /// <summary>Extends the leases of its author's node record and holdings without republishing them.</summary>
+    /// <summary>Extends the expiry of its author's node and holding records without republishing them.</summary>
     Renewal = 11,
     /// <summary>The state of a model's source URL, as checked by a node that holds the model.</summary>
     OriginReport = 12,

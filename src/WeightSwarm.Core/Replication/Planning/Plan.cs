@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// <param name="Steps">One step for every slice that has a deficit or involves this node.</param>
 public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<PlanStep> Steps)
 {
-    /// <summary>Other nodes' fetch claims for which this node must request proof of progress.</summary>
+    /// <summary>Other nodes' announced fetches for which this node must request proof of progress.</summary>
     public ImmutableArray<FetchClaimCheck> ClaimChecks { get; init; } = [];
 
     /// <summary>A plan with no steps.</summary>

@@ -5,8 +5,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm.Migration;
 
 /// <summary>
-/// The steps needed to get the models that this node offers to the network into the catalogue, either directly or by
-/// proposing them to the curators.
+/// The steps needed to get this node's submitted models into the catalogue. The node either adds them itself or
+/// proposes them to the curators (the keys allowed to add models).
 /// </summary>
 public sealed class CatalogueOfferPlan
 {
@@ -16,21 +16,21 @@ public sealed class CatalogueOfferPlan
 
     private CatalogueOfferPlan() { }
 
-    /// <summary>Models to remove from the offer queue because they are catalogued, withdrawn or unshared.</summary>
+    /// <summary>Models to drop from the submission queue: catalogued, withdrawn or no longer shared.</summary>
     public IReadOnlyList<Hash256> Finished => _finished;
-    /// <summary>Offered models that a curator has rejected, where the rejection is not yet stored locally.</summary>
+    /// <summary>Submitted models that were rejected, and whose rejection is not yet saved locally.</summary>
     public IReadOnlyList<PendingCatalogueOffer> Refused => _refused;
-    /// <summary>Catalogue entries that this node may sign itself, as founder or curator.</summary>
+    /// <summary>Catalogue entries that this node is authorised to sign itself, without proposing them.</summary>
     public IReadOnlyList<Entry> Catalogue => _catalogue;
-    /// <summary>Catalogue entries to propose to the curators, in this order.</summary>
+    /// <summary>Catalogue entries to propose, in this order, to the nodes that may add models.</summary>
     public IReadOnlyList<Entry> Propose => _propose;
-    /// <summary>This node's catalogue proposals to retract once those in <see cref="Propose"/> are signed.</summary>
+    /// <summary>This node's proposals to retract, after those in <see cref="Propose"/> are signed.</summary>
     public IReadOnlyList<Entry> Retract => _retract;
 
     /// <summary>
-    /// Computes the steps for the queued offers (oldest first). The core must know its charter, and
-    /// <paramref name="shared"/> is the models that this node holds and the owner has not unshared. The plan is empty
-    /// while the wall clock may be wrong.
+    /// Computes the steps for the queued submissions (oldest first). The core must already have the network's rules.
+    /// <paramref name="shared"/> lists the models that this node stores and still shares. The plan is empty while the
+    /// wall clock may be wrong.
     /// </summary>
     public static CatalogueOfferPlan Compute(
         SwarmCore core, IEnumerable<PendingCatalogueOffer> offers, IReadOnlySet<Hash256> shared, bool isFounder)
@@ -72,12 +72,12 @@ public sealed class CatalogueOfferPlan
         return plan;
     }
 
-    /// <summary>Whether a model that this node offered has been added to the catalogue or withdrawn from it.</summary>
+    /// <summary>Whether a model that this node submitted has since been catalogued or withdrawn.</summary>
     public static bool IsDecided(SwarmCore core, PendingCatalogueOffer offer) =>
         core.View?.Find(offer.Entry.ModelId) is not null
         || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
 
-    /// <summary>Creates catalogue offers that disregard any rejection or withdrawal known so far.</summary>
+    /// <summary>Creates catalogue submissions that ignore all earlier rejections and withdrawals.</summary>
     public static IReadOnlyList<PendingCatalogueOffer> CreateOverriding(
         SwarmCore core, IEnumerable<Entry> entries, long nowMs)
     {

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Adds a note to <c>plan</c> and <c>why</c> replies when no node will take a needed replica.</summary>
+/// <summary>Explains, in <c>plan</c> and <c>why</c> replies, that no node will store a needed replica.</summary>
 internal static class UnplaceableSliceNotes
 {
     private const string Prefix = "no node will take a copy: ";

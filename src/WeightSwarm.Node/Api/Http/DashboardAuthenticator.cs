@@ -58,8 +58,8 @@ internal sealed class DashboardAuthenticator(StateFolder state, LocalHttpPort po
     }
 
     /// <summary>
-    /// Moves the random prefix that the session cookie is restricted to from the request path to its path base, so that
-    /// routes match without it. Call before routing.
+    /// Moves the URL's random prefix from the request's Path to its PathBase, so that routes match without it. The
+    /// session cookie is valid only under that prefix. Call before routing.
     /// </summary>
     public static void SplitScope(HttpRequest request)
     {

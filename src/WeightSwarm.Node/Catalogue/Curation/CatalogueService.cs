@@ -19,8 +19,8 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
     public void Dispose() => _writing.Dispose();
 
     /// <summary>
-    /// Writes a catalogue entry. A model that is already catalogued keeps the date it was added and its place in the
-    /// order in which entries count against the curator's size budget.
+    /// Writes a catalogue entry. An already catalogued model keeps its original date, and so its place in the order in
+    /// which models are charged to the size budget of the curator (the key that adds them).
     /// </summary>
     public Task WriteAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
         key, entry.ModelId,
@@ -97,7 +97,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
 
     /// <summary>
     /// Withdraws a model from the catalogue: no more replicas are made, and none is deleted. Returns the entry and the
-    /// number of other curators that still list it.
+    /// number of other signing keys that still list the model.
     /// </summary>
     /// <exception cref="ControlException">The entry belongs to another curator.</exception>
     public async Task<(Entry Entry, int Others)> WithdrawAsync(Entry entry, CancellationToken cancellation)
@@ -114,12 +114,12 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
         return (entry, isFounder ? 0 : authors.Count - 1);
     }
 
-    /// <summary>Returns the ids of the curators that currently list the model in the catalogue.</summary>
+    /// <summary>Returns the ids of the keys whose catalogue entries currently list the model.</summary>
     public Task<IReadOnlyList<NodeId>> GetAuthorsAsync(Entry entry, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync<IReadOnlyList<NodeId>>(
             core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
-    /// <summary>Checks that a model fits in the rest of the curator's budget (the total size it may list).</summary>
+    /// <summary>Checks that adding a model keeps the signing key within the total size that it may list.</summary>
     /// <exception cref="ControlException">The entry would exceed the budget.</exception>
     public async Task CheckBudgetAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation)
     {
@@ -134,7 +134,7 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
             "for a larger budget, or withdraw a model");
     }
 
-    /// <summary>Creates the error for when this node has no key authorised to catalogue the model.</summary>
+    /// <summary>Creates the error raised when this node has no key that may add the model.</summary>
     public static ControlException CreateNoCuratorError(string model) => new(
         ControlExit.Refused, "no-curator",
         $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");

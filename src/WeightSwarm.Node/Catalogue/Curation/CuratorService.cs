@@ -8,19 +8,19 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// How many of a removed curator's catalogue entries the founder took over, and how many were dropped. The existing
-/// replicas of dropped entries stay where they are.
+/// The result of removing a curator (a key allowed to add models): how many of its catalogue entries the founder
+/// re-signed, and how many were dropped. Existing replicas of dropped entries stay where they are.
 /// </summary>
 internal readonly record struct CuratorHandoverResult(int TakenOver, int Dropped);
 
 /// <summary>
-/// Lets the network's founder add and remove curators, the nodes that may edit the catalogue. Every change publishes a
-/// new charter.
+/// Lets the network's founder add and remove curators (the nodes that may edit the catalogue). Every change publishes a
+/// new version of the network's rules (the charter).
 /// </summary>
 internal sealed class CuratorService(
     CatalogueKeySelector keys, CatalogueService catalogue, SwarmInbox inbox, Clock clock)
 {
-    /// <summary>Adds a curator or changes its permissions.</summary>
+    /// <summary>Adds a curator (a key allowed to add models) or changes its permissions.</summary>
     /// <param name="node">The node id, or a prefix of it.</param>
     /// <param name="scope">Prefix of the model names it may catalogue; empty for all.</param>
     /// <param name="budgetBytes">Maximum total size of its active entries; 0 for no limit.</param>
@@ -49,9 +49,9 @@ internal sealed class CuratorService(
     }
 
     /// <summary>
-    /// Removes a curator from the charter. The founder first re-signs the catalogue entries that the curator added
-    /// before <paramref name="sinceMs"/>, even if withdrawn since, so that no model is left without an entry. Later
-    /// entries are dropped.
+    /// Removes a curator (a key allowed to add models) from the network's rules. First the founder re-signs the entries
+    /// that the curator added before <paramref name="sinceMs"/>, including withdrawn ones, so that those models keep an
+    /// entry. The curator's later entries are dropped.
     /// </summary>
     /// <param name="node">The node id, or a prefix of it.</param>
     /// <param name="sinceMs">Unix milliseconds; 0 takes over all entries.</param>
@@ -65,8 +65,8 @@ internal sealed class CuratorService(
     }
 
     /// <summary>
-    /// Re-signs a curator's catalogue entries with the founder's key, then removes the curator from the charter unless
-    /// its expiry time has changed in the meantime.
+    /// Re-signs the catalogue entries of a curator (a key allowed to add models) with the founder's key. Then removes
+    /// the curator from the network's rules, unless its expiry time has changed in the meantime.
     /// </summary>
     internal async Task<CuratorHandoverResult> RemoveAsync(
         CatalogueSigningKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
@@ -95,8 +95,9 @@ internal sealed class CuratorService(
     }
 
     /// <summary>
-    /// Builds the catalogue entry with which the founder replaces a curator's. Returns null if the founder already has
-    /// its own entry for the model, or a withdrawal would override another curator's entry.
+    /// Builds the entry with which the network's founder replaces that of a removed curator (a key allowed to add
+    /// models). Returns null if the founder already has its own entry for the model. Also returns null if the entry is
+    /// a withdrawal and another curator still lists the model.
     /// </summary>
     private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, AuthoredCatalogueEntry kept)
     {

@@ -6,7 +6,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>A commit proof whose hash chain is verified, from the Git commit through its trees to each file.</summary>
+/// <summary>A verified proof that a model's files belong to a Git commit, checked hash by hash.</summary>
 internal sealed record VerifiedCommitProof(GitCommitProof Proof, VerifiedCommit Chain);
 
 /// <summary>The result of checking a model's commit proof and comparing its files with it.</summary>

@@ -129,8 +129,8 @@ internal sealed class SwarmEventLoop(
     }
 
     /// <summary>
-    /// Sends the swarm core a timer tick before a query if its state is stale. The core's time advances only with
-    /// inputs, and a newly added replica is not visible until a tick has published it.
+    /// Gives the swarm core a timer tick before a query, if its state is stale. The core's time advances only when it
+    /// receives an input, and a new replica becomes visible only after a tick.
     /// </summary>
     private IReadOnlyList<CoreOutput> CatchUp(SwarmCore core)
     {

@@ -17,7 +17,7 @@ internal sealed class AuditDiagnostics(SwarmInbox inbox) : IDiagnosticSource
             "Other nodes will replace them; `weightswarm why MODEL` lists their holders")];
     }
 
-    /// <summary>Returns the copies that failed this node's audits and that their holders still announce.</summary>
+    /// <summary>Returns the replicas that failed this node's audits but are still advertised.</summary>
     public static IReadOnlyList<CopyKey> GetFailedCopies(SwarmCore core, SwarmView view) =>
         [.. core.Audits.Failed.Keys.Where(copy => view.Models.Any(m => m.Entry.ModelId == copy.Model
             && m.Holders.Any(h => h.Node == copy.Holder && h.Verified.Contains(copy.Slice))))];

@@ -12,8 +12,8 @@ internal sealed record ManifestSearchResult(
     ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> Models, int Unread);
 
 /// <summary>
-/// Searches the catalogue's manifests for files. A node stores the manifests of the models it holds; others are fetched
-/// from their holders and then stored too.
+/// Searches the catalogue's manifests for files. A node has the manifests of the models that it stores. It fetches the
+/// others from peers and keeps them.
 /// </summary>
 internal sealed class ManifestFileSearcher(
     SwarmInbox inbox, PeerMetadataFetcher fetcher, ContentAddressedStore store, Clock clock)

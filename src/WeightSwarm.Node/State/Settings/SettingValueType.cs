@@ -94,7 +94,7 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
             : Uri.CheckHostName(host) is UriHostNameType.Dns or UriHostNameType.IPv4;
     }
 
-    /// <summary>The log level names; separate, so that commands that do not log skip loading the log library.</summary>
+    /// <summary>Log level names. A separate class, so that only commands that log load the log library.</summary>
     private static class LogLevelNames
     {
         public static ImmutableDictionary<string, LogLevel> Known { get; } = Enum.GetValues<LogLevel>()

@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record LocalModelKey(Hash256 Model, string Folder);
 
 /// <summary>
-/// The size, modification time and inode, when hashed, of an owner's file that is seeded from its original location. If
-/// any of them changes, the node stops advertising that data.
+/// The size, modification time and inode that a file had when it was hashed. Used for the user's own files, which are
+/// seeded where they are. If any value changes, the node stops advertising that data.
 /// </summary>
 /// <param name="Path">Relative to the folder, with '/' as the separator.</param>
 /// <param name="Bytes">Size.</param>
@@ -23,12 +23,12 @@ internal sealed record InPlaceFileStamp(string Path, long Bytes, long ModifiedNs
 }
 
 /// <summary>
-/// A model's files in one local folder. Immutable. Verified slices are complete and synced to disk. For the owner's own
-/// files, seeded in place, the donation is null; only they have file stamps.
+/// A model's files in one local folder. Immutable. Verified slices are complete and synced to disk. If these are the
+/// user's own files, seeded where they are, there is no donated folder. Only such files have file stamps.
 /// </summary>
 internal sealed record LocalModelFolder(
     LocalModelKey Key, Guid? Donation, SliceSet Verified, ImmutableArray<InPlaceFileStamp> Files)
 {
-    /// <summary>Whether these are the owner's own files, which are outside any donation and never written to.</summary>
+    /// <summary>Whether these are the user's own files: outside any donated folder, and never written to.</summary>
     public bool InPlace => Donation is null;
 }

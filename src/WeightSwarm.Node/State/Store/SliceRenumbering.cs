@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Rewrites a model's stored slice numbers for a different slice size, without changing any file. A new slice is
-/// verified only if all its pieces were. A partly covered slice is marked so that its bytes are kept.
+/// verified only if all its pieces were. One with only some verified pieces is flagged so that its bytes are kept.
 /// </summary>
 internal static class SliceRenumbering
 {

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Space accounting for one donation: measured once on disk, then updated on each write and delete. Thread-safe.
+/// Tracks a donated folder's disk usage: measured once, then updated on each write and delete. Thread-safe.
 /// </summary>
 internal sealed class DonationAccount(Guid donation)
 {
@@ -14,16 +14,16 @@ internal sealed class DonationAccount(Guid donation)
 
     internal Guid Donation { get; } = donation;
 
-    /// <summary>Whether disk usage has been measured since startup or since the donation was unavailable.</summary>
+    /// <summary>Whether disk usage has been measured since startup and the folder's last outage.</summary>
     internal bool Counted { get; private set; }
 
-    /// <summary>The device that the donation was last seen on in this run; null if it has not been seen.</summary>
+    /// <summary>The device that the folder was last seen on in this run; null if it has not been seen.</summary>
     internal ulong? Device { get; private set; }
 
-    /// <summary>How model files are laid out on disk in this donation; null until detected.</summary>
+    /// <summary>How model files are laid out in this donated folder; null until detected.</summary>
     internal DonationLayout? Form { get; set; }
 
-    /// <summary>Bytes of recovery metadata that still have to be written to the donation.</summary>
+    /// <summary>Bytes of recovery metadata that still have to be written to the donated folder.</summary>
     internal long MetadataBacklogBytes { get; set; }
 
     internal long UsedBytes
@@ -72,7 +72,7 @@ internal sealed class DonationAccount(Guid donation)
         }
     }
 
-    /// <summary>Records the donation's current device. A change of device forces a recount.</summary>
+    /// <summary>Records which device the folder is on. If that changed, disk usage is measured again.</summary>
     internal void SetDevice(ulong device)
     {
         lock (_lock)
@@ -82,7 +82,7 @@ internal sealed class DonationAccount(Guid donation)
         }
     }
 
-    /// <summary>Forces the disk usage to be measured again. Called when the donation is unavailable.</summary>
+    /// <summary>Forces the disk usage to be measured again. Called when the folder is unavailable.</summary>
     internal void Invalidate()
     {
         lock (_lock) (Counted, Form) = (false, null);

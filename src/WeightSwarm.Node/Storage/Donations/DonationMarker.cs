@@ -5,8 +5,8 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// The file that ties a donated folder to one node. A folder without it is an empty mount point or someone else's, so
-/// the donation counts as unavailable.
+/// The file that ties a donated folder to one node. A folder without it is treated as unavailable, because it is an
+/// empty mount point or belongs to someone else.
 /// </summary>
 internal sealed record DonationMarker(
     [property: JsonPropertyName("node")] string Node,
@@ -20,7 +20,7 @@ internal sealed record DonationMarker(
     [JsonPropertyName("generation")]
     public long Generation { get; init; }
 
-    /// <summary>The donation's quota in bytes when the daemon last started; 0 if unknown.</summary>
+    /// <summary>The folder's quota in bytes when the daemon last started; 0 if unknown.</summary>
     [JsonPropertyName("quota_bytes")]
     public long QuotaBytes { get; init; }
 

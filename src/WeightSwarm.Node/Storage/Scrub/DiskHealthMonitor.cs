@@ -7,9 +7,9 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Detects failing disks. After three bad pieces within a day, or one I/O error on reading, every donation on the
-/// volume is drained (its data is moved to other nodes). Missing, truncated, sparse or entirely replaced files are
-/// attributed to a person rather than the disk: they are repaired and speed up the scrub, but nothing more.
+/// Detects failing disks. After three bad pieces within a day, or one read error, all donated data on the volume is
+/// moved to other nodes. Missing, truncated, sparse or entirely replaced files are blamed on a person, not the disk:
+/// they only trigger a repair and an earlier scrub.
 /// </summary>
 internal sealed partial class DiskHealthMonitor(
     ScrubStateStore store, DonationLedger ledger, Clock clock, ILogger<DiskHealthMonitor> log)
@@ -18,8 +18,9 @@ internal sealed partial class DiskHealthMonitor(
     public const int MaxBadPieces = 3;
 
     /// <summary>
-    /// Records a slice's bad pieces (there must be some), and returns whether they cause the volume to be drained. They
-    /// count only once the slice has been read in full, because only then is a replaced file recognisable.
+    /// Records a slice's bad pieces (at least one). Returns true if the disk now counts as failing and will be emptied.
+    /// The pieces count only once the whole slice has been read, since until then a replaced file looks like
+    /// corruption.
     /// </summary>
     public bool RecordFinding(HeldModel model, SliceVerificationResult finding, Timings timings)
     {
@@ -40,8 +41,8 @@ internal sealed partial class DiskHealthMonitor(
     }
 
     /// <summary>
-    /// Handles a disk error during a write, flush or upload: drains every donation on the volume, and scrubs its data
-    /// sooner.
+    /// Handles a disk error during a write, flush or upload: moves all donated data on the volume to other nodes, and
+    /// scrubs it sooner.
     /// </summary>
     public void RecordDiskError(Guid donation, string detail)
     {

@@ -29,8 +29,8 @@ internal sealed class VolumeScrubState
     }
 
     /// <summary>
-    /// Abandons the current read if its slice is gone or has since become suspect. Returns false if the volume has
-    /// nothing to scrub.
+    /// Abandons the current read if its slice is gone or is now suspected to be corrupt. Returns false if the volume
+    /// has nothing to scrub.
     /// </summary>
     public bool Prune()
     {

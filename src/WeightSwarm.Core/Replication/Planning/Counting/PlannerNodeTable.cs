@@ -13,7 +13,7 @@ internal enum NodePresence : byte
 {
     /// <summary>Currently reachable.</summary>
     Present,
-    /// <summary>Unreachable for so short a time that the node still counts as online.</summary>
+    /// <summary>Unreachable only briefly, so the node still counts as online.</summary>
     Online,
     /// <summary>Offline, but the node still counts as recently seen.</summary>
     Recent,
@@ -26,9 +26,9 @@ internal enum NodePresence : byte
 }
 
 /// <summary>
-/// All known nodes, laid out for replica counting as parallel arrays ordered by node id, with all values that do not
-/// depend on the slice precomputed. Also stores per-slice marks (holders and occupied failure domains), which are
-/// cleared by incrementing a generation number. Valid for one planner pass at one time. Not thread-safe.
+/// All known nodes, as parallel arrays ordered by node id, for fast replica counting. Values that are the same for
+/// every model slice are precomputed. Per-slice flags (which nodes and failure domains have a replica) are cleared by
+/// incrementing a generation number. Valid for one planner pass. Not thread-safe.
 /// </summary>
 internal sealed class PlannerNodeTable
 {
@@ -83,18 +83,18 @@ internal sealed class PlannerNodeTable
     public int[][] Domains { get; }
     public ulong[] Digests { get; }
     public ulong[] Weights { get; }
-    /// <summary>Bytes each node offers for new slices; -1 if it is absent, draining or accepts nothing new.</summary>
+    /// <summary>Each node's free bytes for new slices; -1 if it is offline, being emptied or accepts none.</summary>
     public long[] FreeBytes { get; }
 
     public DeclinedModelIndex Declines { get; }
 
-    /// <summary>Whether each node has been known for only a short time.</summary>
+    /// <summary>For each node, whether it was first seen only recently.</summary>
     public bool[] Young { get; }
 
-    /// <summary>Whether each node is new or discredited by audits, which limits how many such replicas count.</summary>
+    /// <summary>For each node, whether it is new or has failed audits. Few replicas on such nodes count.</summary>
     public bool[] OnProbation { get; }
 
-    /// <summary>Whether each node went offline in a correlated failure and still counts as recently seen.</summary>
+    /// <summary>For each node, whether it went offline in a mass outage and still counts as recently seen.</summary>
     public bool[] InCorrelatedFailure { get; }
 
     public bool IsSharded { get; private set; }
@@ -117,7 +117,7 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public LocationReplicaCounts? Locations { get; }
 
-    /// <summary>Clears the previous slice's marks and sets the target for the next slice.</summary>
+    /// <summary>Clears the per-slice flags, and sets the target replica count for the next model slice.</summary>
     public void ClearMarks(int target)
     {
         _mark++;
@@ -126,12 +126,12 @@ internal sealed class PlannerNodeTable
 
     public void MarkHolding(int node) => _holding[node] = _mark;
 
-    /// <summary>Whether the node holds the current slice or has a valid claim to be fetching it.</summary>
+    /// <summary>Whether the node stores the current slice or has validly announced that it is fetching it.</summary>
     public bool IsHolding(int node) => _holding[node] == _mark;
 
     public void MarkIdle(int node) => _idle[node] = _mark;
 
-    /// <summary>Whether the node announced that it would fetch the current slice, but let that claim lapse.</summary>
+    /// <summary>Whether the node announced that it would fetch the current slice, but then timed out.</summary>
     public bool IsIdle(int node) => _idle[node] == _mark;
 
     /// <summary>Marks the node's failure domains as containing a counted replica.</summary>
@@ -147,12 +147,12 @@ internal sealed class PlannerNodeTable
         Locations?.Add(node);
     }
 
-    /// <summary>Returns a failure domain of the node that has a counted replica, and its holder; -1 if none.</summary>
+    /// <summary>Finds a failure domain that the node shares with an already counted replica; -1 if none.</summary>
     public int FindCountedConflict(int node, out int by) => FindConflict(node, _counted, _countedBy, out by);
 
     /// <summary>
-    /// Returns a failure domain of the node in which another node is keeping or fetching the slice, and that other
-    /// node; -1 if there is none.
+    /// Finds a failure domain that the node shares with another node that stores or fetches the slice; -1 if there is
+    /// none. <paramref name="by"/> is that other node.
     /// </summary>
     public int FindOccupiedConflict(int node, out int by) => FindConflict(node, _occupied, _occupiedBy, out by);
 
@@ -167,7 +167,7 @@ internal sealed class PlannerNodeTable
         return true;
     }
 
-    /// <summary>Returns the node that occupies a failure domain for the slice, or -1.</summary>
+    /// <summary>Returns the node that stores or fetches the current slice in a failure domain, or -1.</summary>
     public int GetOccupant(int domain) => _occupied[domain] == _mark ? _occupiedBy[domain] : -1;
 
     private void Mark(int node, int[] marks, int[] by)

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>The action of a plan step.</summary>
 public enum PlanAction
 {
-    /// <summary>Announce a fetch claim for the slice and start fetching it.</summary>
+    /// <summary>Announce to other nodes that this node will fetch the slice, and start fetching.</summary>
     Take,
     /// <summary>Continue fetching the slice.</summary>
     Fetch,
@@ -14,16 +14,16 @@ public enum PlanAction
     Cancel,
     /// <summary>Wait, because other nodes are ahead in line or the need for a replica is not confirmed yet.</summary>
     Wait,
-    /// <summary>The slice needs replicas, but this node cannot take it.</summary>
+    /// <summary>The model slice needs more replicas, but this node cannot store one.</summary>
     Blocked,
     /// <summary>Keep the slice.</summary>
     Keep,
 }
 
 /// <summary>
-/// A decision about one slice of a model, with the reason to show to users. <c>Bytes</c> is the slice's size on disk
-/// and <c>Score</c> is this node's rendezvous score for it. <c>DueInMs</c> is the time until this node would act for
-/// <see cref="PlanAction.Wait"/>, and 0 otherwise.
+/// A decision about one model slice, with the reason to show to users. <c>Bytes</c> is the slice's size on disk and
+/// <c>Score</c> is this node's rendezvous hash for it. For <see cref="PlanAction.Wait"/>, <c>DueInMs</c> is the time
+/// until this node would act; otherwise it is 0.
 /// </summary>
 public sealed record PlanStep(
     PlanAction Action, Hash256 Model, int Slice, Urgency Urgency, long Bytes, ulong Score, long DueInMs, string Reason);

@@ -5,8 +5,8 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Moves a fully downloaded model into its folder in a donation with one rename. If the donation uses one file per
-/// slice, the files are split slice by slice, which needs extra space for only one slice.
+/// Moves a fully downloaded model into a donated folder with one rename. If that folder stores one file per slice, the
+/// files are split slice by slice, which needs extra space for only one slice.
 /// </summary>
 internal static class DownloadedFileMover
 {

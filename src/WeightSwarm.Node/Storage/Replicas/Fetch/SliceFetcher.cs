@@ -45,13 +45,13 @@ internal sealed class SliceFetcher(
         await torrents.PrioritiseAsync(replica, stopping);
     }
 
-    /// <summary>Fails all of a model's fetches, so that the core can plan them again.</summary>
+    /// <summary>Cancels a model's fetches and reports them as failed, so that they can be planned again.</summary>
     public async Task CancelAllAsync(LocalReplica replica, CancellationToken stopping)
     {
         foreach (var slice in replica.Wanted) await CancelFetchAsync(replica, slice, stopping);
     }
 
-    /// <summary>Fails a fetch, so that the core can plan it again.</summary>
+    /// <summary>Cancels a fetch and reports it as failed, so that it can be planned again.</summary>
     public async Task CancelFetchAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
         await CancelFetchAsync(replica.Entry.ModelId, slice, stopping);

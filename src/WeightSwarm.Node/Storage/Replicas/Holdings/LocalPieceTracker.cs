@@ -50,7 +50,7 @@ internal sealed class LocalPieceTracker(Entry entry, SliceSet held)
         _bad.RemoveWhere(piece => pieces[piece]);
     }
 
-    /// <summary>Records a slice's verification: all of its pieces are present except <paramref name="bad"/>.</summary>
+    /// <summary>Records a slice's hash check: all pieces are present except <paramref name="bad"/>.</summary>
     public void ApplySliceCheck(int slice, IEnumerable<int> bad)
     {
         GetFlags(slice).Fill(true);

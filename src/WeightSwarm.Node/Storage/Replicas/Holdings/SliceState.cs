@@ -13,7 +13,7 @@ internal enum SliceState
     Flushing,
     /// <summary>Verified, durable, recorded and advertised.</summary>
     Held,
-    /// <summary>Formerly held, but withdrawn because of suspected corruption; awaiting re-verification.</summary>
+    /// <summary>Stored, but no longer advertised because it may be corrupt; awaiting re-verification.</summary>
     Suspect,
     /// <summary>No longer kept. The data is still on disk and served on request, but not advertised as held.</summary>
     Trash,

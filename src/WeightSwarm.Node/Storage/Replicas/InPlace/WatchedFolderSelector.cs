@@ -3,12 +3,12 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// A folder, by absolute path, that is watched for changes to in-place files. The name is the only entry to watch (a
-/// folder of model files), or empty for all entries.
+/// A folder (absolute path) watched for changes to the user's own seeded files. <c>Name</c> limits the watch to one
+/// subfolder; if it is empty, everything in the folder is watched.
 /// </summary>
 internal sealed record WatchedFolder(string Path, string Name, bool IsRecursive);
 
-/// <summary>Selects the folders to watch for changes to in-place files.</summary>
+/// <summary>Selects the folders to watch for changes to the user's own files that this node seeds.</summary>
 internal static class WatchedFolderSelector
 {
     // Each uses one of the user's 128 inotify instances.

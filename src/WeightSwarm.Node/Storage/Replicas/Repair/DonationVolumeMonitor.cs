@@ -13,9 +13,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Handles donations whose volumes disappear and return. While a donation is away, nothing is served from it but its
-/// records are kept. The network is notified and counts its replicas like those of an offline node; absence never means
-/// that the data is lost.
+/// Handles donated folders whose volumes disappear and return. While a folder is unavailable, nothing is served from it
+/// but its records are kept. The network is notified and counts its replicas like those of an offline node, never as
+/// lost.
 /// </summary>
 internal sealed partial class DonationVolumeMonitor(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, ModelListingLookup listings, ReplicaTable table,
@@ -27,13 +27,13 @@ internal sealed partial class DonationVolumeMonitor(
 
     private readonly HashSet<Guid> _away = [];
 
-    /// <summary>The volume on which each donation was last seen.</summary>
+    /// <summary>The volume on which each donated folder was last seen.</summary>
     private readonly Dictionary<Guid, ulong> _volumes = [];
 
-    /// <summary>Donations whose generation counter was incremented since startup or their volume's return.</summary>
+    /// <summary>Donated folders whose generation was incremented since startup or their last outage.</summary>
     private readonly HashSet<Guid> _current = [];
 
-    /// <summary>Donations whose marker file was found to be newer than the database.</summary>
+    /// <summary>Donated folders whose marker file was found to be newer than the database.</summary>
     private readonly HashSet<Guid> _ahead = [];
 
     /// <summary>Detects volumes that have disappeared or returned.</summary>
@@ -56,7 +56,7 @@ internal sealed partial class DonationVolumeMonitor(
         }
     }
 
-    /// <summary>Whether an error is explained by an unavailable volume, in which case nothing is lost.</summary>
+    /// <summary>Whether a replica's volume is unavailable, which explains an error without any data loss.</summary>
     public async Task<bool> IsAwayAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (replica.Donation is not { } id || ledger.GetStatus(id) is not { State: DonationState.Away }) return false;
@@ -64,7 +64,7 @@ internal sealed partial class DonationVolumeMonitor(
         return true;
     }
 
-    /// <summary>Resumes serving a model stored in a donation, now or when its volume returns.</summary>
+    /// <summary>Resumes serving a model in a donated folder, now or when its volume returns.</summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     public async Task ResumeAsync(ModelContent content, LocalModelFolder local, CancellationToken stopping)
     {
@@ -130,9 +130,9 @@ internal sealed partial class DonationVolumeMonitor(
     }
 
     /// <summary>
-    /// Checks whether the database is older than the donation folder, which means that a backup was restored. Slices
-    /// recorded as verified may since have been released or found corrupt, and trashed ones may have been restored and
-    /// now be the last copy. All of them are then re-verified before being advertised, and none is deleted.
+    /// Detects a database restored from backup, by checking whether it is older than the donated folder. Its records
+    /// may then be wrong: a verified slice may since have been deleted or corrupted, and a trashed one may now be the
+    /// last copy. All these slices are re-verified before being advertised, and none is deleted.
     /// </summary>
     public void SyncGeneration(Guid donation)
     {

@@ -11,9 +11,9 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Finds models that are on disk but not in the database: donated models and links to the owner's files after the
-/// database was lost, and the models on a disk that was taken over. Those with a known catalogue entry are queued for
-/// verification; everything else is left alone.
+/// Finds models that are on disk but not in the database, because the database was lost or the disk came from another
+/// node. This includes links to the user's own files. Models with a known catalogue entry are queued for verification;
+/// everything else is left alone.
 /// </summary>
 internal sealed partial class ReplicaRebuilder(
     NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelMetadataProvider contents,
@@ -22,10 +22,7 @@ internal sealed partial class ReplicaRebuilder(
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// The state that is compared between passes: any change triggers a search for unrecorded models without waiting
-    /// for the interval.
-    /// </summary>
+    /// <summary>Values compared between passes. Any change starts a search for unrecorded models at once.</summary>
     private sealed record SearchTriggerState(object Entries, int Donations, int Catalogued, Timings Timings);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
