@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>The state that <see cref="Broadcast"/> keeps for one link.</summary>
+/// <summary>The state that <see cref="PlumtreeBroadcaster"/> keeps for one link.</summary>
 internal sealed class BroadcastLinkState
 {
     /// <summary>Whether complete records are pushed on this link, rather than only their ids.</summary>

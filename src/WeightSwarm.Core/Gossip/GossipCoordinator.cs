@@ -21,19 +21,19 @@ internal sealed class GossipCoordinator
     private const long MaxDialMs = 20_000;
 
     private readonly GossipDependencies _dependencies;
-    private readonly CoreOutbox _outbox;
+    private readonly CoreOutputCollector _outbox;
     private readonly RecordSet _records;
     private readonly GossipSessionTable _sessions = new();
     private readonly HeartbeatPinger _probes;
     private readonly IdleStreamFinder _idle;
-    private readonly Broadcast _broadcast;
-    private readonly Overlay _overlay;
-    private readonly AnchorPeerTracker _anchors;
+    private readonly PlumtreeBroadcaster _broadcast;
+    private readonly GossipNeighbourManager _overlay;
+    private readonly ReconnectPeerTracker _anchors;
     private readonly PeerDialler _dialler;
     private readonly RecordSender _sender;
     private readonly AntiEntropy _antiEntropy;
-    private readonly BucketRecordReconciler _bucketReconciliation;
-    private readonly BucketPeerLinkManager _bucketLinks;
+    private readonly CatalogueShardReconciler _bucketReconciliation;
+    private readonly CatalogueShardLinkManager _bucketLinks;
     private readonly GossipSchedule _schedule;
 
     public GossipCoordinator(GossipDependencies dependencies)
@@ -47,15 +47,15 @@ internal sealed class GossipCoordinator
         _probes = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
         _idle = new IdleStreamFinder(_sessions, records, members);
         _sender = new RecordSender(records, outbox);
-        _broadcast = new Broadcast(_sessions, records, dependencies.Buckets, _sender, outbox);
-        _overlay = new Overlay(
+        _broadcast = new PlumtreeBroadcaster(_sessions, records, dependencies.Buckets, _sender, outbox);
+        _overlay = new GossipNeighbourManager(
             _sessions, _broadcast, Admission, members, dependencies.Buckets, records, outbox, random);
-        _anchors = new AnchorPeerTracker(_sessions, _overlay, outbox);
+        _anchors = new ReconnectPeerTracker(_sessions, _overlay, outbox);
         _dialler = new PeerDialler(_sessions, Addresses, Admission, _overlay, members, records, random);
         var exchange = new ReconciliationExchange(records, _sender, outbox, secret, dependencies.TrustsPeers);
         _antiEntropy = new AntiEntropy(records, _sessions, exchange);
-        _bucketReconciliation = new BucketRecordReconciler(records, _sessions, dependencies.Buckets, exchange);
-        _bucketLinks = new BucketPeerLinkManager(
+        _bucketReconciliation = new CatalogueShardReconciler(records, _sessions, dependencies.Buckets, exchange);
+        _bucketLinks = new CatalogueShardLinkManager(
             self, records, _sessions, dependencies.Buckets, _overlay, Addresses, _dialler, random);
         _schedule = new GossipSchedule(
             _sessions, records, _probes, _idle, _antiEntropy, _bucketReconciliation, _overlay,
@@ -316,7 +316,8 @@ internal sealed class GossipCoordinator
 
     private IEnumerable<NewlyAcceptedRecord> HandlePush(Session session, V1.Push push, Instant now)
     {
-        if (ProtocolViolationReport.CheckLength("push", push.Envelopes.Count, Broadcast.MaxIds) is { } tooLong)
+        if (ProtocolViolationReport.CheckLength(
+            "push", push.Envelopes.Count, PlumtreeBroadcaster.MaxIds) is { } tooLong)
         {
             Penalise(session, tooLong, now);
             yield break;

@@ -12,8 +12,8 @@ namespace WeightSwarm.Core.Gossip;
 /// need not be secret. <c>Timeout</c> applies to silent peers.
 /// </summary>
 internal sealed record GossipDependencies(
-    NodeId Self, RecordSet Records, CoreOutbox Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
-    IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, SilenceTimeout Timeout)
+    NodeId Self, RecordSet Records, CoreOutputCollector Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
+    IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, PeerSilenceTimeout Timeout)
 {
     /// <summary>
     /// Whether all peers run in this process, so that reconciliation fingerprints need not be cryptographically secure.
@@ -21,5 +21,5 @@ internal sealed record GossipDependencies(
     public bool TrustsPeers { get; init; }
 
     /// <summary>Subscriptions to catalogue shards (buckets); null if sharding is not used.</summary>
-    public BucketSubscriptionTracker? Buckets { get; init; }
+    public CatalogueShardSubscriberTracker? Buckets { get; init; }
 }

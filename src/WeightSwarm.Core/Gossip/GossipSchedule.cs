@@ -14,7 +14,8 @@ namespace WeightSwarm.Core.Gossip;
 internal sealed class GossipSchedule(
     GossipSessionTable sessions, RecordSet records, HeartbeatPinger probes, IdleStreamFinder idle,
     AntiEntropy antiEntropy,
-    BucketRecordReconciler bucketComparisons, Overlay overlay, PeerDialler dialler, PeerAddressDirectory addresses)
+    CatalogueShardReconciler bucketComparisons, GossipNeighbourManager overlay, PeerDialler dialler,
+    PeerAddressDirectory addresses)
 {
     // The due time of each stream, in session order. May be early if frames have postponed it since.
     private long[] _dues = [];

@@ -10,8 +10,8 @@ namespace WeightSwarm.Core.Gossip;
 /// that have timed out.
 /// </summary>
 internal sealed class HeartbeatPinger(
-    GossipSessionTable sessions, RecordSet records, SilenceTimeout timeout, ClockMonitor clocks, CoreOutbox outbox,
-    SplitMix64 random)
+    GossipSessionTable sessions, RecordSet records, PeerSilenceTimeout timeout, ClockMonitor clocks,
+    CoreOutputCollector outbox, SplitMix64 random)
 {
     private const long HelloTimeoutMs = 10_000;
 

@@ -11,11 +11,11 @@ namespace WeightSwarm.Core.Gossip;
 /// <param name="Report">The peer's violation, if any.</param>
 /// <param name="Equivocates">Whether its author signed a different record with the same sequence number.</param>
 internal readonly record struct PushedRecordResult(
-    Record? Record, RecordAcceptance? Verdict, ProtocolViolationReport? Report = null, bool Equivocates = false)
+    Record? Record, AddRecordResult? Verdict, ProtocolViolationReport? Report = null, bool Equivocates = false)
 {
-    public bool IsNew => Verdict is RecordAcceptance.Accepted or RecordAcceptance.Equivocation;
+    public bool IsNew => Verdict is AddRecordResult.Accepted or AddRecordResult.Equivocation;
 
-    public bool IsDuplicate => Verdict == RecordAcceptance.Duplicate;
+    public bool IsDuplicate => Verdict == AddRecordResult.Duplicate;
 
     /// <summary>Decodes a pushed record and tries to store it, if its author is within the rate limit.</summary>
     public static PushedRecordResult Process(
@@ -23,7 +23,7 @@ internal readonly record struct PushedRecordResult(
     {
         if (records.Read(envelope) is not { } record)
             return new PushedRecordResult(
-                null, null, CreateRejection(ProtocolViolation.Malformed, RecordAcceptance.Malformed));
+                null, null, CreateRejection(ProtocolViolation.Malformed, AddRecordResult.Malformed));
         if (!admission.Allows(record, now))
             // A forwarding peer's token bucket differs from ours, so only the author is penalised.
             return new PushedRecordResult(record, null, record.Author != from.Peer ? null
@@ -31,20 +31,20 @@ internal readonly record struct PushedRecordResult(
                     ProtocolViolation.OverBudget, $"exceeded the per-author rate limit for {record.Kind} records"));
         var equivocators = records.Equivocators.Count;
         var verdict = records.Offer(record, now);
-        var equivocates = verdict == RecordAcceptance.Equivocation || records.Equivocators.Count > equivocators;
+        var equivocates = verdict == AddRecordResult.Equivocation || records.Equivocators.Count > equivocators;
         var pushed = new PushedRecordResult(record, verdict, ToViolation(verdict), equivocates);
         if (pushed.IsNew) admission.Credit(from, record, now);
         return pushed;
     }
 
-    private static ProtocolViolationReport? ToViolation(RecordAcceptance verdict) => verdict switch
+    private static ProtocolViolationReport? ToViolation(AddRecordResult verdict) => verdict switch
     {
-        RecordAcceptance.Malformed => CreateRejection(ProtocolViolation.Malformed, verdict),
-        RecordAcceptance.BadSignature => CreateRejection(ProtocolViolation.BadSignature, verdict),
-        RecordAcceptance.Future => new ProtocolViolationReport(ProtocolViolation.Future, "a record from the future"),
+        AddRecordResult.Malformed => CreateRejection(ProtocolViolation.Malformed, verdict),
+        AddRecordResult.BadSignature => CreateRejection(ProtocolViolation.BadSignature, verdict),
+        AddRecordResult.Future => new ProtocolViolationReport(ProtocolViolation.Future, "a record from the future"),
         _ => null,
     };
 
-    private static ProtocolViolationReport CreateRejection(ProtocolViolation violation, RecordAcceptance verdict) =>
+    private static ProtocolViolationReport CreateRejection(ProtocolViolation violation, AddRecordResult verdict) =>
         new(violation, $"a record was rejected: {verdict}");
 }

@@ -51,18 +51,18 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         clock.OnRestored(record);
         switch (parts.Records.OfferLocal(record, now))
         {
-            case RecordAcceptance.Accepted or RecordAcceptance.Equivocation:
+            case AddRecordResult.Accepted or AddRecordResult.Equivocation:
                 // The sequence may have been rewound before the stored records were known.
                 if (record.Author == parts.Self) parts.Publisher.JumpAbove(record);
                 Dispatch(record, null, now);
                 break;
-            case RecordAcceptance.NotAuthorised when parts.Records.Charter is null:
+            case AddRecordResult.NotAuthorised when parts.Records.Charter is null:
                 _awaitingCharter.Add(record);
                 break;
             // Nothing else deletes records that expired during downtime, and a future-dated one would take effect
             // later.
-            case RecordAcceptance.Expired:
-            case RecordAcceptance.Future when record.Author == parts.Self:
+            case AddRecordResult.Expired:
+            case AddRecordResult.Future when record.Author == parts.Self:
                 parts.Outbox.Add(new CoreOutput.Forget(record));
                 break;
         }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Swarm;
 /// <summary>Builds and publishes the node record, which describes this node to the network.</summary>
 internal sealed class NodeRecordPublisher(
     RecordSet records, OwnRecordPublisher publisher, InboundReachabilityTracker reachability,
-    OwnBucketSubscriptions subscriptions, ClonedNodeDetector clones)
+    OwnCatalogueShardSubscriptions subscriptions, ClonedNodeDetector clones)
 {
     private NodeSelfDescription? _self;
     private long _freeBytes, _donatedBytes;

@@ -54,16 +54,17 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         Math.Max(parts.Replication.PlanDueMs, MayDiffer(now) ? long.MinValue : _validUntilMs);
 
     /// <summary>Returns the local conditions that determine whether this node may delete replicas.</summary>
-    public ReplicaReleaseConditions GetReleaseConditions(Instant now)
+    public ReplicaDeletionConditions GetReleaseConditions(Instant now)
     {
         var clock = parts.Trust.ExplainClockSuspect(now);
         var monitors = parts.Watch.GetMonitors(parts.Self);
         var reached = monitors.Count(parts.Gossip.HasSessionWith);
         var health = parts.Replication.Health;
-        return new ReplicaReleaseConditions(
+        return new ReplicaDeletionConditions(
             BlockedReason: parts.Trust.IsRecovering(now) ? "just started: still discovering peers"
                 : parts.Replication.CircuitBreakerOpen ? "the circuit breaker for mass outages is open"
-                : health >= LocalHealth.DegradedScore ? $"this node is degraded (local health score {health} of 8)"
+                : health >= LocalNodeHealthScore.DegradedScore
+                    ? $"this node is degraded (local health score {health} of 8)"
                 : parts.Clones.IsCloned(now) ? "another node is using this node's key"
                 : clock is not null ? $"releases are suspended: {clock}"
                 : null,
@@ -110,6 +111,6 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         if (parts.Releases.IsBusy) parts.Releases.Update(view, conditions, planned, now);
         if (planned)
             _validUntilMs = parts.Replication.CircuitBreakerOpen || _wasQuiet || parts.Releases.MayChange
-                ? now.MonotonicMs : PlanValidity.GetValidUntilMs(view, parts.Replication.Plan, now);
+                ? now.MonotonicMs : ReplicationPlanExpiry.GetValidUntilMs(view, parts.Replication.Plan, now);
     }
 }

@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 internal sealed class RecordLeaseRenewer(
     NodeId self, RecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
-    ReplicationState replication, ClonedNodeDetector clones, LocalReliabilityMonitor trust)
+    ReplicationState replication, ClonedNodeDetector clones, LocalNodeHealthMonitor trust)
 {
     private long _renewedMs = long.MinValue;
     private bool _forceRenewal;

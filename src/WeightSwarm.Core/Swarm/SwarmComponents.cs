@@ -18,7 +18,7 @@ namespace WeightSwarm.Core.Swarm;
 /// <summary>Creates the components of a <see cref="SwarmCore"/> and wires them together.</summary>
 internal sealed class SwarmComponents
 {
-    public SwarmComponents(CoreDependencies dependencies, Instant now)
+    public SwarmComponents(SwarmCoreDependencies dependencies, Instant now)
     {
         var author = new RecordSigner(dependencies.Signer, dependencies.Network, dependencies.Sequence);
         var random = new SplitMix64(dependencies.Seed);
@@ -29,32 +29,33 @@ internal sealed class SwarmComponents
         Views = new SwarmViewBuilder(Self, salt) { BucketBits = dependencies.Buckets.Bits };
 
         Liveness = new LivenessState(Self, now.MonotonicMs, salt);
-        var timeout = new SilenceTimeout();
+        var timeout = new PeerSilenceTimeout();
         Watch = new FailureDetector(Self, Liveness, timeout, Views.Members);
-        Trust = new LocalReliabilityMonitor(Records, Clocks, Watch, now);
+        Trust = new LocalNodeHealthMonitor(Records, Clocks, Watch, now);
         Clones = new ClonedNodeDetector(Self, Records, Time);
         View = new SwarmViewProvider(Views, Liveness, Watch);
 
         var members = new GossipMembershipAdapter(Self, Views.Members, Watch, Time);
-        var subscriptions = new OwnBucketSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
+        var subscriptions = new OwnCatalogueShardSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
         Gossip = new GossipCoordinator(new GossipDependencies(
             Self, Records, Outbox, random.Split(), dependencies.Secret, members, Liveness, Clocks, timeout)
         {
             TrustsPeers = dependencies.TrustsPeers,
-            Buckets = new BucketSubscriptionTracker(subscriptions, Views),
+            Buckets = new CatalogueShardSubscriberTracker(subscriptions, Views),
         });
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
         Publisher = new OwnRecordPublisher(author, Records, Updater, Gossip, Clocks, Outbox, Time);
 
         Replication = new ReplicationState(Self, Outbox, Publisher);
-        Releases = new ReplicaReleaseManager(Self, Outbox, Replication, dependencies.Secret, random.Split(), Publisher);
+        Releases = new ReplicaDeletionManager(
+            Self, Outbox, Replication, dependencies.Secret, random.Split(), Publisher);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
         Timed = new TimedHashChallenger(Self, Outbox, dependencies.Secret);
         Progress = new FetchProgressChallenger(Outbox, Views, dependencies.Secret);
 
         Node = new NodeRecordPublisher(Records, Publisher, Gossip.Reachability, subscriptions, Clones);
         Leases = new RecordLeaseRenewer(Self, Records, Publisher, Node, Replication, Clones, Trust);
-        Buckets = new BucketSubscriptionManager(
+        Buckets = new CatalogueShardSubscriptionManager(
             Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Trust, View);
     }
 
@@ -68,7 +69,7 @@ internal sealed class SwarmComponents
 
     public NodeId Self { get; }
     public CoreTime Time { get; }
-    public CoreOutbox Outbox { get; } = new();
+    public CoreOutputCollector Outbox { get; } = new();
 
     /// <summary>All unexpired records known to this node.</summary>
     public RecordSet Records { get; }
@@ -81,7 +82,7 @@ internal sealed class SwarmComponents
     public FailureDetector Watch { get; }
     /// <summary>Tracks the wall clock and compares it with the peers' clocks.</summary>
     public ClockMonitor Clocks { get; } = new();
-    public LocalReliabilityMonitor Trust { get; }
+    public LocalNodeHealthMonitor Trust { get; }
     public ClonedNodeDetector Clones { get; }
 
     /// <summary>Peer streams and their traffic.</summary>
@@ -89,11 +90,11 @@ internal sealed class SwarmComponents
     public OwnRecordPublisher Publisher { get; }
     public NodeRecordPublisher Node { get; }
     public RecordLeaseRenewer Leases { get; }
-    public BucketSubscriptionManager Buckets { get; }
+    public CatalogueShardSubscriptionManager Buckets { get; }
 
     /// <summary>Held slices and running fetches.</summary>
     public ReplicationState Replication { get; }
-    public ReplicaReleaseManager Releases { get; }
+    public ReplicaDeletionManager Releases { get; }
     public AuditRunner Audits { get; }
     public TimedHashChallenger Timed { get; }
     public FetchProgressChallenger Progress { get; }

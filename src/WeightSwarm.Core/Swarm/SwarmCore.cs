@@ -29,7 +29,7 @@ public sealed class SwarmCore
     private readonly CoreTickScheduler _wake;
 
     /// <summary>Creates a core without any records.</summary>
-    public SwarmCore(CoreDependencies parts, Instant now)
+    public SwarmCore(SwarmCoreDependencies parts, Instant now)
     {
         _parts = new SwarmComponents(parts, now);
         _clock = new WallClockErrorRecovery(_parts, parts.Sequence);
@@ -216,7 +216,7 @@ public sealed class SwarmCore
     /// <summary>The slices that this node has moved to its trash but not yet deleted.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
     /// <summary>The status of each pending deletion of a local replica.</summary>
-    public ImmutableArray<SliceReleaseStatus> Releases => _parts.Releases.GetStatuses(View, Now);
+    public ImmutableArray<ReplicaDeletionStatus> Releases => _parts.Releases.GetStatuses(View, Now);
     /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>
     public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
 
@@ -250,7 +250,7 @@ public sealed class SwarmCore
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
-    public CuratorBudgetLedger Curation => _parts.Views.Curation;
+    public CatalogueStorageBudgetChecker Curation => _parts.Views.Curation;
     /// <summary>The node records by author.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
     /// <summary>Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if it has no record here.</summary>
@@ -328,7 +328,7 @@ public sealed class SwarmCore
     /// <summary>The results of this node's audits of other nodes' replicas.</summary>
     public AuditTracker Audits => _parts.Audits.Tracker;
     /// <summary>Results of timed challenges (audits with a response deadline) since startup.</summary>
-    public TimedChallengeTracker TimedHashes => _parts.Timed.Tracker;
+    public TimedStorageChallengeTracker TimedHashes => _parts.Timed.Tracker;
     /// <summary>Number of audit challenges sent since startup, and of Merkle leaves requested in them.</summary>
     public (long Challenges, long Leaves) AuditsIssued => _parts.Audits.Issued;
     /// <summary>Number of fetch progress challenges since startup, and how many were answered correctly.</summary>

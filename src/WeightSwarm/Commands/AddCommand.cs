@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
 /// <c>add PATH</c>: hashes a model, catalogues it if necessary, and seeds it in place. For <c>add ORG/MODEL</c>, see
-/// <see cref="AddFromHub"/>.
+/// <see cref="HuggingFaceAddRunner"/>.
 /// </summary>
 internal static class AddCommand
 {
@@ -87,7 +87,7 @@ internal static class AddCommand
         };
         commandLine.Bind(command, parsed =>
         {
-            var models = AddFromHub.MergeListFile(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
+            var models = HuggingFaceAddRunner.MergeListFile(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
             return new Options(
                 Path.GetFullPath(models[0]), parsed.GetValue(name) ?? "", parsed.GetValue(licence) ?? "",
                 parsed.GetValue(revision) ?? "", parsed.GetValue(copies), parsed.GetValue(force),
@@ -95,7 +95,7 @@ internal static class AddCommand
             {
                 Include = parsed.GetValue(include) ?? [],
                 Exclude = parsed.GetValue(exclude) ?? [],
-                Models = AddFromHub.SelectRemoteModels(
+                Models = HuggingFaceAddRunner.SelectRemoteModels(
                     models, parsed.GetValue(name) ?? "", parsed.GetValue(hub) is { Length: > 0 }),
                 Hub = parsed.GetValue(hub) ?? "",
                 Files = parsed.GetValue(files) ?? [],
@@ -109,7 +109,7 @@ internal static class AddCommand
 
     public static async Task<ExitCode> RunAsync(Options options, Session session)
     {
-        if (options.Models.Length > 0) return await AddFromHub.RunAsync(options, session);
+        if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
             throw new CliException(
                 ExitCode.Usage, "usage",
@@ -148,9 +148,10 @@ internal static class AddCommand
         }
         if (withNeeded && needed.Count > 0)
         {
-            var requests = needed.Select(model => AddFromHub.CreateDependencyRequest(options, model.Name, session))
+            var requests = needed.Select(
+                model => HuggingFaceAddRunner.CreateDependencyRequest(options, model.Name, session))
                 .ToList();
-            var fetched = await AddFromHub.FetchAsync(daemon, session, requests, results);
+            var fetched = await HuggingFaceAddRunner.FetchAsync(daemon, session, requests, results);
             return worst == ExitCode.Ok ? fetched : worst;
         }
         AddReport.Print(session, results);
@@ -167,7 +168,8 @@ internal static class AddCommand
         DaemonConnection daemon, Session session, Options options, PreviewReply preview) =>
         options.WithNeeded || ShouldConfirm(options, session) && !options.DryRun
             ? await MissingModelDependencies.FindAsync(
-                daemon, session, preview, model => AddFromHub.CreateDependencyRequest(options, model, session))
+                daemon, session, preview,
+                model => HuggingFaceAddRunner.CreateDependencyRequest(options, model, session))
             : [];
 
     private static CliException? ToCliException(Exception e) =>

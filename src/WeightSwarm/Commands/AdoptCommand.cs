@@ -52,11 +52,11 @@ internal static class AdoptCommand
     {
         string[] folders = [.. options.Models.Where(Path.Exists).Select(path => Path.GetFullPath(path))];
         var search = await Task.Run(() => LocalModelSearch.Run(GetStores(session, folders), session.Cancellation));
-        var selection = AdoptSelection.Resolve(search.Models, options.Models, options.Scan);
+        var selection = DiscoveredModelSelection.Resolve(search.Models, options.Models, options.Scan);
         using var daemon = selection.Models.IsEmpty ? null : await session.ConnectAsync();
         var survey = daemon is null ? new SurveyReply() : await SurveyAsync(daemon, selection, options, session);
-        var rows = AdoptCandidate.Sort(
-            selection.Models.Zip(survey.Models, (model, found) => new AdoptCandidate(model, found)));
+        var rows = LocalModelSharingCandidate.Sort(
+            selection.Models.Zip(survey.Models, (model, found) => new LocalModelSharingCandidate(model, found)));
         if (options.Scan || rows.IsEmpty) return AdoptReport.Print(session, search, rows);
         var skipped = rows.RemoveAll(
             row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
@@ -70,15 +70,15 @@ internal static class AdoptCommand
         return code == ExitCode.Ok ? skipCode : code;
     }
 
-    private static IEnumerable<ToolModelFolder> GetStores(Session session, string[] folders)
+    private static IEnumerable<ExternalToolModelFolder> GetStores(Session session, string[] folders)
     {
         var environment = session.Terminal.Environment;
-        return folders.Select(folder => new ToolModelFolder("folder", folder))
+        return folders.Select(folder => new ExternalToolModelFolder("folder", folder))
             .Concat(KnownModelFolders.List(environment, InvokingUserHome.Find(environment, Session.IsRoot)));
     }
 
     private static async Task<SurveyReply> SurveyAsync(
-        DaemonConnection daemon, AdoptSelection selection, Options options, Session session)
+        DaemonConnection daemon, DiscoveredModelSelection selection, Options options, Session session)
     {
         var request = new SurveyRequest { Models = { selection.Models.Select(ToMessage) } };
         // Send model names to Hugging Face only if models the user did not name are about to be published.
@@ -93,8 +93,8 @@ internal static class AdoptCommand
     /// <summary>Selects the models to share, asking the user when interactive.</summary>
     /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
     /// given.</exception>
-    private static ImmutableArray<AdoptCandidate> SelectModels(
-        ImmutableArray<AdoptCandidate> rows, Options options, bool isPrivateNetwork, Session session)
+    private static ImmutableArray<LocalModelSharingCandidate> SelectModels(
+        ImmutableArray<LocalModelSharingCandidate> rows, Options options, bool isPrivateNetwork, Session session)
     {
         var isNamed = options.Models.Length > 0;
         // Unless the user named it, skip a model that would be rejected for lacking a name or licence.
@@ -106,11 +106,11 @@ internal static class AdoptCommand
                 ExitCode.Usage, "usage",
                 "specify the models to share, or --yes for all that the network lacks; 'weightswarm adopt --scan' " +
                 "lists them");
-        return shouldAsk && !eligible.IsEmpty ? AdoptPrompt.Ask(session, eligible, isPrivateNetwork) : eligible;
+        return shouldAsk && !eligible.IsEmpty ? ModelsToSharePrompt.Ask(session, eligible, isPrivateNetwork) : eligible;
     }
 
     private static async Task<(List<AddResult> Results, ExitCode Worst)> AdoptAsync(
-        DaemonConnection daemon, ImmutableArray<AdoptCandidate> rows, Options options, Session session)
+        DaemonConnection daemon, ImmutableArray<LocalModelSharingCandidate> rows, Options options, Session session)
     {
         var results = new List<AddResult>();
         var worst = ExitCode.Ok;
@@ -134,7 +134,7 @@ internal static class AdoptCommand
     }
 
     /// <summary>Explains why requested models are skipped. Returns a failure code if one is incomplete.</summary>
-    private static ExitCode ExplainSkipped(Session session, IEnumerable<AdoptCandidate> rows)
+    private static ExitCode ExplainSkipped(Session session, IEnumerable<LocalModelSharingCandidate> rows)
     {
         var code = ExitCode.Ok;
         foreach (var row in rows)

@@ -57,7 +57,8 @@ internal static class DeclineCommand
                 Reason = options.Reason,
             },
             daemon.Unary());
-        DeclineRuleReport.Print("decline", session, reply, text => DeclineRuleReport.WriteNewRule(text, reply));
+        ModelDeclineRuleReport.Print(
+            "decline", session, reply, text => ModelDeclineRuleReport.WriteNewRule(text, reply));
         return ExitCode.Ok;
     }
 

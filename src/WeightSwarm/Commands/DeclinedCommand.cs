@@ -19,7 +19,7 @@ internal static class DeclinedCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DeclinedAsync(new DeclinedRequest(), daemon.Unary());
-        DeclineRuleReport.Print("declined", session, reply, text => DeclineRuleReport.WriteList(text, reply));
+        ModelDeclineRuleReport.Print("declined", session, reply, text => ModelDeclineRuleReport.WriteList(text, reply));
         return ExitCode.Ok;
     }
 }

@@ -69,7 +69,7 @@ internal static class DonateCommand
         session.BeginChange("weightswarm donations");
         // Importing the metadata of a large disk can take longer than the usual timeout.
         var call = options.TakeOver ? daemon.Streaming() : daemon.Unary();
-        DonationReport.Print("donate", session, await daemon.Client.DonateAsync(request, call));
+        DonatedFolderReport.Print("donate", session, await daemon.Client.DonateAsync(request, call));
         return ExitCode.Ok;
     }
 
@@ -82,7 +82,7 @@ internal static class DonateCommand
     private static async Task<ExitCode> ShowAsync(DaemonConnection daemon, Session session)
     {
         var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
-        DonationReport.Print("donate", session, reply);
+        DonatedFolderReport.Print("donate", session, reply);
         if (reply.Donations.Count == 0) return ExitCode.Ok;
         var path = reply.Donations is [var only] ? ShellText.Quote(only.Path) : "PATH";
         session.PrintHint($"To resize it: weightswarm donate SIZE {path}");

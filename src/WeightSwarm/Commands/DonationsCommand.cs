@@ -19,7 +19,7 @@ internal static class DonationsCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
-        DonationReport.Print("donations", session, reply);
+        DonatedFolderReport.Print("donations", session, reply);
         return ExitCode.Ok;
     }
 }

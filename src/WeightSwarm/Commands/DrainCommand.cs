@@ -52,8 +52,8 @@ internal static class DrainCommand
     }
 
     private static void Print(Session session, DrainReply reply) => session.Print("drain",
-        json => DrainReport.WriteDrain(json, reply),
-        text => DrainReport.WriteDrain(text, reply, session.Terminal.Clock.GetUtcNow()));
+        json => NodeDrainReport.WriteDrain(json, reply),
+        text => NodeDrainReport.WriteDrain(text, reply, session.Terminal.Clock.GetUtcNow()));
 
     private static void Confirm(Session session, DrainReply now)
     {

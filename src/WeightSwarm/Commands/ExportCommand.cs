@@ -100,15 +100,15 @@ internal static class ExportCommand
                 $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
     }
 
-    private static ToolCacheWriter.ExportFileCounts Write(
+    private static ExternalToolModelWriter.ExportFileCounts Write(
         ToolCacheLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.ProgressCallback report,
         Session session)
     {
         using var tree =
             new ExportFolderTree(
-                Session.IsRoot ? RestoredFileOwnership.GetInvokingUser(session.Terminal.Environment) : 0);
+                Session.IsRoot ? RestoredFileOwnerChanger.GetInvokingUser(session.Terminal.Environment) : 0);
         var exporter = new FileExporter(daemon, copy, tree, new ExportFileVerifier(report, session.Cancellation));
-        return new ToolCacheWriter(folder, tree, exporter).Write(layout, session.Cancellation);
+        return new ExternalToolModelWriter(folder, tree, exporter).Write(layout, session.Cancellation);
     }
 
     /// <summary>
@@ -136,7 +136,7 @@ internal static class ExportCommand
 
     private static void Print(
         Session session, string to, string folder, LocateReply model, ToolCacheLayout layout,
-        ToolCacheWriter.ExportFileCounts outcome, Func<string, string> formatUsage)
+        ExternalToolModelWriter.ExportFileCounts outcome, Func<string, string> formatUsage)
     {
         var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
         // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.

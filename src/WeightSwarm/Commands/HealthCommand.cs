@@ -60,16 +60,16 @@ internal static class HealthCommand
         json.WriteNumber("fetching", model.Fetching);
         json.WriteEndObject();
         json.WriteString("risk", model.Risk);
-        MissingFilesText.Write(json, model.Missing);
+        MissingFilesFormatter.Write(json, model.Missing);
         json.WriteOptional("extent", model.Extent);
-        DependencyText.Write(json, model.Needed);
+        ModelDependencyFormatter.Write(json, model.Needed);
         json.WriteOptional("wanted_by_nobody", model.WantedByNobody);
         if (model.HasLossWithinAYear) json.WriteNumber("loss_within_a_year", model.LossWithinAYear);
         else json.WriteNull("loss_within_a_year");
         if (model.LastDrill is { } drill) TestRestoreReport.WriteObject(json, "last_drill", drill);
         json.WriteBoolean("spare_node", model.HasSpareNode);
         WriteNextCopy(json, model.NextCopy);
-        DownloadOriginText.Write(json, model.Origin);
+        DownloadOriginStatusFormatter.Write(json, model.Origin);
     }
 
     private static void WriteNextCopy(Utf8JsonWriter json, NextCopyInfo? next)

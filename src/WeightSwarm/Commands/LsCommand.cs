@@ -52,10 +52,11 @@ internal static class LsCommand
         {
             table.Add(
                 model.Name, DisplayText.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
-                FormatLocalShare(model), MissingFilesText.AppendLabel(model.State, model.Missing));
+                FormatLocalShare(model), MissingFilesFormatter.AppendLabel(model.State, model.Missing));
         }
         text.Table(table);
-        foreach (var model in reply.Models) MissingFilesText.WriteLine(text, model.Name, model.Revision, model.Missing);
+        foreach (var model in reply.Models)
+            MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing);
         UncataloguedModelHints.WriteHint(text, reply.Models);
     }
 

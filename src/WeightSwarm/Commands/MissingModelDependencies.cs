@@ -18,7 +18,7 @@ internal static class MissingModelDependencies
         var seen = preview.Models.Select(model => model.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         var pending = new Queue<PreviewInfo>(preview.Models);
         while (pending.TryDequeue(out var model))
-            foreach (var needed in model.Needed.Where(DependencyText.IsMissing))
+            foreach (var needed in model.Needed.Where(ModelDependencyFormatter.IsMissing))
             {
                 if (found.Count == MaxModels || !seen.Add(needed.Model)) continue;
                 if (await TryPreviewAsync(daemon, session, model, needed, createRequest) is not { } dependency)
@@ -52,7 +52,8 @@ internal static class MissingModelDependencies
         catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
         {
             session.PrintMessage(
-                $"{(model.Name.Length > 0 ? model.Name : model.Path)} needs {DependencyText.FormatName(needed)}, " +
+                $"{(model.Name.Length > 0 ? model.Name : model.Path)} needs " +
+                $"{ModelDependencyFormatter.FormatName(needed)}, " +
                 "which cannot " +
                 $"be added: {DaemonErrorMapper.From(e).Message}");
             return null;

@@ -63,7 +63,8 @@ internal static class NetworkOfferCommand
         var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
         if (reply.Models.Count == 0) return;
         if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))
-            ModelOfferReport.WriteSummary(session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
+            CatalogueSubmissionReport.WriteSummary(
+                session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
         else session.PrintHint("To offer the models on this node that the network lacks: weightswarm network offer");
     }
 
@@ -75,10 +76,10 @@ internal static class NetworkOfferCommand
             ? await AskAsync(daemon, session)
             : selection is null ? await ListAsync(daemon) : await OfferAsync(daemon, session, selection);
         var network = await GetNetworkAsync(daemon);
-        session.Print("offers", json => ModelOfferReport.WriteFields(json, reply), text =>
+        session.Print("offers", json => CatalogueSubmissionReport.WriteFields(json, reply), text =>
         {
-            if (!shouldAsk && reply.Models.Count > 0) ModelOfferReport.WriteTable(text, reply.Models);
-            ModelOfferReport.WriteSummary(text, reply, network);
+            if (!shouldAsk && reply.Models.Count > 0) CatalogueSubmissionReport.WriteTable(text, reply.Models);
+            CatalogueSubmissionReport.WriteSummary(text, reply, network);
         });
         return ExitCode.Ok;
     }
@@ -89,13 +90,13 @@ internal static class NetworkOfferCommand
         var network = await GetNetworkAsync(daemon);
         var choices = reply.Models.Where(m => m is { State: "not-offered", SlicesHeld: > 0 }).ToImmutableArray();
         if (choices.IsEmpty || !network.CharterKnown) return reply;
-        ModelOfferReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
-        session.PrintMessage(ModelOfferReport.DescribeAudience(network));
+        CatalogueSubmissionReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
+        session.PrintMessage(CatalogueSubmissionReport.DescribeAudience(network));
         session.Terminal.Error.Write(choices.Length == 1
             ? "Offer it? [y/N] " : "Offer which? [numbers such as 1,3-5, all, or Enter for none] ");
         session.Terminal.Error.Flush();
         var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
-        var chosen = AdoptPrompt.ParseSelection(answer, choices) ?? throw new CliException(
+        var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw new CliException(
             ExitCode.Usage, "usage",
             $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
             "again");

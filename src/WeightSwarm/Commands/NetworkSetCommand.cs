@@ -22,7 +22,8 @@ internal static class NetworkSetCommand
         }.AcceptOnlyFromAmong("subnet", "node");
         var model = new Option<string>("--model")
         {
-            Description = "Change the number of copies of this model only (also allowed for its curator)",
+            Description =
+                "Change the number of copies of this model only; the founder or the model's curator may do this",
             HelpName = "MODEL",
         };
         var command = new Command(

@@ -38,13 +38,13 @@ internal static class OfflineDiskCommands
         RestoreRequest request, string[] disks, List<string> warnings, Session session)
     {
         var started = session.Terminal.Clock.GetTimestamp();
-        var restored = !request.Verify && Session.IsRoot ? new RestoredFileOwnership(request.Folder) : null;
+        var restored = !request.Verify && Session.IsRoot ? new RestoredFileOwnerChanger(request.Folder) : null;
         var (result, missing) = await RunAsync(session, warnings, report =>
-            DiskRestoreHandler.RunAsync(request, disks, report, warnings.Add, session.Cancellation));
+            RestoreFromDisksHandler.RunAsync(request, disks, report, warnings.Add, session.Cancellation));
         if (Directory.Exists(request.Folder))
             restored?.TransferOwnership(
                 result.Made, FileOwner.CurrentUserId,
-                RestoredFileOwnership.GetInvokingUser(session.Terminal.Environment));
+                RestoredFileOwnerChanger.GetInvokingUser(session.Terminal.Environment));
         if (missing.Count > 0) throw OfflineDiskReport.ExplainMissing(result, missing, session.Json ? warnings : []);
         result.Milliseconds = (ulong)session.Terminal.Clock.GetElapsedTime(started).TotalMilliseconds;
         return result;

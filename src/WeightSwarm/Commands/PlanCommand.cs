@@ -16,13 +16,15 @@ internal static class PlanCommand
         var whatIf = new Option<string>("--what-if")
         {
             Description =
-                $"Simulate a scenario and show its effect on the models and on every node's plan: {WhatIfSyntax.Forms}",
+                $"Simulate a scenario and show its effect on the models and on every node's plan: " +
+                $"{WhatIfArgumentValidator.Forms}",
             HelpName = "QUESTION",
         };
         whatIf.Validators.Add(result =>
         {
-            if (result.Tokens.Count == 1 && !WhatIfSyntax.IsValid(result.Tokens[0].Value))
-                result.AddError($"'{result.Tokens[0].Value}' is not a supported scenario: use {WhatIfSyntax.Forms}");
+            if (result.Tokens.Count == 1 && !WhatIfArgumentValidator.IsValid(result.Tokens[0].Value))
+                result.AddError(
+                    $"'{result.Tokens[0].Value}' is not a supported scenario: use {WhatIfArgumentValidator.Forms}");
         });
         var seed = new Option<ulong>("--seed")
         {
@@ -45,7 +47,7 @@ internal static class PlanCommand
         if (options.WhatIf.Length > 0)
         {
             var request = new WhatIfRequest { Question = options.WhatIf, Seed = options.Seed };
-            WhatIfText.Print(session, await daemon.Client.WhatIfAsync(request, daemon.Unary()));
+            WhatIfPlanPrinter.Print(session, await daemon.Client.WhatIfAsync(request, daemon.Unary()));
             return ExitCode.Ok;
         }
         var reply = await daemon.Client.PlanAsync(new PlanRequest(), daemon.Unary());

@@ -44,12 +44,12 @@ internal static class RestoreCommand
         using var daemon = await session.ConnectAsync();
         var leavesFiles = options is { Verify: false, Drill: false };
         if (leavesFiles) session.AfterInterrupt = "run the same command again to resume";
-        var restored = leavesFiles && Session.IsRoot ? new RestoredFileOwnership(options.Folder) : null;
+        var restored = leavesFiles && Session.IsRoot ? new RestoredFileOwnerChanger(options.Folder) : null;
         var result = await ProgressDisplay
             .ShowAsync(session.Terminal, report => RestoreAsync(daemon, options, report));
         restored?.TransferOwnership(
             result.Made, FileOwner.GetUserId(daemon.SocketPath),
-            RestoredFileOwnership.GetInvokingUser(session.Terminal.Environment));
+            RestoredFileOwnerChanger.GetInvokingUser(session.Terminal.Environment));
         if (options.Verify) return RestoreVerifyReport.Print(session, result);
         if (options.Drill) PrintDrill(session, result);
         else PrintRestored(session, result);
@@ -84,7 +84,7 @@ internal static class RestoreCommand
             json.WriteNumber("files", result.Files);
             json.WriteNumber("bytes", result.Bytes);
             json.WriteNumber("elapsed_ms", result.Milliseconds);
-            CommitProofReport.WriteObject(json, result.Proof);
+            GitCommitProofReport.WriteObject(json, result.Proof);
             if (warnings is not null) json.WriteStrings("warnings", warnings);
         },
         text =>
@@ -92,7 +92,7 @@ internal static class RestoreCommand
             text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: {Plural.Format(result.Files, "file")}, " +
                 $"{ByteSize.FormatCompact(result.Bytes)}, all verified, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} already present"));
-            if (CommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
+            if (GitCommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
         });
 
     private static void PrintDrill(Session session, RestoreResult result)

@@ -38,7 +38,7 @@ internal static class ServiceCommand
                     json.WriteString("folders", folders);
                 },
                 _ => session.Terminal.Out.Write(
-                    folders.Length == 0 ? unit : $"{unit}\n# {ServiceFolderGrants.Path}\n{folders}"));
+                    folders.Length == 0 ? unit : $"{unit}\n# {SystemdFolderAccessDropIn.Path}\n{folders}"));
             return ExitCode.Ok;
         }
         await installer.InstallAsync(options.Folders, options.Reads, start: !options.NoStart);

@@ -84,7 +84,7 @@ internal static class ShowCommand
         }
         session.Print("show", json => WriteJson(json, reply, options), text =>
         {
-            if (options.Proof) CommitProofReport.Write(text, reply.Model, reply.Proof);
+            if (options.Proof) GitCommitProofReport.Write(text, reply.Model, reply.Proof);
             else if (options.Magnet) text.Unwrapped(reply.Magnet);
             else if (options.Torrent is null) WriteText(text, reply, session.Terminal.Clock.GetUtcNow());
         });
@@ -108,12 +108,12 @@ internal static class ShowCommand
     {
         ModelJsonFields.WriteObject(json, reply.Model);
         json.WriteFacts(reply.Facts);
-        DependencyText.Write(json, reply.Needed);
+        ModelDependencyFormatter.Write(json, reply.Needed);
         json.WriteTime("last_read_at", reply.Read?.ReadMs ?? 0);
         json.WriteNumber("slices_doubted", reply.Read?.SlicesDoubted ?? 0);
         json.WriteString("magnet", reply.Magnet);
         json.WriteString("torrent", options.Torrent);
-        if (options.Proof) CommitProofReport.WriteObject(json, reply.Proof);
+        if (options.Proof) GitCommitProofReport.WriteObject(json, reply.Proof);
         json.WriteObjects("files", reply.Files, ModelJsonFields.WriteFile);
         json.WriteObjects("holders", reply.Holders, (item, holder) =>
         {
@@ -132,21 +132,21 @@ internal static class ShowCommand
         var model = reply.Model;
         text.Fact("Name", model.Name);
         text.Fact("Revision", model.Revision);
-        var unlisted = UnlistedModelText.Explain(model);
-        text.Fact("State", unlisted.Length > 0 ? MissingFilesText.AppendLabel(unlisted, model.Missing)
-            : $"{MissingFilesText.AppendLabel(model.State, model.Missing)}; added " +
+        var unlisted = UncataloguedModelMessages.Explain(model);
+        text.Fact("State", unlisted.Length > 0 ? MissingFilesFormatter.AppendLabel(unlisted, model.Missing)
+            : $"{MissingFilesFormatter.AppendLabel(model.State, model.Missing)}; added " +
                 $"{DisplayText.FormatAge(model.AddedMs, now)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("ID, v1", model.InfoHashV1);
         text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
             + Plural.Format(model.Slices, "part"));
-        if (MissingFilesText.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
+        if (MissingFilesFormatter.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
             text.Fact("Files", extent);
         text.WriteFacts(reply.Facts);
         foreach (var needed in reply.Needed)
-            text.Fact("Needs", $"{DependencyText.FormatName(needed)}: "
-                + (DependencyText.IsMissing(needed)
-                    ? DependencyText.FormatRemedy(needed) : DependencyText.FormatState(needed)));
+            text.Fact("Needs", $"{ModelDependencyFormatter.FormatName(needed)}: "
+                + (ModelDependencyFormatter.IsMissing(needed)
+                    ? ModelDependencyFormatter.FormatRemedy(needed) : ModelDependencyFormatter.FormatState(needed)));
         text.Fact("Licence", DisplayText.OrDash(model.Licence));
         text.Fact("Source", DisplayText.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not counted as a copy)");
@@ -166,7 +166,7 @@ internal static class ShowCommand
         text.Table(files);
         text.Line();
         if (unlisted.Length == 0) WriteHolders(text, reply);
-        else text.Line(UnlistedModelText.FormatWarning(model));
+        else text.Line(UncataloguedModelMessages.FormatWarning(model));
     }
 
     private static void WriteHolders(TextOutput text, ShowReply reply)

@@ -30,7 +30,8 @@ internal static class AddPreviewReport
                 text.Hanging($"  {ByteSize.FormatCompact(file.Bytes),10}  ", file.Path);
             if (model.Files > MaxFiles) text.Line($"  and {Plural.Format(model.Files - MaxFiles, "smaller file")}");
             foreach (var needed in model.Needed)
-                text.Fact("Needs", $"{DependencyText.FormatName(needed)}: {DependencyText.FormatState(needed)}");
+                text.Fact("Needs",
+                    $"{ModelDependencyFormatter.FormatName(needed)}: {ModelDependencyFormatter.FormatState(needed)}");
             text.Notes(model.Notes);
         }
     }
@@ -73,7 +74,7 @@ internal static class AddPreviewReport
             item.WriteString("reason", left.Reason);
         });
         json.WriteStrings("notes", model.Notes);
-        DependencyText.Write(json, model.Needed);
+        ModelDependencyFormatter.Write(json, model.Needed);
         json.WriteOptional("problem", model.Problem?.Message ?? "");
     }
 }

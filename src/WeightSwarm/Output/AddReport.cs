@@ -20,7 +20,8 @@ internal static class AddReport
 
     /// <summary>Prints the results of <c>adopt</c>. JSON lists shared "models" and the rest as "skipped".</summary>
     public static void PrintAdopted(
-        Session session, IReadOnlyList<AddResult> results, IReadOnlyList<AdoptCandidate> skipped) => session.Print(
+        Session session, IReadOnlyList<AddResult> results, IReadOnlyList<LocalModelSharingCandidate> skipped) =>
+            session.Print(
         "adopt",
         json =>
         {
@@ -37,10 +38,11 @@ internal static class AddReport
     private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
     {
         foreach (var result in results) Write(text, result);
-        foreach (var needed in results.SelectMany(result => result.Needed).Where(DependencyText.IsMissing)
+        foreach (var needed in results.SelectMany(result => result.Needed).Where(ModelDependencyFormatter.IsMissing)
             .Where(needed => !results.Any(result => IsSameName(result.Model.Name, needed.Model)))
             .DistinctBy(needed => needed.Model))
-            text.Line($"It also needs {DependencyText.FormatName(needed)}: {DependencyText.FormatRemedy(needed)}");
+            text.Line($"It also needs {ModelDependencyFormatter.FormatName(needed)}: " +
+                $"{ModelDependencyFormatter.FormatRemedy(needed)}");
     }
 
     private static void Write(Utf8JsonWriter json, AddResult result)
@@ -53,7 +55,7 @@ internal static class AddReport
         json.WriteBoolean("preserved", result.Preserved);
         json.WriteNumber("holders", result.Holders);
         json.WriteStrings("notes", result.Notes);
-        DependencyText.Write(json, result.Needed);
+        ModelDependencyFormatter.Write(json, result.Needed);
     }
 
     private static void Write(TextOutput text, AddResult result)

@@ -6,18 +6,20 @@ namespace WeightSwarm.Cli.Output;
 
 internal static class AdoptReport
 {
-    public static ExitCode Print(Session session, LocalModelSearchResult search, ImmutableArray<AdoptCandidate> rows)
+    public static ExitCode Print(
+        Session session, LocalModelSearchResult search, ImmutableArray<LocalModelSharingCandidate> rows)
     {
         session.Print("adopt-scan", json => Write(json, search, rows), text => Write(text, search, rows));
         return ExitCode.Ok;
     }
 
     /// <summary>Writes a table of models numbered from 1.</summary>
-    public static void WriteNumbered(TextOutput text, ImmutableArray<AdoptCandidate> rows) =>
+    public static void WriteNumbered(TextOutput text, ImmutableArray<LocalModelSharingCandidate> rows) =>
         text.Table(
             BuildTable(rows, (row, title) => FormattableString.Invariant($"{rows.IndexOf(row) + 1,2}  {title}")));
 
-    private static void Write(TextOutput text, LocalModelSearchResult search, ImmutableArray<AdoptCandidate> rows)
+    private static void Write(
+        TextOutput text, LocalModelSearchResult search, ImmutableArray<LocalModelSharingCandidate> rows)
     {
         var weights = rows.Where(row => row.Model.HasWeights).ToImmutableArray();
         if (!weights.IsEmpty)
@@ -47,7 +49,7 @@ internal static class AdoptReport
     }
 
     private static Table BuildTable(
-        ImmutableArray<AdoptCandidate> rows, Func<AdoptCandidate, string, string> formatTitle)
+        ImmutableArray<LocalModelSharingCandidate> rows, Func<LocalModelSharingCandidate, string, string> formatTitle)
     {
         var table = new Table("MODEL", "?WHERE", ">SIZE", "NETWORK");
         foreach (var row in rows)
@@ -60,7 +62,8 @@ internal static class AdoptReport
         return table;
     }
 
-    private static void Write(Utf8JsonWriter json, LocalModelSearchResult search, ImmutableArray<AdoptCandidate> rows)
+    private static void Write(
+        Utf8JsonWriter json, LocalModelSearchResult search, ImmutableArray<LocalModelSharingCandidate> rows)
     {
         json.WriteObjects("models", rows, Write);
         json.WriteObjects("looked_in", search.Stores, (item, searched) =>
@@ -71,7 +74,7 @@ internal static class AdoptReport
         });
     }
 
-    private static void Write(Utf8JsonWriter json, AdoptCandidate row)
+    private static void Write(Utf8JsonWriter json, LocalModelSharingCandidate row)
     {
         var (model, status) = row;
         json.WriteOptional("name", model.Name);

@@ -12,7 +12,7 @@ internal readonly record struct Cell(string Text, Style? Style = null)
 
     /// <summary>Formats a risk level in its colour. A model with missing files is never green.</summary>
     public static Cell FromRisk(string risk, MissingFiles? missing = null) => new(
-        MissingFilesText.AppendLabel(risk, missing), risk switch
+        MissingFilesFormatter.AppendLabel(risk, missing), risk switch
         {
             "safe" when missing is null => new Style(Color.Green),
             "safe" => new Style(Color.Yellow),

@@ -42,7 +42,7 @@ internal sealed class HealthText
         if (remarks.Count > 0) text.Line();
         foreach (var remark in remarks) text.Sentence($"{FormatNames([.. remark])}: {remark.Key}");
         foreach (var model in _reply.Models)
-            MissingFilesText.WriteLine(text, model.Name, model.Revision, model.Missing);
+            MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing);
         foreach (var model in _reply.Models.Where(model => model.LastDrill is not null))
             text.Sentence($"{GetName(model)}: last test restore {DisplayText.FormatAge(model.LastDrill.AtMs, now)}: "
                 + TestRestoreReport.Format(model.LastDrill));
@@ -54,12 +54,13 @@ internal sealed class HealthText
     /// <summary>Lists the models whose status at their download origin has changed, most recent first.</summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
-        var changed = _reply.Models.Where(DownloadOriginText.HasChanged).OrderByDescending(m => m.Origin.SinceMs)
+        var changed = _reply.Models.Where(DownloadOriginStatusFormatter.HasChanged)
+            .OrderByDescending(m => m.Origin.SinceMs)
             .ToList();
         var shown = text.IsWide ? changed.Count : MaxOriginsShown;
         if (changed.Count > 0) text.Line();
         foreach (var model in changed.Take(shown))
-            text.Sentence($"{GetName(model)} {DownloadOriginText.DescribeChange(model, now)}");
+            text.Sentence($"{GetName(model)} {DownloadOriginStatusFormatter.DescribeChange(model, now)}");
         if (changed.Count > shown)
             text.Sentence($"The origin has changed for {Plural.Format(changed.Count - shown, "more model")}; see " +
                 $"`weightswarm health --wide`");
@@ -96,9 +97,9 @@ internal sealed class HealthText
             ? [">SIZE", ">CHECKED", ">NOT YET CHECKED", ">ONLINE", ">ON THE WAY", "REVISION"] : ["?>SIZE"];
         string[] origin = _reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
         var table = new Table(["MODEL", "COPIES", "RISK", .. origin, .. estimate, .. more]);
-        foreach (var model in _reply.Models.OrderByDescending(DownloadOriginText.HasChanged))
+        foreach (var model in _reply.Models.OrderByDescending(DownloadOriginStatusFormatter.HasChanged))
         {
-            Cell[] state = origin.Length > 0 ? [DownloadOriginText.FormatState(model)] : [];
+            Cell[] state = origin.Length > 0 ? [DownloadOriginStatusFormatter.FormatState(model)] : [];
             Cell[] chance = isEstimated ? [LossProbabilityText.Format(model)] : [];
             Cell[] rest = isWide
                 ?
@@ -125,12 +126,12 @@ internal sealed class HealthText
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = _reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
-        if (MissingFilesText.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent
+        if (MissingFilesFormatter.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent
             && !HasFullCommit(model))
             yield return extent;
-        foreach (var needed in model.Needed.Where(DependencyText.IsMissing))
-            yield return $"cannot run without {DependencyText.FormatName(needed)}: " +
-                $"{DependencyText.FormatRemedy(needed)}";
+        foreach (var needed in model.Needed.Where(ModelDependencyFormatter.IsMissing))
+            yield return $"cannot run without {ModelDependencyFormatter.FormatName(needed)}: " +
+                $"{ModelDependencyFormatter.FormatRemedy(needed)}";
     }
 
     private bool HasFullCommit(ModelHealth model) => _reply.Models.Any(other => other.Extent == "commit"

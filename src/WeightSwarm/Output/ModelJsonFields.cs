@@ -25,7 +25,7 @@ internal static class ModelJsonFields
         writer.WriteNumber("bytes_held", model.BytesHeld);
         writer.WriteBoolean("in_place", model.InPlace);
         writer.WriteTime("added_at", model.AddedMs);
-        MissingFilesText.Write(writer, model.Missing);
+        MissingFilesFormatter.Write(writer, model.Missing);
         writer.WriteOptional("extent", model.Extent);
     }
 

@@ -34,7 +34,7 @@ internal static class NodeDetailsText
         if (reply.Limits is { } limits) text.Fact("Limits", BandwidthLimitsReport.Format(limits, clock));
         ModelLastReadReport.WriteText(text, reply.Reads, now);
         text.Line();
-        DonationReport.WriteText(text, reply.Donations);
+        DonatedFolderReport.WriteText(text, reply.Donations);
     }
 
     // DHT nodes drop an announcement after 32 to 45 minutes.

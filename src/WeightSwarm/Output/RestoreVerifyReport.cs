@@ -25,7 +25,7 @@ internal static class RestoreVerifyReport
                 json.WriteStartObject("summary");
                 foreach (var state in _states) json.WriteNumber(state.Replace('-', '_'), CountFiles(result, state));
                 json.WriteEndObject();
-                CommitProofReport.WriteObject(json, result.Proof);
+                GitCommitProofReport.WriteObject(json, result.Proof);
             },
             text => WriteText(text, result));
         return result.Verdicts.All(file => file.State == "intact") ? ExitCode.Ok : ExitCode.VerificationFailed;
@@ -40,7 +40,8 @@ internal static class RestoreVerifyReport
         text.Line($"{result.Model.Name}@{result.Model.Revision} in {result.Folder}: "
             + string.Join(", ", _states.Where(state => CountFiles(result, state) > 0)
                 .Select(state => $"{Plural.Format((ulong)CountFiles(result, state), "file")} {state}")));
-        if (CommitProofReport.FormatResult("The intact files", result.Proof) is { Length: > 0 } proof) text.Line(proof);
+        if (GitCommitProofReport.FormatResult("The intact files", result.Proof) is { Length: > 0 } proof)
+            text.Line(proof);
     }
 
     private static int CountFiles(RestoreResult result, string state) =>

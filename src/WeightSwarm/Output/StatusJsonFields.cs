@@ -20,7 +20,7 @@ internal static class StatusJsonFields
         WriteEndpoints(json, reply.Endpoints);
         WriteReach(json, reply.Reach);
         NetworkReport.WriteFields(json, reply.Network);
-        DonationReport.WriteFields(json, reply.Donations);
+        DonatedFolderReport.WriteFields(json, reply.Donations);
         json.WriteNumber("nodes_known", reply.NodesKnown);
         json.WriteNumber("nodes_online", reply.NodesOnline);
         if (reply.Unlisted.Count > 0) json.WriteObjects("unlisted", reply.Unlisted, ModelJsonFields.Write);

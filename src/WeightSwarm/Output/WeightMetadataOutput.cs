@@ -58,7 +58,8 @@ internal static class WeightMetadataOutput
     {
         var count = facts.ShardsExpected - facts.ShardsPresent;
         return count == 0
-            ? "" : $"; {MissingFilesText.IncompleteLabel}; {MissingFilesText.FormatFiles(count, facts.MissingShards)}";
+            ? "" : $"; {MissingFilesFormatter.IncompleteLabel}; " +
+                $"{MissingFilesFormatter.FormatFiles(count, facts.MissingShards)}";
     }
 
     private static string FormatGrouped(ulong number) => number.ToString("N0", CultureInfo.InvariantCulture);

@@ -40,7 +40,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
                 $"the service needs '{folder}', but it belongs to '{owner}': move it away, or specify another folder");
         }
         return new ServiceWritableFolder(
-            folder, owner is not null, ServiceFolderGrants.FormatWritable(await GetPathToGrantAsync(folder)));
+            folder, owner is not null, SystemdFolderAccessDropIn.FormatWritable(await GetPathToGrantAsync(folder)));
     }
 
     /// <summary>Creates the folder if necessary and checks that the service's user can write to it.</summary>
@@ -91,7 +91,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         }
         var granted = (await FindLinkedFoldersAsync(path)).Prepend(path).ToArray();
         foreach (var folder in granted) log($"the service may read {folder}");
-        return [.. granted.Select(ServiceFolderGrants.FormatReadable)];
+        return [.. granted.Select(SystemdFolderAccessDropIn.FormatReadable)];
     }
 
     /// <summary>
@@ -108,7 +108,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         return mount.Length == 0 || ServicePathRules.GetWriteRejection(mount) is not null ? folder : mount;
     }
 
-    private bool IsDonation(string folder) => DonationFolder.IsDonation(machine.ResolvePath(folder));
+    private bool IsDonation(string folder) => DonatedFolderStructure.IsDonation(machine.ResolvePath(folder));
 
     /// <summary>Returns the name of the user who owns a folder, or null if it does not exist.</summary>
     private async Task<string?> GetOwnerAsync(string folder) =>

@@ -32,7 +32,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
     {
         var grants = await ReadGrantsAsync();
         foreach (var path in writable) grants.Add((await _folders.ChooseAsync(path)).Line);
-        foreach (var path in readable) grants.Add(ServiceFolderGrants.FormatReadable(path));
+        foreach (var path in readable) grants.Add(SystemdFolderAccessDropIn.FormatReadable(path));
         return (await GetUnitAsync(), grants.ToString());
     }
 
@@ -60,7 +60,8 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         _program.Copy();
         await WriteUnitAsync();
         WriteSettings();
-        if (!grants.IsEmpty) WorldReadableFiles.Write(machine.ResolvePath(ServiceFolderGrants.Path), grants.ToString());
+        if (!grants.IsEmpty)
+            WorldReadableFiles.Write(machine.ResolvePath(SystemdFolderAccessDropIn.Path), grants.ToString());
         await RunSystemctlAsync("daemon-reload");
         if (!start) return;
         await RunSystemctlAsync("enable", SystemdServiceUnit.Name);
@@ -84,7 +85,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         }
         if (FileExists(SystemdServiceUnit.PackagedPath))
             log($"{SystemdServiceUnit.PackagedPath} belongs to a package: 'apt remove weightswarm' removes it");
-        var grants = FileExists(ServiceFolderGrants.Path) ? $", {ServiceFolderGrants.Path}" : "";
+        var grants = FileExists(SystemdFolderAccessDropIn.Path) ? $", {SystemdFolderAccessDropIn.Path}" : "";
         var settings = FileExists(DaemonSettingInputs.SystemFile) ? $", {DaemonSettingInputs.SystemFile}" : "";
         log($"kept {SystemdServiceUnit.StateFolder}, every donated folder{grants}{settings} and the user '{User}'");
     }
@@ -137,10 +138,10 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         }
     }
 
-    private async Task<ServiceFolderGrants> ReadGrantsAsync()
+    private async Task<SystemdFolderAccessDropIn> ReadGrantsAsync()
     {
-        var grants = ServiceFolderGrants.Parse(FileExists(ServiceFolderGrants.Path)
-            ? await File.ReadAllTextAsync(machine.ResolvePath(ServiceFolderGrants.Path), cancellation) : "");
+        var grants = SystemdFolderAccessDropIn.Parse(FileExists(SystemdFolderAccessDropIn.Path)
+            ? await File.ReadAllTextAsync(machine.ResolvePath(SystemdFolderAccessDropIn.Path), cancellation) : "");
         if (FileExists(SystemdServiceUnit.Path))
             grants.AddFromUnit(await File.ReadAllTextAsync(machine.ResolvePath(SystemdServiceUnit.Path), cancellation));
         return grants;

@@ -25,8 +25,8 @@ public class CandidateBenchmarks
         for (var i = 0; i < Candidates; i++)
         {
             var id = PlannerBenchmarks.CreateId(i);
-            (_digests[i], _places[i], _eligible[i]) = (Rendezvous.ComputeNodeDigest(id), i, true);
-            _weights[i] = Rendezvous.GetWeight((long)(i + 1) << 30);
+            (_digests[i], _places[i], _eligible[i]) = (RendezvousHashing.ComputeNodeDigest(id), i, true);
+            _weights[i] = RendezvousHashing.GetWeight((long)(i + 1) << 30);
             _ids[i] = id.Hash.ToArray();
         }
     }
@@ -37,7 +37,7 @@ public class CandidateBenchmarks
     {
         var min = ulong.MaxValue;
         for (var i = 0; i < _digests.Length; i++)
-            min = Math.Min(min, Rendezvous.ComputeScore(Group, _digests[i], _weights[i]));
+            min = Math.Min(min, RendezvousHashing.ComputeScore(Group, _digests[i], _weights[i]));
         return min;
     }
 
@@ -45,8 +45,9 @@ public class CandidateBenchmarks
     [Benchmark(OperationsPerInvoke = Candidates)]
     public int ScoreAndRank()
     {
-        for (var i = 0; i < _digests.Length; i++) _scores[i] = Rendezvous.ComputeScore(Group, _digests[i], _weights[i]);
-        return Rendezvous.GetRank(_scores[77], 77, _scores, _places, _eligible);
+        for (var i = 0; i < _digests.Length; i++)
+            _scores[i] = RendezvousHashing.ComputeScore(Group, _digests[i], _weights[i]);
+        return RendezvousHashing.GetRank(_scores[77], 77, _scores, _places, _eligible);
     }
 
     /// <summary>Uses the library's logarithm, whose last bit may differ between machines.</summary>
@@ -56,7 +57,7 @@ public class CandidateBenchmarks
         var min = double.MaxValue;
         for (var i = 0; i < _digests.Length; i++)
         {
-            var uniform = (Rendezvous.Draw(Group, _digests[i]) + 1.0) / 18446744073709551616.0;
+            var uniform = (RendezvousHashing.Draw(Group, _digests[i]) + 1.0) / 18446744073709551616.0;
             min = Math.Min(min, -Math.Log2(uniform) / _weights[i]);
         }
         return min;

@@ -30,7 +30,7 @@ public class PlannerBenchmarks
         Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
     };
 
-    private readonly Planner _planner = new();
+    private readonly ReplicationPlanner _planner = new();
     private SwarmView _healthy = null!, _oneLost = null!, _underReplicated = null!,
         _underReplicatedWithLocations = null!, _oneDeficit = null!;
     private bool _lost;
@@ -50,7 +50,7 @@ public class PlannerBenchmarks
     }
 
     [Benchmark]
-    public int PassOver50000SlicesWithoutDeficit() => new Planner().Plan(_healthy, _own, _now).Steps.Length;
+    public int PassOver50000SlicesWithoutDeficit() => new ReplicationPlanner().Plan(_healthy, _own, _now).Steps.Length;
 
     /// <summary>Alternates between a view with one node past its grace period and one with that node back.</summary>
     [Benchmark]
@@ -61,20 +61,21 @@ public class PlannerBenchmarks
     }
 
     [Benchmark]
-    public int PassOver50000SlicesAllWithDeficit() => new Planner().Plan(_underReplicated, _own, _now).Steps.Length;
+    public int PassOver50000SlicesAllWithDeficit() =>
+        new ReplicationPlanner().Plan(_underReplicated, _own, _now).Steps.Length;
 
     /// <summary>All slices have a deficit, and nodes declare one of 300 autonomous systems and 40 countries.</summary>
     [Benchmark]
     public int PassOver50000SlicesAllWithDeficitInPlaces() =>
-        new Planner().Plan(_underReplicatedWithLocations, _own, _now).Steps.Length;
+        new ReplicationPlanner().Plan(_underReplicatedWithLocations, _own, _now).Steps.Length;
 
     [Benchmark]
-    public int PassOverOneDeficit() => new Planner().Plan(_oneDeficit, _own, _now).Steps.Length;
+    public int PassOverOneDeficit() => new ReplicationPlanner().Plan(_oneDeficit, _own, _now).Steps.Length;
 
     [Benchmark]
     public int HealthOf50000Slices() => HealthReport.FromView(_healthy, _now).Models.Length;
 
-    private int CountPlanSteps(SwarmView view) => new Planner().Plan(view, _own, _now).Steps.Length;
+    private int CountPlanSteps(SwarmView view) => new ReplicationPlanner().Plan(view, _own, _now).Steps.Length;
 
     /// <summary>Marks the node holding the most models as absent beyond its grace period.</summary>
     private ImmutableSortedDictionary<NodeId, NodeView> MarkOneAbsent(SwarmView view)

@@ -29,10 +29,10 @@ public class SystemdServiceUnitTests
             // The program must exist and be executable, but is never run.
             var path = Path.Combine(folder, SystemdServiceUnit.Name);
             await File.WriteAllTextAsync(path, change(SystemdServiceUnit.Render("/bin/true")));
-            var grants = ServiceFolderGrants.Parse("");
-            grants.Add(ServiceFolderGrants.FormatWritable("/mnt/a disk 100%"));
-            grants.Add(ServiceFolderGrants.FormatWritable("/home/ann/a:b"));
-            grants.Add(ServiceFolderGrants.FormatReadable("/home/ann/models"));
+            var grants = SystemdFolderAccessDropIn.Parse("");
+            grants.Add(SystemdFolderAccessDropIn.FormatWritable("/mnt/a disk 100%"));
+            grants.Add(SystemdFolderAccessDropIn.FormatWritable("/home/ann/a:b"));
+            grants.Add(SystemdFolderAccessDropIn.FormatReadable("/home/ann/models"));
             Directory.CreateDirectory(path + ".d");
             await File.WriteAllTextAsync(path + ".d/folders.conf", grants.ToString());
             return await RunAsync("systemd-analyze", "verify", "--man=no", path);

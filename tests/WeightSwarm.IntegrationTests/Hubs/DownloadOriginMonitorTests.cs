@@ -33,7 +33,8 @@ public sealed class DownloadOriginMonitorTests
             + @"MODEL.*ORIGIN.*\norg/Doomed +2 of 2 +safe +gone .*\norg/Kept +\d of 1 +safe +there ", text);
         using var web = new HttpClient();
         Assert.Contains(
-            "It is gone from 127.0.0.1", await web.GetStringAsync(new Uri($"http://127.0.0.1:{swarm[1].HttpPort}/")),
+            "This model is gone from 127.0.0.1",
+            await web.GetStringAsync(new Uri($"http://127.0.0.1:{swarm[1].HttpPort}/")),
             StringComparison.Ordinal);
 
         hub.Add(doomed);

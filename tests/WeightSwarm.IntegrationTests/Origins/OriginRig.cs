@@ -21,7 +21,7 @@ internal sealed class OriginRig : IAsyncDisposable
 
     private readonly TempFolder _folder = new();
     private readonly WebSeedProxyServer _shim;
-    private readonly OriginWebSeedAttachment _link;
+    private readonly DownloadOriginWebSeed _link;
 
     private OriginRig(TestTorrent torrent, OriginUnderTest origin, ITorrentEngine engine)
     {
@@ -33,7 +33,7 @@ internal sealed class OriginRig : IAsyncDisposable
             Timings = Timings.Drill,
         };
         _shim = new WebSeedProxyServer(Tracker);
-        _link = new OriginWebSeedAttachment(Tracker, _shim, engine);
+        _link = new DownloadOriginWebSeed(Tracker, _shim, engine);
         Content = CreateContent(torrent, origin.Url);
     }
 

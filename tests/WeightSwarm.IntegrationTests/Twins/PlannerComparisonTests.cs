@@ -25,11 +25,11 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Kill_TwoOfFive() => CompareAsync(PlannerScenarios.Kill, nodes: 5, slices: 6, new()
     {
-        ["copies before"] = new(0, 6 * ReplicaReleaseRule.TrimMargin),
-        ["copies to spare"] = new(0, 6 * ReplicaReleaseRule.TrimMargin),
+        ["copies before"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
+        ["copies to spare"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
         ["slices with one holder left"] = FigureTolerance.Any,
         ["ms until all miss the dead"] =
-            new(Timings.ProbeMs, LocalHealth.DegradedScore * Timings.ProbeMisses * Timings.ProbeMs),
+            new(Timings.ProbeMs, LocalNodeHealthScore.DegradedScore * Timings.ProbeMisses * Timings.ProbeMs),
         ["ms until no slice hangs by one copy"] = new(GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
         ["ms until all copies are there again"] = new(2 * GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
     });
@@ -51,7 +51,7 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Drain_TwoOfSix() => CompareAsync(PlannerScenarios.Drain, nodes: 6, slices: 6, new()
     {
-        ["copies to spare"] = new(0, 6 * ReplicaReleaseRule.TrimMargin),
+        ["copies to spare"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
         ["ms until 1 of 2 hold nothing"] = new(GetFetchMs(6), GetRetryMs(2) + Timings.U1.ClaimTtlMs),
         ["ms until 2 of 2 hold nothing"] = new(GetFetchMs(6), GetRetryMs(4) + Timings.U1.ClaimTtlMs),
     });
@@ -64,7 +64,7 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Liar_LosesAllItsData() => CompareAsync(PlannerScenarios.Liar, nodes: 6, slices: 4, new()
     {
-        ["copies to spare"] = new(0, 4 * ReplicaReleaseRule.TrimMargin),
+        ["copies to spare"] = new(0, 4 * ReplicaDeletionProcedure.TrimMargin),
         ["false copies"] = new(3, 0),
         ["verdicts against the liar"] = FigureTolerance.Any,
         ["ms until a lie is found out"] = new(Timings.AuditMs, Timings.AuditMs),

@@ -138,7 +138,7 @@ internal sealed class SimulatedTestbed : IPlannerTestbed
         var held = SliceSet.Create(drained.Disk.Intact.Keys.Select(key => key.Slice));
         drained.Handle(new CoreInput.ReleaseDemanded(
         [
-            new SpaceReleaseRequest("donation", SliceReleaseReason.Drain, long.MaxValue, null,
+            new FreeUpSpaceRequest("donation", SliceDeletionReason.Drain, long.MaxValue, null,
                 ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(model, held)),
         ]), EventKind.Start);
         return Task.CompletedTask;

@@ -20,7 +20,8 @@ internal sealed class ChurnCatalogue
         Entries = [.. Enumerable.Range(0, models).Select(m => CreateEntry(m, SlicesPerModel))];
         for (var model = 0; model < models; model++) _numbers[Entries[model].ModelId] = model;
         _digests = [.. Enumerable.Range(0, setting.Slices).Select(s =>
-            Rendezvous.ComputeOrderDigest(Salt, Rendezvous.GetGroupKey(GetEntry(s), s % SlicesPerModel)))];
+            RendezvousHashing.ComputeOrderDigest(
+                Salt, RendezvousHashing.GetGroupKey(GetEntry(s), s % SlicesPerModel)))];
     }
 
     public int SlicesPerModel { get; }
@@ -75,7 +76,8 @@ internal static class ChurnPlacement
                 if (moment.NextBelow(100) < (node.Uptime.IsAlwaysOn ? 98 : 48)
                     && node.FreeBytes >= ChurnSettings.SliceBytes)
                     first.Add(
-                        Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.PublishedFreeBytes)),
+                        RendezvousHashing.ComputeScore(
+                            digest, node.Digest, RendezvousHashing.GetWeight(node.PublishedFreeBytes)),
                         node.Number);
             foreach (var number in first.Nodes)
             {

@@ -17,7 +17,7 @@ internal sealed class ChurnNode
         BinaryPrimitives.WriteUInt64BigEndian(name, seed);
         BinaryPrimitives.WriteInt32BigEndian(name[8..], number);
         Id = new NodeId(Hash256.Compute(name));
-        Digest = Rendezvous.ComputeNodeDigest(Id);
+        Digest = RendezvousHashing.ComputeNodeDigest(Id);
         PassPhaseMs = (long)(Digest % (ulong)ChurnSettings.Minute);
     }
 

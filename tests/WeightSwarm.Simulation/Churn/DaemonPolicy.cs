@@ -19,7 +19,7 @@ internal sealed class OpenDeficit
     /// <summary>Number of those candidates that may open a claim.</summary>
     public int AbleCount { get; set; }
     /// <summary>When each candidate first saw the deficit.</summary>
-    public Dictionary<int, DeficitWaitState> Memory { get; } = [];
+    public Dictionary<int, SliceFetchWaitState> Memory { get; } = [];
     /// <summary>How far the rendezvous order has been scanned for candidates.</summary>
     public int Scanned { get; set; }
     /// <summary>Since when the slice has had this urgency and a source; null while it has no source.</summary>
@@ -30,8 +30,9 @@ internal sealed class OpenDeficit
 
 /// <summary>
 /// The daemon's policy, built from Core's rules: <see cref="ReplicaNeedRule"/> for need and urgency,
-/// <see cref="Rendezvous"/> for ranking, <see cref="FetchSelector"/> and <see cref="FetchClaimBudget"/> for who fetches
-/// when, and <see cref="ReplicaReleaseRule"/> for releases. Each node runs its own planner pass once a minute.
+/// <see cref="RendezvousHashing"/> for ranking, <see cref="SliceFetchScheduler"/> and <see cref="FetchClaimBudget"/>
+/// for who fetches when, and <see cref="ReplicaDeletionProcedure"/> for releases. Each node runs its own planner pass
+/// once a minute.
 /// </summary>
 internal sealed class DaemonPolicy : ChurnPolicy
 {
@@ -209,8 +210,8 @@ internal sealed class DaemonPolicy : ChurnPolicy
         foreach (var slice in node.NearDeficits.Keys.Order().ToList()) Rank(slice, _open[slice]);
     }
 
-    private ulong GetScore(ChurnNode node, int slice) => Rendezvous.ComputeScore(
-        World.Catalogue.GetOrderDigest(slice), node.Digest, Rendezvous.GetWeight(node.PublishedFreeBytes));
+    private ulong GetScore(ChurnNode node, int slice) => RendezvousHashing.ComputeScore(
+        World.Catalogue.GetOrderDigest(slice), node.Digest, RendezvousHashing.GetWeight(node.PublishedFreeBytes));
 
     public override bool IsStillWanted(Transfer transfer)
     {
@@ -283,7 +284,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
                 node.NearDeficits[number] = GetReevaluationMs(steps[i]);
         }
         if (node.NearDeficits.Count == 0 || node.IsFull) return;
-        var next = PlanValidity.GetNextPassMs(CreateEmptyView(node), new Plan(0, 0, [.. steps]), World.Now);
+        var next = ReplicationPlanExpiry.GetNextPassMs(CreateEmptyView(node), new Plan(0, 0, [.. steps]), World.Now);
         if (next < World.NowMs + World.Timings.PlanMs) WakeAt(node, next);
         if (GetNextEvaluationMs(node) is { } evaluationMs) Wake(node, evaluationMs);
     }
@@ -298,7 +299,7 @@ internal sealed class DaemonPolicy : ChurnPolicy
         World.IsCircuitBreakerOpen && step.Urgency > Urgency.U1 ? long.MaxValue
         : World.NowMs + (step.Action == PlanAction.Wait ? step.DueInMs : ChurnSettings.Hour);
 
-    private void Remember(ChurnNode node, List<ReplicaDeficit> deficits, FetchSelector loop)
+    private void Remember(ChurnNode node, List<ReplicaDeficit> deficits, SliceFetchScheduler loop)
     {
         foreach (var deficit in deficits)
             if (loop.StillWaiting.TryGetValue((deficit.Model.ModelId, deficit.Slice), out var seen))
@@ -329,25 +330,26 @@ internal sealed class DaemonPolicy : ChurnPolicy
             Slice = number % World.Setting.SlicesPerModel,
             Tally = deficit.Tally,
             Bytes = ChurnSettings.SliceBytes,
-            Score = Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.PublishedFreeBytes)),
+            Score = RendezvousHashing.ComputeScore(
+                digest, node.Digest, RendezvousHashing.GetWeight(node.PublishedFreeBytes)),
             Candidates = new FetchCandidateRank(rank, World.Present.Count, 0),
-            JitterMs = Rendezvous.GetJitterMs(digest, node.Digest, number % World.Setting.SlicesPerModel,
+            JitterMs = RendezvousHashing.GetJitterMs(digest, node.Digest, number % World.Setting.SlicesPerModel,
                 World.Timings.GetAcquireDelays(deficit.Tally.Urgency).StepMs / 5),
             Obstacle = deficit.Tally.Sources == 0 ? "no source"
                 : node.Fetching.Exists(f => f.Slice == number) ? "fetches it already" : null,
         };
     }
 
-    private FetchSelector CreateLoop(ChurnNode node, List<ReplicaDeficit> deficits)
+    private SliceFetchScheduler CreateLoop(ChurnNode node, List<ReplicaDeficit> deficits)
     {
         var own = GetSituation(node);
-        var memory = new SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState>();
+        var memory = new SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState>();
         foreach (var deficit in deficits)
             if (_open[GetSliceNumber(deficit)].Memory.TryGetValue(node.Number, out var seen))
                 memory[(deficit.Model.ModelId, deficit.Slice)] = seen;
         // Other nodes are never short of space here: each donates several times what it holds.
         var nodes = new PlannerNodeTable(CreateEmptyView(node), World.Now);
-        return new FetchSelector(
+        return new SliceFetchScheduler(
             nodes, own, CreateBudget(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocation: null);
     }
 

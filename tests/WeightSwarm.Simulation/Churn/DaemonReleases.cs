@@ -8,16 +8,16 @@ namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
 /// Trims as the daemon does. A surplus that a node has seen for a week of uptime becomes a release candidate.
-/// Candidates take turns, and <see cref="ReplicaReleaseRule"/> advances each through intent, wait and proofs of
+/// Candidates take turns, and <see cref="ReplicaDeletionProcedure"/> advances each through intent, wait and proofs of
 /// possession.
 /// </summary>
 internal sealed class DaemonReleases(ChurnWorld world)
 {
     private const int Neighbours = 6;
     private readonly SortedDictionary<int, long> _surplusSince = [];
-    private readonly SortedDictionary<(int Slice, int Node), SliceReleaseAttempt> _releases = [];
+    private readonly SortedDictionary<(int Slice, int Node), ReplicaDeletionAttempt> _releases = [];
 
-    private int TrimFloor => world.Setting.Policy.Copies + ReplicaReleaseRule.TrimMargin;
+    private int TrimFloor => world.Setting.Policy.Copies + ReplicaDeletionProcedure.TrimMargin;
 
     public void OnSliceChanged(int number)
     {
@@ -52,19 +52,19 @@ internal sealed class DaemonReleases(ChurnWorld world)
         if (retryMs < long.MaxValue) world.Schedule(retryMs, ChurnEventKind.Trim, number);
     }
 
-    private ulong GetScore(ChurnNode node, int number) => Rendezvous.ComputeScore(
-        world.Catalogue.GetOrderDigest(number), node.Digest, Rendezvous.GetWeight(node.DonatedBytes));
+    private ulong GetScore(ChurnNode node, int number) => RendezvousHashing.ComputeScore(
+        world.Catalogue.GetOrderDigest(number), node.Digest, RendezvousHashing.GetWeight(node.DonatedBytes));
 
     private void StartRelease(int number, int holder, int slot)
     {
         if (_releases.ContainsKey((number, holder))) return;
         var delay = Math.Max(0, slot) * world.Timings.ReleaseStepMs +
             world.Random.NextBelow(world.Timings.ReleaseJitterMs);
-        _releases[(number, holder)] = new SliceReleaseAttempt
+        _releases[(number, holder)] = new ReplicaDeletionAttempt
         {
             Model = world.Catalogue.GetEntry(number).ModelId,
             Slice = number % world.Setting.SlicesPerModel,
-            Reason = SliceReleaseReason.Trim,
+            Reason = SliceDeletionReason.Trim,
             DueMs = world.NowMs + delay,
         };
         world.Schedule(world.NowMs + delay, ChurnEventKind.Release, number, holder);
@@ -81,22 +81,23 @@ internal sealed class DaemonReleases(ChurnWorld world)
             return;
         }
         var step = GetNextStep(node, key, release);
-        if (step.Action == ReplicaReleaseAction.Challenge)
+        if (step.Action == ReplicaDeletionAction.Challenge)
             step = GetNextStep(node, key, RecordProofs(step.Release, key.Slice));
         _releases[key] = step.Release;
-        if (step.Action is ReplicaReleaseAction.Drop or ReplicaReleaseAction.Complete) _releases.Remove(key);
-        if (step.Action == ReplicaReleaseAction.Withdraw) world.Figures.TrimsWithdrawn++;
-        if (step.Action == ReplicaReleaseAction.Complete) world.RemoveCopy(node, key.Slice);
+        if (step.Action is ReplicaDeletionAction.Drop or ReplicaDeletionAction.Complete) _releases.Remove(key);
+        if (step.Action == ReplicaDeletionAction.Withdraw) world.Figures.TrimsWithdrawn++;
+        if (step.Action == ReplicaDeletionAction.Complete) world.RemoveCopy(node, key.Slice);
         if (_releases.ContainsKey(key))
             world.Schedule(
                 Math.Max(step.Release.DueMs, world.NowMs + world.Timings.PlanMs), ChurnEventKind.Release, key.Slice,
                 key.Node);
     }
 
-    private ReplicaReleaseStep GetNextStep(ChurnNode node, (int Slice, int Node) key, SliceReleaseAttempt release) =>
-        new ReplicaReleaseRule(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
+    private ReplicaDeletionStep GetNextStep(
+        ChurnNode node, (int Slice, int Node) key, ReplicaDeletionAttempt release) =>
+        new ReplicaDeletionProcedure(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
 
-    private ReplicaReleaseInputs GetFacts((int Slice, int Node) key) => new()
+    private ReplicaDeletionInputs GetFacts((int Slice, int Node) key) => new()
     {
         Target = world.Setting.Policy.Copies,
         Holders = [.. world.Slices[key.Slice].Holders.Where(h => h != key.Node).Select(h => world.Nodes[h])
@@ -107,19 +108,19 @@ internal sealed class DaemonReleases(ChurnWorld world)
         Neighbours = Neighbours,
     };
 
-    private IEnumerable<SliceReleaseIntent> GetIntents(int slice) => world.Slices[slice].Holders
+    private IEnumerable<ReplicaDeletionIntent> GetIntents(int slice) => world.Slices[slice].Holders
         .Where(h => _releases.TryGetValue((slice, h), out var r) && r.IsPending)
-        .Select(h => new SliceReleaseIntent(slice, _releases[(slice, h)].Ticket));
+        .Select(h => new ReplicaDeletionIntent(slice, _releases[(slice, h)].Ticket));
 
     /// <summary>Records a proof of possession from every running holder.</summary>
-    private SliceReleaseAttempt RecordProofs(SliceReleaseAttempt release, int slice)
+    private ReplicaDeletionAttempt RecordProofs(ReplicaDeletionAttempt release, int slice)
     {
         foreach (var holder in world.Slices[slice].Holders)
         {
             var pending = _releases.TryGetValue((slice, holder), out var own) && own.IsPending;
-            release = ReplicaReleaseRule.RecordProof(
+            release = ReplicaDeletionProcedure.RecordProof(
                 release, world.Nodes[holder].Id,
-                world.Nodes[holder].On ? ChallengeOutcome.Proven : ChallengeOutcome.Offline,
+                world.Nodes[holder].On ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.Offline,
                 pending ? own!.Ticket.IssuedMs : 0);
         }
         return release;

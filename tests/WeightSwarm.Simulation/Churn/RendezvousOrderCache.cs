@@ -21,7 +21,8 @@ internal sealed class RendezvousOrderCache(ChurnWorld world)
         foreach (var node in world.Nodes)
             if (!node.IsForgotten)
                 _front.Add(
-                    Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.PublishedFreeBytes)),
+                    RendezvousHashing.ComputeScore(
+                        digest, node.Digest, RendezvousHashing.GetWeight(node.PublishedFreeBytes)),
                     node.Number);
         var order = _front.Nodes.ToArray();
         _orders[digest] = (world.NowMs, order);

@@ -55,7 +55,7 @@ internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
             var node = World.Nodes[candidate];
             if (!node.On || node.FreeBytes < ChurnSettings.SliceBytes || node.Fetching.Count >= 4) continue;
             if (!slice.Holders.Contains(candidate) && !slice.Claims.Exists(c => c.Fetcher == candidate))
-                _front.Add(Rendezvous.ComputeScore(digest, node.Digest, 1), candidate);
+                _front.Add(RendezvousHashing.ComputeScore(digest, node.Digest, 1), candidate);
         }
         foreach (var candidate in _front.Nodes.ToArray())
         {

@@ -58,5 +58,6 @@ internal sealed class UptimePattern
 
     // The binary logarithm times ln 2 = 0.693147.
     private long NextExponential(long meanMs) =>
-        (long)((Int128)NegLog2.Compute(_random.Next()) * meanMs * 693_147 / 1_000_000 >> NegLog2.FractionBits);
+        (long)((Int128)FixedPointNegativeLog2.Compute(
+            _random.Next()) * meanMs * 693_147 / 1_000_000 >> FixedPointNegativeLog2.FractionBits);
 }

@@ -76,6 +76,6 @@ internal static class DurabilityTrial
     }
 
     private static double PredictLosses(DurabilitySettings setting, Func<int, double> repairDays, int maxCopies) =>
-        setting.Slices * new BirthDeathChain(setting.LifeDays, repairDays, maxCopies)
+        setting.Slices * new ReplicaLossMarkovChain(setting.LifeDays, repairDays, maxCopies)
             .ComputeLossWithin(setting.Copies, setting.Days);
 }

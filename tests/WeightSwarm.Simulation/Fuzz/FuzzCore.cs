@@ -67,7 +67,7 @@ internal sealed class FuzzCore(FuzzRecords records)
     private void ResetCore()
     {
         _core = new SwarmCore(
-            new CoreDependencies(
+            new SwarmCoreDependencies(
                 FuzzRecords.Network, new SimKey(78, 0), new AcceptAllVerifier(), new SimDisk(1L << 40), 1,
                 new byte[32]),
             _now);

@@ -104,7 +104,7 @@ internal sealed class SybilGroup
         var all = _world.Nodes.Select(n => n.Id).ToList();
         foreach (var subject in _world.Nodes.Take(_honest))
         {
-            var monitors = MonitorSelector.Select(subject.Id, all);
+            var monitors = LivenessMonitorSelector.Select(subject.Id, all);
             foreach (var node in _nodes.Where(n => monitors.Contains(n.Id))) node.ReportDown(subject.Id);
         }
     }

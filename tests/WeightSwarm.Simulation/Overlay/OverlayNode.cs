@@ -17,7 +17,7 @@ namespace WeightSwarm.Simulation.Overlay;
 /// </summary>
 internal sealed class OverlayNode(OverlayWorld world, int number) : IMembershipQueries
 {
-    private readonly CoreOutbox _outbox = new();
+    private readonly CoreOutputCollector _outbox = new();
     private GossipCoordinator? _gossip;
     private DeadlineTimer? _tick, _broadcast;
     private long _wakeMs, _firstTickMs;
@@ -54,7 +54,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembershipQ
         _firstTickMs = world.NowMs + random.NextBelow(world.Timings.TickMs);
         (_tick, _broadcast) = (new DeadlineTimer(2 * number, Tick), new DeadlineTimer(2 * number + 1, Broadcast));
         _gossip = new GossipCoordinator(new GossipDependencies(Key.Id, Records, _outbox, random, secret, this,
-            new LivenessState(Key.Id, startedMs: 0), new ClockMonitor(), new SilenceTimeout()))
+            new LivenessState(Key.Id, startedMs: 0), new ClockMonitor(), new PeerSilenceTimeout()))
         { Handshake = { GossipPort = 7000 } };
         foreach (var member in members) _gossip.Addresses.Learn(member, null, world.Now);
         foreach (var address in invited) _gossip.Addresses.AddInvited(address, world.Now);

@@ -45,7 +45,7 @@ internal static class StateTrial
         figures["records"] = records.Count;
         figures["bytes of the records"] = records.Sum(r => (long)r.Length);
         var core = new SwarmCore(
-            new CoreDependencies(network, own, own, new Counter(), seed, new byte[32]), new Instant(Day, unixMs));
+            new SwarmCoreDependencies(network, own, own, new Counter(), seed, new byte[32]), new Instant(Day, unixMs));
         core.Handle(new CoreInput.RecordsRestored(records), new Instant(Day, unixMs));
         core.Handle(
             new CoreInput.DescriptionChanged(new NodeSelfDescription(
@@ -89,12 +89,12 @@ internal static class StateTrial
         var holdings = Enumerable.Range(member, HoldingsPerNode).Select(n => n % models).Distinct()
             .Select(model => SampleRecords.CreateHolding(network, key, model, (ulong)issuedMs, issuedMs)).ToList();
         IEnumerable<uint> buckets = nodes < MinShardedNodes
-            ? [] : holdings.Select(h => Bucket.Compute(h, Bucket.MaxBits))
-            .Append(Bucket.GetAssigned(key.Id)).Distinct().Order().Select(b => (uint)b);
+            ? [] : holdings.Select(h => CatalogueShard.Compute(h, CatalogueShard.MaxBits))
+            .Append(CatalogueShard.GetAssigned(key.Id)).Distinct().Order().Select(b => (uint)b);
         var node = SampleRecords.CreateNodeRecord(network, key, member, (ulong)issuedMs, issuedMs, buckets);
         yield return node;
         foreach (var holding in holdings)
-            if (nodes < MinShardedNodes || Bucket.Compute(holding, Bucket.MaxBits) < Buckets)
+            if (nodes < MinShardedNodes || CatalogueShard.Compute(holding, CatalogueShard.MaxBits) < Buckets)
                 yield return holding;
         var renewedMs = unixMs - random.NextBelow(Day);
         yield return RecordEnvelopeCodec.Write(

@@ -45,7 +45,7 @@ internal sealed class Liars(string name, int days) : RealScenario
         if (figures["min to find, p99"] > DetectionDeadlineMs / Minute)
             throw new ScenarioFailedException(
                 $"1 % of false copies take longer than {DetectionDeadlineMs / Hour} h to detect");
-        if (world.Audits.Outcomes.GetValueOrDefault(ChallengeOutcome.NotHeld) > 0)
+        if (world.Audits.Outcomes.GetValueOrDefault(StorageChallengeOutcome.NotHeld) > 0)
             throw new ScenarioFailedException("an honest holder denies holding a slice it advertises");
         AssertNoHonestNodeFailed(world, liars);
     }
@@ -112,9 +112,10 @@ internal sealed class Liars(string name, int days) : RealScenario
             figures["not found"] = _lies.Values.Count(l => l.FoundMs is null);
         }
 
-        private void OnChallengeEnded(SimNode challenger, CopyKey copy, ChallengeOutcome outcome)
+        private void OnChallengeEnded(SimNode challenger, CopyKey copy, StorageChallengeOutcome outcome)
         {
-            if (outcome != ChallengeOutcome.Failed || !_lies.TryGetValue(copy, out var lie) || lie.FoundMs is not null)
+            if (outcome != StorageChallengeOutcome.Failed || !_lies.TryGetValue(copy, out var lie)
+                || lie.FoundMs is not null)
                 return;
             _lies[copy] = lie with { FoundMs = _world.NowMs };
         }

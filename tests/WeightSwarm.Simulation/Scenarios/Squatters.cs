@@ -15,8 +15,9 @@ internal sealed class Squatters(string name, bool lies) : RealScenario
     private const int SquatterCount = 20, NewSlices = 16;
 
     // How the liars respond to a progress challenge.
-    private static readonly ChallengeOutcome[] _responses =
-        [ChallengeOutcome.Offline, ChallengeOutcome.Failed, ChallengeOutcome.NotHeld, ChallengeOutcome.Unknown];
+    private static readonly StorageChallengeOutcome[] _responses =
+        [StorageChallengeOutcome.Offline, StorageChallengeOutcome.Failed, StorageChallengeOutcome.NotHeld,
+            StorageChallengeOutcome.Unknown];
 
     public override string Name => name;
     public override string Description => lies

@@ -34,7 +34,8 @@ internal sealed class TrimTrial
     {
         _setting = setting;
         _random = new SplitMix64(SplitMix64.Mix(seed));
-        var count = setting.Copies + ReplicaReleaseRule.TrimMargin + 1 + (int)_random.NextBelow(setting.MaxSurplus);
+        var count = setting.Copies + ReplicaDeletionProcedure.TrimMargin + 1 +
+            (int)_random.NextBelow(setting.MaxSurplus);
         _holders = new TrimHolder[count];
         for (var n = 0; n < count; n++) _holders[n] = CreateHolder(n);
         _delays = new long[count, count];
@@ -57,7 +58,7 @@ internal sealed class TrimTrial
     {
         // The floor is N if any holder drains, and N + h if all trim.
         var required = _setting.Copies +
-            (_holders.All(h => h.Reason == SliceReleaseReason.Trim) ? ReplicaReleaseRule.TrimMargin : 0);
+            (_holders.All(h => h.Reason == SliceDeletionReason.Trim) ? ReplicaDeletionProcedure.TrimMargin : 0);
         var floor = Math.Min(Intact, required);
         foreach (var holder in _holders.Where(h => h.Alive))
             ScheduleAt(_random.NextBelow(_setting.StartMs + 1), () => Start(holder));
@@ -76,17 +77,17 @@ internal sealed class TrimTrial
         {
             Number = number,
             Public = _public[number],
-            Rule = new ReplicaReleaseRule(id, _setting.Timings, _random.Split()),
+            Rule = new ReplicaDeletionProcedure(id, _setting.Timings, _random.Split()),
             Reason = _random.NextBelow(100) < _setting.DrainPercent
-                ? SliceReleaseReason.Drain : SliceReleaseReason.Trim,
+                ? SliceDeletionReason.Drain : SliceDeletionReason.Trim,
             Alive = _random.NextBelow(100) >= _setting.DeadPercent,
             Side = (int)_random.NextBelow(2),
             ClockMs = _random.NextBelow(_setting.SkewMs + 1),
-            Release = new SliceReleaseAttempt
+            Release = new ReplicaDeletionAttempt
             {
                 Model = default,
                 Slice = 0,
-                Reason = SliceReleaseReason.Trim,
+                Reason = SliceDeletionReason.Trim,
                 DueMs = 0
             },
         };
@@ -113,7 +114,8 @@ internal sealed class TrimTrial
     private void DecideNaively(TrimHolder holder)
     {
         var facts = GetFacts(holder);
-        if (ReplicaReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason)) ReleaseReplica(holder);
+        if (ReplicaDeletionProcedure.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason))
+            ReleaseReplica(holder);
     }
 
     private void Step(TrimHolder holder)
@@ -124,18 +126,20 @@ internal sealed class TrimTrial
         holder.Release = next;
         switch (act)
         {
-            case ReplicaReleaseAction.Announce: holder.Intent = (_now, next.Ticket, Never); break;
-            case ReplicaReleaseAction.Withdraw: holder.Intent = holder.Intent!.Value with { WithdrawnMs = _now }; break;
-            case ReplicaReleaseAction.Challenge:
+            case ReplicaDeletionAction.Announce: holder.Intent = (_now, next.Ticket, Never); break;
+            case ReplicaDeletionAction.Withdraw:
+                holder.Intent =
+                holder.Intent!.Value with { WithdrawnMs = _now }; break;
+            case ReplicaDeletionAction.Challenge:
                 foreach (var asked in next.Challenged) Challenge(holder, _holders.First(h => h.Public.Node == asked));
                 break;
-            case ReplicaReleaseAction.Complete:
+            case ReplicaDeletionAction.Complete:
                 ReleaseReplica(holder);
                 return;
         }
         if (next.Phase != before) WakeAt(holder, next.DueMs);
         // Re-evaluate halfway through the wait; the product does so on every tick.
-        if (act == ReplicaReleaseAction.Announce)
+        if (act == ReplicaDeletionAction.Announce)
             ScheduleAt(_now + _setting.Timings.ReleaseWaitMs / 2, () => Step(holder));
     }
 
@@ -150,8 +154,8 @@ internal sealed class TrimTrial
         {
             if (!challenger.Holds || challenger.Release.Ticket != ticket) return;
             var reached = holder.Alive && CanReach(challenger, holder, _now);
-            var outcome = !reached ? ChallengeOutcome.Offline
-                : holder.Holds ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
+            var outcome = !reached ? StorageChallengeOutcome.Offline
+                : holder.Holds ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld;
             var ticketMs = reached && holder.Pending && _setting.Rule == TrimRule.Ticketed
                 ? holder.Release.Ticket.IssuedMs : 0;
             var arrives = _now + _random.NextBelow(Math.Max(1, GetDueMs(challenger) - _now));
@@ -160,10 +164,12 @@ internal sealed class TrimTrial
     }
 
     private void Receive(
-        TrimHolder challenger, ReplicaReleaseTicket ticket, TrimHolder holder, ChallengeOutcome outcome, long ticketMs)
+        TrimHolder challenger, ReplicaDeletionTicket ticket, TrimHolder holder, StorageChallengeOutcome outcome,
+        long ticketMs)
     {
         if (!challenger.Holds || challenger.Release.Ticket != ticket) return;
-        challenger.Release = ReplicaReleaseRule.RecordProof(challenger.Release, holder.Public.Node, outcome, ticketMs);
+        challenger.Release =
+            ReplicaDeletionProcedure.RecordProof(challenger.Release, holder.Public.Node, outcome, ticketMs);
         Step(challenger);
     }
 
@@ -177,10 +183,10 @@ internal sealed class TrimTrial
         _minCopies = Math.Min(_minCopies, Intact);
     }
 
-    private ReplicaReleaseInputs GetFacts(TrimHolder viewer)
+    private ReplicaDeletionInputs GetFacts(TrimHolder viewer)
     {
         var holders = new List<OtherSliceHolder>(_holders.Length);
-        var intents = new List<SliceReleaseIntent>();
+        var intents = new List<ReplicaDeletionIntent>();
         var reached = 0;
         foreach (var other in _holders)
         {
@@ -190,9 +196,9 @@ internal sealed class TrimTrial
             if (other.Intent is not { } intent || GetArrivalMs(other, viewer, intent.AtMs) > _now) continue;
             if (GetArrivalMs(other, viewer, intent.WithdrawnMs) <= _now) continue;
             if (_now < intent.AtMs + _setting.Timings.IntentTtlMs)
-                intents.Add(new SliceReleaseIntent(0, intent.Ticket));
+                intents.Add(new ReplicaDeletionIntent(0, intent.Ticket));
         }
-        var facts = new ReplicaReleaseInputs
+        var facts = new ReplicaDeletionInputs
         {
             Target = _setting.Copies,
             Holders = ImmutableCollectionsMarshal.AsImmutableArray(holders.ToArray()),
@@ -200,7 +206,11 @@ internal sealed class TrimTrial
             MonitorsUnreachable = 2 * reached < _holders.Length - 1,
             Neighbours = reached,
         };
-        return facts with { Wanted = ReplicaReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(viewer.Reason) };
+        return facts with
+        {
+            Wanted =
+            ReplicaDeletionProcedure.CountSeen(facts) >= facts.GetRequiredReplicas(viewer.Reason)
+        };
     }
 
     private bool CanReach(TrimHolder one, TrimHolder other, long atMs) =>

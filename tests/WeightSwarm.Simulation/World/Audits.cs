@@ -19,13 +19,13 @@ internal sealed class Audits(SimWorld world)
     public int LostPerMille { get; set; }
 
     /// <summary>Completed challenges by outcome.</summary>
-    public SortedDictionary<ChallengeOutcome, long> Outcomes { get; } = [];
+    public SortedDictionary<StorageChallengeOutcome, long> Outcomes { get; } = [];
 
     /// <summary>Number of leaves that holders have proven.</summary>
     public long LeavesProven { get; private set; }
 
     /// <summary>Called when a challenge ends.</summary>
-    public Action<SimNode, CopyKey, ChallengeOutcome>? Ended { get; set; }
+    public Action<SimNode, CopyKey, StorageChallengeOutcome>? Ended { get; set; }
 
     public void Challenge(SimNode challenger, CoreOutput.RequestAudit request)
     {
@@ -34,34 +34,34 @@ internal sealed class Audits(SimWorld world)
         world.In(there, () =>
         {
             var outcome = GetOutcome(challenger, world.GetNode(request.Copy.Holder), request.Copy);
-            world.In(outcome == ChallengeOutcome.Offline ? request.TimeoutMs - there : back, () =>
+            world.In(outcome == StorageChallengeOutcome.Offline ? request.TimeoutMs - there : back, () =>
             {
                 if (challenger.Incarnation == incarnation) Complete(challenger, request, outcome);
             });
         });
     }
 
-    private void Complete(SimNode challenger, CoreOutput.RequestAudit request, ChallengeOutcome outcome)
+    private void Complete(SimNode challenger, CoreOutput.RequestAudit request, StorageChallengeOutcome outcome)
     {
         Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
-        if (outcome == ChallengeOutcome.Proven) LeavesProven += request.Leaves;
+        if (outcome == StorageChallengeOutcome.Proven) LeavesProven += request.Leaves;
         Ended?.Invoke(challenger, request.Copy, outcome);
         challenger.Handle(new CoreInput.AuditEnded(
-            request.Copy, request.Nonce, outcome, outcome == ChallengeOutcome.Failed
+            request.Copy, request.Nonce, outcome, outcome == StorageChallengeOutcome.Failed
                 ? "wrong data" : ""), EventKind.Audit);
     }
 
-    private ChallengeOutcome GetOutcome(SimNode challenger, SimNode holder, CopyKey copy)
+    private StorageChallengeOutcome GetOutcome(SimNode challenger, SimNode holder, CopyKey copy)
     {
         if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number) ||
             !holder.Disk.IsAvailable((copy.Model, copy.Slice)))
-            return ChallengeOutcome.Offline;
-        if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return ChallengeOutcome.Offline;
+            return StorageChallengeOutcome.Offline;
+        if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return StorageChallengeOutcome.Offline;
         if (Outsourcers.Contains(holder.Number)) return GetOutsourcedOutcome(holder, copy.Model, copy.Slice);
-        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return ChallengeOutcome.Failed;
+        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return StorageChallengeOutcome.Failed;
         var held = holder.Disk.Has(copy.Model, copy.Slice) &&
             holder.Core.Held.TryGetValue(copy.Model, out var slices) && slices.Contains(copy.Slice);
-        return held ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
+        return held ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld;
     }
 
     /// <summary>Completed timed challenges by outcome.</summary>
@@ -71,10 +71,11 @@ internal sealed class Audits(SimWorld world)
     public SortedSet<int> Outsourcers { get; } = [];
 
     /// <summary>Returns an outsourcer's outcome. It can use any reachable holder, including the challenger.</summary>
-    public ChallengeOutcome GetOutsourcedOutcome(SimNode outsourcer, Core.Common.Values.Hash256 model, int slice) =>
+    public StorageChallengeOutcome GetOutsourcedOutcome(
+        SimNode outsourcer, Core.Common.Values.Hash256 model, int slice) =>
         world.Oracle.GetHolders(model, slice)
             .Any(n => world.Nodes[n].Awake && world.Net.CanExchange(n, outsourcer.Number))
-            ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
+            ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld;
 
     /// <summary>
     /// Simulates a timed hash. Nothing is hashed: the outcome follows from the two disks' contents and from whether the

@@ -37,7 +37,8 @@ internal static class BucketChecks
 
     private static bool ShouldHave(SimWorld world, SimNode node, Record record)
     {
-        var bucket = Bucket.Compute(record, world.Buckets.Bits);
-        return bucket == Bucket.None || record.Author == node.Id || node.Core.Buckets?.Contains(bucket) != false;
+        var bucket = CatalogueShard.Compute(record, world.Buckets.Bits);
+        return bucket == CatalogueShard.None || record.Author == node.Id
+            || node.Core.Buckets?.Contains(bucket) != false;
     }
 }

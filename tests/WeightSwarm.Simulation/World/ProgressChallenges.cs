@@ -20,17 +20,17 @@ internal sealed class ProgressChallenges(SimWorld world)
     public int LostPerMille { get; set; }
 
     /// <summary>Determines a hostile node's response.</summary>
-    public Func<SimNode, ChallengeOutcome> HostileResponse { get; set; } = _ => ChallengeOutcome.Offline;
+    public Func<SimNode, StorageChallengeOutcome> HostileResponse { get; set; } = _ => StorageChallengeOutcome.Offline;
 
     /// <summary>Completed challenges by outcome.</summary>
-    public SortedDictionary<ChallengeOutcome, long> Outcomes { get; } = [];
+    public SortedDictionary<StorageChallengeOutcome, long> Outcomes { get; } = [];
 
     /// <summary>Number of challenges per claim.</summary>
     public SortedDictionary<CopyKey, long> CountByClaim { get; } = [];
 
     /// <summary>Total size of challenges and responses.</summary>
     public long Bytes => Outcomes.Values.Sum() * ChallengeBytes +
-        Outcomes.GetValueOrDefault(ChallengeOutcome.Proven) * ProofBytes;
+        Outcomes.GetValueOrDefault(StorageChallengeOutcome.Proven) * ProofBytes;
 
     public void Challenge(SimNode challenger, CoreOutput.RequestProgressProof request)
     {
@@ -39,7 +39,7 @@ internal sealed class ProgressChallenges(SimWorld world)
         world.In(NextDelayMs(), () =>
         {
             var outcome = GetOutcome(challenger, world.GetNode(request.Claim.Holder), request);
-            world.In(outcome == ChallengeOutcome.Offline ? request.TimeoutMs : NextDelayMs(), () =>
+            world.In(outcome == StorageChallengeOutcome.Offline ? request.TimeoutMs : NextDelayMs(), () =>
             {
                 Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
                 if (challenger.Incarnation == incarnation)
@@ -49,17 +49,18 @@ internal sealed class ProgressChallenges(SimWorld world)
         });
     }
 
-    private ChallengeOutcome GetOutcome(SimNode challenger, SimNode claimant, CoreOutput.RequestProgressProof request)
+    private StorageChallengeOutcome GetOutcome(
+        SimNode challenger, SimNode claimant, CoreOutput.RequestProgressProof request)
     {
         if (!claimant.IsResponsive || !world.Net.CanExchange(challenger.Number, claimant.Number))
-            return ChallengeOutcome.Offline;
-        if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return ChallengeOutcome.Offline;
+            return StorageChallengeOutcome.Offline;
+        if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return StorageChallengeOutcome.Offline;
         if (claimant.Hostile is not null) return HostileResponse(claimant);
         var key = (request.Claim.Model, request.Claim.Slice);
-        if (claimant.Disk.Has(key.Model, key.Slice)) return ChallengeOutcome.Proven;
+        if (claimant.Disk.Has(key.Model, key.Slice)) return StorageChallengeOutcome.Proven;
         return claimant.Transfers.GetPieces(key) is { } pieces
             && SliceProgressMap.FromPieces(pieces).Contains(SelectPart(request))
-            ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
+            ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld;
     }
 
     private static int SelectPart(CoreOutput.RequestProgressProof request)

@@ -27,7 +27,7 @@ internal sealed class Releases(SimWorld world)
         world.In(there, () =>
         {
             var (outcome, ticket) = GetOutcome(challenger, holder, request);
-            var after = outcome == ChallengeOutcome.Offline ? request.TimeoutMs - there : back;
+            var after = outcome == StorageChallengeOutcome.Offline ? request.TimeoutMs - there : back;
             world.In(after, () =>
             {
                 if (challenger.Incarnation == incarnation)
@@ -83,18 +83,18 @@ internal sealed class Releases(SimWorld world)
         node.Transfers.ReportCapacity();
     }
 
-    private (ChallengeOutcome Outcome, long TicketMs) GetOutcome(
+    private (StorageChallengeOutcome Outcome, long TicketMs) GetOutcome(
         SimNode challenger, SimNode holder, CoreOutput.RequestProof request)
     {
         if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number) ||
             !holder.Disk.IsAvailable((request.Model, request.Slice)))
-            return (ChallengeOutcome.Offline, 0);
+            return (StorageChallengeOutcome.Offline, 0);
         var ticket = holder.Core.GetReleaseTicketMs(request.Model, request.Slice);
         if (world.Audits.Outsourcers.Contains(holder.Number))
             return (world.Audits.GetOutsourcedOutcome(holder, request.Model, request.Slice), ticket);
         var held = holder.Disk.Has(request.Model, request.Slice) &&
             holder.Core.Held.TryGetValue(request.Model, out var slices) && slices.Contains(request.Slice);
-        return (held ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld, ticket);
+        return (held ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld, ticket);
     }
 
     private int NextDelayMs() => 5 + (int)world.Random.NextBelow(ProofMs);

@@ -91,7 +91,7 @@ internal sealed class SimNode
         _world.Log.Trace(_world.NowMs, Number, $"starts as {Id.ShortId}");
         var secret = new byte[32];
         _world.Random.Split().Fill(secret);
-        var dependencies = new CoreDependencies(_world.Network, _key, _key, Disk, _world.Random.Next(), secret)
+        var dependencies = new SwarmCoreDependencies(_world.Network, _key, _key, Disk, _world.Random.Next(), secret)
         {
             Known = _world.RecordCache,
             TrustsPeers = !_world.SerialiseFrames,
@@ -177,12 +177,12 @@ internal sealed class SimNode
     }
 
     /// <summary>Sends the release demand that the daemon sends on behalf of an owner or a volume.</summary>
-    public void DemandRelease(SliceReleaseReason reason, long bytes, long? deadlineUnixMs = null)
+    public void DemandRelease(SliceDeletionReason reason, long bytes, long? deadlineUnixMs = null)
     {
         var held = Disk.Recorded.Where(k => Disk.Intact.Contains(k) && Disk.Intact[k] > 0).GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         Handle(new CoreInput.ReleaseDemanded(bytes <= 0 || held.IsEmpty ? []
-            : [new SpaceReleaseRequest("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
+            : [new FreeUpSpaceRequest("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
     }
 
     public void UpdateDescription(bool draining = false)

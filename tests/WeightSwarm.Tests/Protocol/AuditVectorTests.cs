@@ -54,7 +54,7 @@ public sealed class AuditVectorTests
         foreach (var vector in _file.All("draws"))
             Assert.Equal(
                 vector.All("drawn").Select(place => new MerkleLeafPosition(place.Int("file"), place.Int("leaf"))),
-                ChallengeLeafSelector.Select(
+                StorageChallengeBlockSelector.Select(
                     _model.Leaves, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("leaves")));
     }
 
@@ -83,11 +83,11 @@ public sealed class AuditVectorTests
     // Slice 0 starts with a one-byte file, whose only leaf is its root.
     private static readonly MerkleLeafProof[] _held = [new(new TestModel().Contents[0], [])];
 
-    private static ChallengeOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
+    private static StorageChallengeOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
     {
-        1 => ChallengeOutcome.Proven,
-        3 => ChallengeOutcome.NotHeld,
-        _ => ChallengeOutcome.Unknown,
+        1 => StorageChallengeOutcome.Proven,
+        3 => StorageChallengeOutcome.NotHeld,
+        _ => StorageChallengeOutcome.Unknown,
     };
 
     private static string GetExpectedFault(JsonElement vector) => vector.Int("state") == 0 ? "it is busy" : "";

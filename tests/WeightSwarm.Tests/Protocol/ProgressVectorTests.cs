@@ -21,7 +21,7 @@ public sealed class ProgressVectorTests
         {
             var parts = SliceProgressMap.FromBitmap(vector.Bytes("parts"));
             Assert.Equal(vector.Bytes("parts"), parts.ToArray());
-            var drawn = ChallengeLeafSelector.SelectWithin(
+            var drawn = StorageChallengeBlockSelector.SelectWithin(
                 CreateLayout(vector.Int("pieces_per_slice")), nonce, _file.Hash("model"), vector.Int("slice"), parts);
             MerkleLeafPosition[] one = drawn is { } place ? [place] : [];
             Assert.Equal(vector.All("drawn").Select(d => new MerkleLeafPosition(d.Int("file"), d.Int("leaf"))), one);
@@ -72,11 +72,11 @@ public sealed class ProgressVectorTests
         });
     }
 
-    private static ChallengeOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
+    private static StorageChallengeOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
     {
-        1 => ChallengeOutcome.Proven,
-        3 => ChallengeOutcome.NotHeld,
-        _ => ChallengeOutcome.Unknown,
+        1 => StorageChallengeOutcome.Proven,
+        3 => StorageChallengeOutcome.NotHeld,
+        _ => StorageChallengeOutcome.Unknown,
     };
 
     private sealed class ReplaySigner(V1.Answer answer) : ISigner

@@ -32,7 +32,7 @@ public sealed class ProtocolDocumentTests
 
     [Fact]
     public void Document_HasEveryVerdictAndViolation() => AssertHas(
-        Enum.GetNames<RecordAcceptance>().Concat(Enum.GetNames<ProtocolViolation>()).Select(name => $"`{name}`"));
+        Enum.GetNames<AddRecordResult>().Concat(Enum.GetNames<ProtocolViolation>()).Select(name => $"`{name}`"));
 
     [Fact]
     public void Document_HasEveryFieldOfTheBodies() => AssertHas(
@@ -63,10 +63,10 @@ public sealed class ProtocolDocumentTests
         $"at most {ModelDeclineRule.MaxRules} rules, {FormatNumber(ModelDeclineRule.MaxBytes)}",
         $"| {Manifest.MaxBytes >> 20} MiB; {FormatNumber(Metainfo.MaxFiles)}; {FormatNumber(SliceLayout.MaxSlices)}; " +
         "2^50 |",
-        $"| {ChallengeLeafSelector.MaxLeaves}; 8 |",
-        $"| {TimedHashSpanSelector.MaxSpans}; {TimedHashSpanSelector.LeavesPerSpan}; " +
+        $"| {StorageChallengeBlockSelector.MaxLeaves}; 8 |",
+        $"| {TimedChallengeSpanSelector.MaxSpans}; {TimedChallengeSpanSelector.LeavesPerSpan}; " +
         $"{FormatNumber(SliceProgressMap.MaxParts)} |",
-        $"| 6; 12; 24; {MonitorSelector.PerNode} |",
+        $"| 6; 12; 24; {LivenessMonitorSelector.PerNode} |",
         $"| {Timings.Real.ClockSkewMs / 60_000} min ({Timings.Drill.ClockSkewMs / 1000} s) |",
     ]);
 

@@ -90,7 +90,7 @@ public sealed class RecordVectorTests
             foreach (var vector in Vectors.Load(file).All("accepted"))
             {
                 var verdict = set.Offer(vector.Bytes("envelope"), GetNow(file), out _);
-                Assert.True(verdict == RecordAcceptance.Accepted, $"'{vector.Text("name")}' is {verdict}");
+                Assert.True(verdict == AddRecordResult.Accepted, $"'{vector.Text("name")}' is {verdict}");
             }
         return (set, GetNow("node-records"));
     }

@@ -18,14 +18,14 @@ public sealed class ScoreVectorTests
     public void NegLog2_MatchesVectorsExactly()
     {
         foreach (var vector in _file.All("neg_log2"))
-            Assert.Equal(vector.Number("value"), NegLog2.Compute(vector.Number("uniform")));
+            Assert.Equal(vector.Number("value"), FixedPointNegativeLog2.Compute(vector.Number("uniform")));
     }
 
     [Fact]
     public void Weights_MatchVectors()
     {
         foreach (var vector in _file.All("weights"))
-            Assert.Equal(vector.Number("weight"), Rendezvous.GetWeight((long)vector.Number("free_bytes")));
+            Assert.Equal(vector.Number("weight"), RendezvousHashing.GetWeight((long)vector.Number("free_bytes")));
     }
 
     [Fact]
@@ -36,13 +36,14 @@ public sealed class ScoreVectorTests
         {
             var entry = CreateEntry(vector);
             var (node, slice) = (new NodeId(vector.Hash("node")), vector.Int("slice"));
-            var group = Rendezvous.GetGroupKey(entry, slice);
-            var weight = Rendezvous.GetWeight((long)vector.Number("free_bytes"));
+            var group = RendezvousHashing.GetGroupKey(entry, slice);
+            var weight = RendezvousHashing.GetWeight((long)vector.Number("free_bytes"));
             Assert.Equal(vector.Hash("group_key"), group);
             Assert.Equal(vector.Number("lot"),
-                Rendezvous.Draw(Rendezvous.ComputeOrderDigest(salt, group), Rendezvous.ComputeNodeDigest(node)));
+                RendezvousHashing.Draw(
+                    RendezvousHashing.ComputeOrderDigest(salt, group), RendezvousHashing.ComputeNodeDigest(node)));
             Assert.Equal(vector.Number("weight"), weight);
-            Assert.Equal(vector.Number("score"), Rendezvous.ComputeScore(salt, group, node, weight));
+            Assert.Equal(vector.Number("score"), RendezvousHashing.ComputeScore(salt, group, node, weight));
         }
     }
 
@@ -63,7 +64,7 @@ public sealed class ScoreVectorTests
         foreach (var vector in _file.All("monitors"))
             Assert.Equal(
                 vector.All("monitors").Select(ReadNodeId),
-                MonitorSelector.Select(new NodeId(vector.Hash("subject")), members));
+                LivenessMonitorSelector.Select(new NodeId(vector.Hash("subject")), members));
     }
 
     private static NodeId ReadNodeId(JsonElement id) => new(new Hash256(Vectors.Bytes(id)));

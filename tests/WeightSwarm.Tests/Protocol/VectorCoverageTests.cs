@@ -95,7 +95,7 @@ public sealed class VectorCoverageTests
     [Fact]
     public void RejectionVectors_CoverEveryVerdict() => Assert.Equal(
         // NotSubscribed depends on the receiving node, not on the record.
-        Enum.GetNames<RecordAcceptance>().Except([nameof(RecordAcceptance.NotSubscribed)])
+        Enum.GetNames<AddRecordResult>().Except([nameof(AddRecordResult.NotSubscribed)])
             .Order(StringComparer.Ordinal),
         Vectors.LoadSection("refusals", "offered").EnumerateArray().Select(vector => vector.Text("verdict")).Distinct()
             .Order(StringComparer.Ordinal));

@@ -106,7 +106,7 @@ public sealed class ChurnTests
             var model = view.Models.Single(m => m.Entry.ModelId == entry.ModelId);
             var slice = number % world.Setting.SlicesPerModel;
             new ModelReplicaCounter(index, model).Count(slice, withOwnClaim: false);
-            var takers = new FetchCandidateRanker(index, own);
+            var takers = new ReplicaPlacementRanker(index, own);
             takers.SelectGroup(entry, slice);
             Assert.Equal(rank, takers.Count(ChurnSettings.SliceBytes).Rank);
         }

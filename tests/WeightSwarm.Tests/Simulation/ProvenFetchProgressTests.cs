@@ -49,9 +49,9 @@ public sealed class ProvenFetchProgressTests
         world.RunUntil("a second copy", Hour, 10 * Second,
             () => world.Oracle.GetHolders(entry.ModelId, 0).Count == 2, world.DescribeCopies);
         Assert.Equal(1, world.Metrics.FetchesStarted);
-        Assert.Equal([ChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
+        Assert.Equal([StorageChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
         // Three challengers, each sending at most four challenges per timeout, usually two.
-        Assert.InRange(world.Progress.Outcomes[ChallengeOutcome.Proven], 20, 3 * 4 * 8);
+        Assert.InRange(world.Progress.Outcomes[StorageChallengeOutcome.Proven], 20, 3 * 4 * 8);
     }
 
     [Theory]
@@ -64,8 +64,8 @@ public sealed class ProvenFetchProgressTests
         StartNetwork(world, holders: 2, 1024 * MiB);
         world.RunFor(5 * Hour + Hour / 2);
         Assert.Equal(1, world.Metrics.FetchesStarted);
-        Assert.Equal([ChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
-        Assert.InRange(world.Progress.Outcomes[ChallengeOutcome.Proven], 30, 3 * 4 * 11);
+        Assert.Equal([StorageChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
+        Assert.InRange(world.Progress.Outcomes[StorageChallengeOutcome.Proven], 30, 3 * 4 * 11);
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class ProvenFetchProgressTests
         world.RunFor(3 * Minute);
         Assert.Equal(2, world.Metrics.FetchesStarted);
         world.RunFor(2 * Hour);
-        Assert.Equal([ChallengeOutcome.Offline], world.Progress.Outcomes.Keys);
+        Assert.Equal([StorageChallengeOutcome.Offline], world.Progress.Outcomes.Keys);
         Assert.All(world.Nodes, node => Assert.DoesNotContain(node.Core.View!.Nodes.Values, n => n.BreaksClaims));
     }
 }

@@ -11,7 +11,8 @@ namespace WeightSwarm.Core.Cluster.FailureDetection;
 /// returns. A node that has just started, is degraded or hears from no peer reports nobody as down, because the fault
 /// is probably its own. A new subject gets a full timeout, since it has yet to connect.
 /// </summary>
-internal sealed class FailureDetector(NodeId self, LivenessState liveness, SilenceTimeout timeout, MemberTable members)
+internal sealed class FailureDetector(
+    NodeId self, LivenessState liveness, PeerSilenceTimeout timeout, MemberTable members)
 {
     // The last observation published about each node, and when.
     private readonly SortedDictionary<NodeId, (bool Down, long AtMs)> _last = [];
@@ -20,7 +21,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
     private readonly SortedDictionary<NodeId, Watched> _watched = [];
     private Watched[]? _all;
     private readonly List<NodeId> _newSubjects = [];
-    private readonly MonitorAssignments _assignments = new(self);
+    private readonly PeerMonitoringAssignments _assignments = new(self);
     private int _arrivalsSeen;
     private long _membership = -1, _departures = -1, _idleUntilMs = long.MinValue, _dueMs = long.MinValue;
     private const long MaxTtlMs = 86_400_000;
@@ -77,7 +78,7 @@ internal sealed class FailureDetector(NodeId self, LivenessState liveness, Silen
         {
             var subject = watched.Pulse.Node;
             var silent = IsSilent(watched, timings, now) || IsStillSilent(subject, watched);
-            if (silent && (!mayReportDown || !hasPeers || Health >= LocalHealth.DegradedScore)) continue;
+            if (silent && (!mayReportDown || !hasPeers || Health >= LocalNodeHealthScore.DegradedScore)) continue;
             liveness.SetSilent(subject, silent);
             if (RecordObservation(subject, silent, timings, now) is { } change) changes.Add(change);
         }

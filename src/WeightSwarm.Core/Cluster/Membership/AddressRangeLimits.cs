@@ -15,9 +15,9 @@ internal sealed class AddressRangeLimits
     /// <summary>Maximum members per IPv4 /16.</summary>
     public const int MaxPerWideRange = 64;
 
-    private readonly SortedDictionary<NodeId, List<(AddressGroup Group, bool IsWide)>> _members = [];
-    private readonly SortedDictionary<(AddressGroup Group, bool IsWide), int> _admitted = [];
-    private readonly SortedDictionary<NodeId, List<(AddressGroup Group, bool IsWide)>> _waiting = [];
+    private readonly SortedDictionary<NodeId, List<(IpAddressPrefix Group, bool IsWide)>> _members = [];
+    private readonly SortedDictionary<(IpAddressPrefix Group, bool IsWide), int> _admitted = [];
+    private readonly SortedDictionary<NodeId, List<(IpAddressPrefix Group, bool IsWide)>> _waiting = [];
     private readonly List<NodeId> _order = [];
 
     /// <summary>Whether the node is excluded because one of its address ranges has too many members.</summary>
@@ -57,19 +57,19 @@ internal sealed class AddressRangeLimits
         return admitted;
     }
 
-    private static List<(AddressGroup Group, bool IsWide)> GetGroups(IEnumerable<IPAddress> addresses)
+    private static List<(IpAddressPrefix Group, bool IsWide)> GetGroups(IEnumerable<IPAddress> addresses)
     {
-        var groups = new SortedSet<(AddressGroup Group, bool IsWide)>();
+        var groups = new SortedSet<(IpAddressPrefix Group, bool IsWide)>();
         foreach (var address in addresses)
         {
-            if (AddressGroup.GetSubnet(address) is not { } network) continue;
+            if (IpAddressPrefix.GetSubnet(address) is not { } network) continue;
             groups.Add((network, false));
-            if (!network.IsV6) groups.Add((AddressGroup.GetWideRange(address)!.Value, true));
+            if (!network.IsV6) groups.Add((IpAddressPrefix.GetWideRange(address)!.Value, true));
         }
         return [.. groups];
     }
 
-    private bool HasCapacity(List<(AddressGroup Group, bool IsWide)> groups)
+    private bool HasCapacity(List<(IpAddressPrefix Group, bool IsWide)> groups)
     {
         foreach (var group in groups)
             if (_admitted.GetValueOrDefault(group) >= (group.IsWide ? MaxPerWideRange : MaxPerSubnet))
@@ -77,7 +77,7 @@ internal sealed class AddressRangeLimits
         return true;
     }
 
-    private void Admit(NodeId node, List<(AddressGroup Group, bool IsWide)> groups)
+    private void Admit(NodeId node, List<(IpAddressPrefix Group, bool IsWide)> groups)
     {
         _members.Add(node, groups);
         foreach (var group in groups) _admitted[group] = _admitted.GetValueOrDefault(group) + 1;

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>One node's report on whether a model that it stores is still at its download URL.</summary>
-public sealed record DownloadOriginWatcher(NodeId Node, DownloadOriginCheckResult Finding);
+public sealed record DownloadOriginNodeReport(NodeId Node, DownloadOriginCheckResult Finding);
 
 /// <summary>
 /// The immutable majority verdict on whether a model is still available at its download URL. Three nodes that store the
@@ -18,14 +18,15 @@ public sealed class DownloadOriginVerdict
     /// <summary>Number of nodes storing a model that check whether it is still at its download URL.</summary>
     public const int MaxWatchers = 3;
 
-    private DownloadOriginVerdict(ImmutableArray<DownloadOriginWatcher> watchers, DownloadOriginCheckResult? verdict) =>
+    private DownloadOriginVerdict(
+        ImmutableArray<DownloadOriginNodeReport> watchers, DownloadOriginCheckResult? verdict) =>
         (Watchers, Verdict) = (watchers, verdict);
 
     /// <summary>The value for a model whose download origin no node has checked.</summary>
     public static DownloadOriginVerdict Unwatched { get; } = new([], null);
 
     /// <summary>The nodes that check the model's download URL, ordered by hash score.</summary>
-    public ImmutableArray<DownloadOriginWatcher> Watchers { get; }
+    public ImmutableArray<DownloadOriginNodeReport> Watchers { get; }
 
     /// <summary>The majority result of checking the download origin; null until a report is conclusive.</summary>
     public DownloadOriginCheckResult? Verdict { get; }
@@ -42,9 +43,9 @@ public sealed class DownloadOriginVerdict
 
     /// <summary>Computes the majority verdict on a model's download URL from the checking nodes' reports.</summary>
     public static DownloadOriginVerdict FromReports(
-        Hash256 model, IEnumerable<DownloadOriginWatcher> reports, Timings timings)
+        Hash256 model, IEnumerable<DownloadOriginNodeReport> reports, Timings timings)
     {
-        ImmutableArray<DownloadOriginWatcher> watchers =
+        ImmutableArray<DownloadOriginNodeReport> watchers =
             [.. reports.OrderBy(r => ComputeScore(model, r.Node)).Take(MaxWatchers)];
         var votes = watchers.Select(watcher => watcher.Finding).Where(finding => IsConclusive(finding, timings))
             .ToList();

@@ -12,7 +12,7 @@ internal sealed class ModelRecords
     public SortedDictionary<(int Slice, NodeId Node), SliceFetchClaim> Claims { get; } = [];
     /// <summary>The observed progress of each announced fetch, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaimAttempt> Attempts { get; } = [];
-    public SortedDictionary<(int Slice, NodeId Node), SliceReleaseIntent> Intents { get; } = [];
+    public SortedDictionary<(int Slice, NodeId Node), ReplicaDeletionIntent> Intents { get; } = [];
     /// <summary>Each node's report on whether the model is still at its download URL.</summary>
     public SortedDictionary<NodeId, DownloadOriginCheckResult> OriginReports { get; } = [];
     /// <summary>The cached view; null after a change.</summary>

@@ -28,7 +28,7 @@ public sealed record SwarmView
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
     public required ImmutableArray<ModelView> Models { get; init; }
     /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
-    public int BucketBits { get; init; } = Bucket.MaxBits;
+    public int BucketBits { get; init; } = CatalogueShard.MaxBits;
     /// <summary>Whether this node tracks all models, as it does when the network is not sharded.</summary>
     public bool WatchesAll { get; init; } = true;
     /// <summary>
@@ -105,7 +105,7 @@ public sealed record NodeView
 public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, ImmutableArray<SliceFetchClaim> Claims)
 {
     /// <summary>Announced slice deletions, including this node's, ordered by slice and then node id.</summary>
-    public ImmutableArray<SliceReleaseIntent> Intents { get; init; } = [];
+    public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
     /// <summary>When the model's catalogue entry was last changed, in Unix milliseconds; 0 if unknown.</summary>
     public long ChangedMs { get; init; }
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>

@@ -19,7 +19,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private ImmutableSortedDictionary<CopyKey, long> _failedAudits = ImmutableSortedDictionary<CopyKey, long>.Empty;
     private Charter? _charter;
     private NodeId _founder;
-    private CuratorBudgetLedger? _curation;
+    private CatalogueStorageBudgetChecker? _curation;
     private IReadOnlySet<int>? _watched;
     private long _version;
 
@@ -29,7 +29,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     public MemberTable Members { get; } = new(self, salt);
 
     /// <summary>The catalogue is divided into 2^BucketBits shards (buckets).</summary>
-    internal int BucketBits { get; init; } = Bucket.MaxBits;
+    internal int BucketBits { get; init; } = CatalogueShard.MaxBits;
 
     private Timings Timings => _charter?.Policy.Timings ?? Timings.Real;
 
@@ -166,8 +166,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>The catalogue entries and remaining storage budget of each key allowed to add models.</summary>
-    public CuratorBudgetLedger Curation => _curation ??=
-        CuratorBudgetLedger.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
+    public CatalogueStorageBudgetChecker Curation => _curation ??=
+        CatalogueStorageBudgetChecker.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
     /// <summary>Returns every author's catalogue entry for a model, withdrawals included, ordered by author.</summary>
     internal IReadOnlyCollection<AuthoredCatalogueEntry> GetEntries(Hash256 model) =>
@@ -243,8 +243,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         var body = RecordBodies.ReadReleaseIntent(record);
         var key = (RecordBodies.GetSlice(record), record.Author);
         if (body.Cancelled) intents.Remove(key);
-        else intents[key] = new SliceReleaseIntent(
-            key.Item1, new ReplicaReleaseTicket((long)body.TicketMs, record.Author));
+        else intents[key] = new ReplicaDeletionIntent(
+            key.Item1, new ReplicaDeletionTicket((long)body.TicketMs, record.Author));
     }
 
     private void ApplyOriginReport(Record record, DownloadOriginCheckResult? finding)
@@ -279,14 +279,15 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     {
         if (parts.OriginReports.Count == 0) return DownloadOriginVerdict.Unwatched;
         var reports = holders.Where(h => !h.Verified.IsEmpty && parts.OriginReports.ContainsKey(h.Node))
-            .Select(h => new DownloadOriginWatcher(h.Node, parts.OriginReports[h.Node]));
+            .Select(h => new DownloadOriginNodeReport(h.Node, parts.OriginReports[h.Node]));
         return DownloadOriginVerdict.FromReports(model, reports, Timings);
     }
 
     private ModelView UpdateWatched(ModelView view, ModelRecords parts)
     {
         if (_watched is null && view.IsWatched) return view;
-        var watched = _watched?.Contains(parts.Bucket ??= Bucket.Compute(view.Entry.ModelId, BucketBits)) ?? true;
+        var watched = _watched?.Contains(parts.Bucket ??= CatalogueShard.Compute(view.Entry.ModelId, BucketBits))
+            ?? true;
         return watched == view.IsWatched ? view : parts.View = view with { IsWatched = watched };
     }
 

@@ -19,7 +19,7 @@ public enum Urgency
 /// <param name="ConfirmMs">How long a deficit must persist before a node acts.</param>
 /// <param name="StepMs">Additional delay per rank in the rendezvous order.</param>
 /// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
-public readonly record struct ReplicaAcquireDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
+public readonly record struct ReplicaFetchDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
 {
     /// <summary>Maximum lifetime of a fetch announcement, so fake progress cannot block other nodes forever.</summary>
     public long MaxFetchMs => 12 * ClaimTtlMs;
@@ -146,16 +146,16 @@ public sealed record Timings
     /// <summary>Time without incoming data after which a restore fails.</summary>
     public required long RestoreTimeoutMs { get; init; }
     /// <summary>The delays before fetching a missing replica at this urgency level.</summary>
-    public required ReplicaAcquireDelays U0 { get; init; }
+    public required ReplicaFetchDelays U0 { get; init; }
     /// <inheritdoc cref="U0"/>
-    public required ReplicaAcquireDelays U1 { get; init; }
+    public required ReplicaFetchDelays U1 { get; init; }
     /// <inheritdoc cref="U0"/>
-    public required ReplicaAcquireDelays U2 { get; init; }
+    public required ReplicaFetchDelays U2 { get; init; }
     /// <inheritdoc cref="U0"/>
-    public required ReplicaAcquireDelays U3 { get; init; }
+    public required ReplicaFetchDelays U3 { get; init; }
 
     /// <summary>Returns the delays before fetching a replica. <see cref="Urgency.None"/> uses those of U3.</summary>
-    public ReplicaAcquireDelays GetAcquireDelays(Urgency urgency) => urgency switch
+    public ReplicaFetchDelays GetAcquireDelays(Urgency urgency) => urgency switch
     {
         Urgency.U0 => U0,
         Urgency.U1 => U1,
@@ -212,10 +212,10 @@ public sealed record Timings
         GraftMs = Second / 2,
         GraftRetryMs = Second / 4,
         RestoreTimeoutMs = 2 * Minute,
-        U0 = new ReplicaAcquireDelays(0, 10 * Second, 5 * Minute),
-        U1 = new ReplicaAcquireDelays(Minute, 30 * Second, 30 * Minute),
-        U2 = new ReplicaAcquireDelays(10 * Minute, 90 * Second, Day),
-        U3 = new ReplicaAcquireDelays(Day, Hour, Day),
+        U0 = new ReplicaFetchDelays(0, 10 * Second, 5 * Minute),
+        U1 = new ReplicaFetchDelays(Minute, 30 * Second, 30 * Minute),
+        U2 = new ReplicaFetchDelays(10 * Minute, 90 * Second, Day),
+        U3 = new ReplicaFetchDelays(Day, Hour, Day),
     };
 
     /// <summary>The profile for demos and tests on one machine: the same rules, thousands of times faster.</summary>
@@ -267,10 +267,10 @@ public sealed record Timings
         GraftMs = Second / 2,
         GraftRetryMs = Second / 4,
         RestoreTimeoutMs = 10 * Second,
-        U0 = new ReplicaAcquireDelays(0, Second, 10 * Second),
-        U1 = new ReplicaAcquireDelays(Second / 2, Second, 20 * Second),
-        U2 = new ReplicaAcquireDelays(Second, 2 * Second, 30 * Second),
-        U3 = new ReplicaAcquireDelays(10 * Second, 5 * Second, 30 * Second),
+        U0 = new ReplicaFetchDelays(0, Second, 10 * Second),
+        U1 = new ReplicaFetchDelays(Second / 2, Second, 20 * Second),
+        U2 = new ReplicaFetchDelays(Second, 2 * Second, 30 * Second),
+        U3 = new ReplicaFetchDelays(10 * Second, 5 * Second, 30 * Second),
     };
 
     /// <summary>Returns the profile with this name, or null.</summary>

@@ -27,7 +27,7 @@ public sealed record FileInspectionResult
     /// <summary>Quantisation of the weights next to this file, or null if not specified.</summary>
     public QuantisationConfig? Quantisation { get; init; }
     /// <summary>The weight shard files that this index file lists, relative to the model root.</summary>
-    public ImmutableArray<IndexedShard> Shards { get; init; } = [];
+    public ImmutableArray<WeightShardIndexEntry> Shards { get; init; } = [];
     /// <summary>Other files that this file requires, relative to the model root.</summary>
     public ImmutableArray<RequiredFile> RequiredFiles { get; init; } = [];
     /// <summary>Safety warnings about the file.</summary>

@@ -44,7 +44,7 @@ public static class ModelFileClassifier
     /// </summary>
     public static ModelFileKind Classify(string path, ReadOnlySpan<byte> head)
     {
-        var joinedPath = SplitPartName.Parse(path)?.OriginalPath ?? path;
+        var joinedPath = SplitFilePartName.Parse(path)?.OriginalPath ?? path;
         var kindByName = ClassifyByName(joinedPath);
         // For these kinds, the parser reports content that does not match the name.
         if (head.IsEmpty || kindByName is ModelFileKind.Safetensors or ModelFileKind.Gguf or ModelFileKind.ShardIndex

@@ -5,7 +5,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <summary>
 /// The immutable, combined result of inspecting all of a model's files. <paramref name="Facts"/> goes into the
 /// catalogue entry. Errors list malformed or incomplete files by path, and only the first
-/// <see cref="ShardInventory.MaxNamed"/> missing files are named.
+/// <see cref="WeightShardFileInventory.MaxNamed"/> missing files are named.
 /// </summary>
 public sealed record ModelInspectionResult(
     ModelWeightMetadata Facts, ImmutableArray<FormatError> Errors, ImmutableArray<string> MissingShards,
@@ -23,7 +23,7 @@ public sealed record ModelInspectionResult(
     {
         var paths = new SortedSet<string>(files.Select(f => f.Path), StringComparer.Ordinal);
         List<string> excludedPaths = [.. excluded ?? []];
-        var sets = ShardInventory.FromPaths(
+        var sets = WeightShardFileInventory.FromPaths(
             files.Where(f => ModelFileClassifier.IsWeights(f.Kind)).Select(f => f.Path));
         var indexed = GetRelevantIndexes(files).SelectMany(f => f.Shards).ToList();
         var needed = files.SelectMany(f => f.RequiredFiles).ToList();
@@ -51,7 +51,7 @@ public sealed record ModelInspectionResult(
             Hazards = GetLabels(hazards),
         };
         return new ModelInspectionResult(
-            facts, errors, [.. missing.Take(ShardInventory.MaxNamed)], hazards,
+            facts, errors, [.. missing.Take(WeightShardFileInventory.MaxNamed)], hazards,
             [.. CollectNotes(files, indexed, sets)]);
     }
 
@@ -114,8 +114,8 @@ public sealed record ModelInspectionResult(
 
     /// <summary>Counts the weight files by their headers or names or, failing that, by file type.</summary>
     private static int CountPresent(
-        IReadOnlyList<FileInspectionResult> files, List<IndexedShard> indexed, List<RequiredFile> needed,
-        ShardInventory sets)
+        IReadOnlyList<FileInspectionResult> files, List<WeightShardIndexEntry> indexed, List<RequiredFile> needed,
+        WeightShardFileInventory sets)
     {
         var named = new SortedSet<string>(sets.Present, StringComparer.Ordinal);
         named.UnionWith(indexed.Select(s => s.File));
@@ -155,7 +155,7 @@ public sealed record ModelInspectionResult(
     }
 
     private static IEnumerable<string> CollectNotes(
-        IReadOnlyList<FileInspectionResult> files, List<IndexedShard> indexed, ShardInventory sets)
+        IReadOnlyList<FileInspectionResult> files, List<WeightShardIndexEntry> indexed, WeightShardFileInventory sets)
     {
         foreach (var file in files)
             if (file.Note.Length > 0)

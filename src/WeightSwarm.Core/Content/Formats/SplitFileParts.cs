@@ -12,12 +12,12 @@ public sealed record SplitFileParts(
     /// <summary>Groups the split-file parts among a model's paths.</summary>
     public static ImmutableArray<SplitFileParts> FromParts(IEnumerable<string> paths) =>
     [
-        .. paths.Select(path => (Path: path, Name: SplitPartName.Parse(path))).Where(part => part.Name is not null)
+        .. paths.Select(path => (Path: path, Name: SplitFilePartName.Parse(path))).Where(part => part.Name is not null)
             .GroupBy(part => part.Name!.SetKey, StringComparer.Ordinal)
             .Select(set => FromParts([.. set.Select(part => (part.Path, part.Name!))])),
     ];
 
-    private static SplitFileParts FromParts(List<(string Path, SplitPartName Name)> parts)
+    private static SplitFileParts FromParts(List<(string Path, SplitFilePartName Name)> parts)
     {
         parts.Sort((a, b) => a.Name.Number.CompareTo(b.Name.Number));
         var name = parts[0].Name;

@@ -16,7 +16,7 @@ internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long 
     /// entries.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
-        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorBudgetLedger curation)
+        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CatalogueStorageBudgetChecker curation)
     {
         var founderEntry = entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited);
         if (founderEntry is { Entry.Active: false }) return null;

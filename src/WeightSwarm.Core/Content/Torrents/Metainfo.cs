@@ -114,7 +114,7 @@ public sealed class Metainfo
     /// third-party trackers or web seeds are contacted.
     /// </summary>
     /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
-    public byte[] ToEngineBytes(TorrentHints? hints = null)
+    public byte[] ToEngineBytes(TorrentSourceHints? hints = null)
     {
         var writer = new BencodeWriter().Dictionary().Bytes("info"u8).Raw(_info.Span);
         hints?.WriteNodes(writer);
@@ -129,7 +129,7 @@ public sealed class Metainfo
     /// </summary>
     /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
     /// <exception cref="InvalidOperationException">The torrent is not a hybrid.</exception>
-    public byte[] ToVersion1Bytes(TorrentHints? hints = null)
+    public byte[] ToVersion1Bytes(TorrentSourceHints? hints = null)
     {
         var info = BencodeDocument.Parse(_info, MetainfoParser.Limits, out _);
         if (info is null || !info.Root.TryGet("files"u8, out var files))

@@ -130,7 +130,7 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     /// <summary>
     /// Returns a key for the IPv4 /16 or IPv6 /32 that contains an address. Each private address has its own key.
     /// </summary>
-    private static ulong GetGroupKey(IPAddress address) => AddressGroup.GetWideRange(address) is { } wide
+    private static ulong GetGroupKey(IPAddress address) => IpAddressPrefix.GetWideRange(address) is { } wide
         ? wide.Prefix << 1 | (wide.IsV6 ? 1UL : 0) : GetHostKey(address);
 
     private static ulong GetHostKey(IPAddress address)

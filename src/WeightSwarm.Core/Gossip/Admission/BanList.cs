@@ -17,7 +17,7 @@ public sealed class BanList
     private const int MaxDoublings = 10, MaxBans = 4096, HostsPerRangeBan = 3;
 
     private readonly SortedDictionary<NodeId, PeerBan> _bans = [];
-    private readonly SortedDictionary<AddressGroup, List<(AddressGroup Host, long UntilMs)>> _networks = [];
+    private readonly SortedDictionary<IpAddressPrefix, List<(IpAddressPrefix Host, long UntilMs)>> _networks = [];
 
     /// <summary>Returns the active bans.</summary>
     public IEnumerable<PeerBan> GetActive(long nowMs) => _bans.Values.Where(b => b.UntilMs > nowMs);
@@ -37,9 +37,9 @@ public sealed class BanList
     {
         Prune(nowMs);
         _bans[ban.Peer] = ban;
-        if (AddressGroup.GetSubnet(ban.Remote) is not { } network) return;
+        if (IpAddressPrefix.GetSubnet(ban.Remote) is not { } network) return;
         if (!_networks.TryGetValue(network, out var hosts)) _networks.Add(network, hosts = []);
-        var host = AddressGroup.GetHost(ban.Remote)!.Value;
+        var host = IpAddressPrefix.GetHost(ban.Remote)!.Value;
         hosts.RemoveAll(h => h.Host == host && h.UntilMs <= ban.UntilMs);
         hosts.Add((host, ban.UntilMs));
     }
@@ -51,10 +51,10 @@ public sealed class BanList
     /// <summary>Whether an address is banned.</summary>
     public bool IsBanned(IPAddress address, long nowMs)
     {
-        if (_networks.Count == 0 || AddressGroup.GetSubnet(address) is not { } network ||
+        if (_networks.Count == 0 || IpAddressPrefix.GetSubnet(address) is not { } network ||
             !_networks.TryGetValue(network, out var hosts))
             return false;
-        var host = AddressGroup.GetHost(address);
+        var host = IpAddressPrefix.GetHost(address);
         return hosts.Exists(h => h.Host == host && h.UntilMs > nowMs) ||
             hosts.Count(h => h.UntilMs > nowMs) >= HostsPerRangeBan;
     }

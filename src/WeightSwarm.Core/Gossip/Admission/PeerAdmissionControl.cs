@@ -15,7 +15,7 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// it falls, the peer loses its overlay links, is then ignored, and is finally banned.
 /// </summary>
 internal sealed class PeerAdmissionControl(
-    RecordSet records, GossipSessionTable sessions, IMembershipQueries members, CoreOutbox outbox,
+    RecordSet records, GossipSessionTable sessions, IMembershipQueries members, CoreOutputCollector outbox,
     ReadOnlyMemory<byte> secret)
 {
     private const int MaxStreamsPerPeer = 4;
@@ -75,7 +75,7 @@ internal sealed class PeerAdmissionControl(
     {
         var candidates = sessions.All.Where(s => !s.Outbound && !s.Active && !members.HasMonitoringLink(s.Peer))
             .Select(s => new StreamEvictionCandidate(
-            s.Id, AddressGroup.GetWideRange(s.Remote.Address), s.OpenedMs, s.RttMs, s.LastDeliveryMs)).ToList();
+            s.Id, IpAddressPrefix.GetWideRange(s.Remote.Address), s.OpenedMs, s.RttMs, s.LastDeliveryMs)).ToList();
         return StreamEvictionPolicy.Choose(candidates, _evictionSecret) is { } one ? sessions.Find(one) : null;
     }
 

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// <param name="RttMs">The latest round-trip time; -1 if unknown.</param>
 /// <param name="LastDeliveryMs">When it last delivered a new record; <see cref="long.MinValue"/> for never.</param>
 internal readonly record struct StreamEvictionCandidate(
-    SessionId Session, AddressGroup? Network, long OpenedMs, long RttMs, long LastDeliveryMs);
+    SessionId Session, IpAddressPrefix? Network, long OpenedMs, long RttMs, long LastDeliveryMs);
 
 /// <summary>
 /// Selects the incoming stream to close to make room for a new one, as in Bitcoin Core (Heilman, Kendler, Zohar and
@@ -44,6 +44,6 @@ internal static class StreamEvictionPolicy
         foreach (var candidate in best.Take(count).ToList()) left.Remove(candidate);
     }
 
-    private static ulong HashRange(AddressGroup network, ulong secret) =>
+    private static ulong HashRange(IpAddressPrefix network, ulong secret) =>
         SplitMix64.Mix(SplitMix64.Mix(network.Prefix ^ secret) + (network.IsV6 ? 1UL : 0));
 }

@@ -22,7 +22,7 @@ internal readonly record struct AddressFamilyReachability(IPAddress? ObservedAdd
 /// so a lying peer cannot override an honest one. IPv4 and IPv6 are evaluated separately, because a node behind NAT for
 /// IPv4 may be reachable over IPv6.
 /// </summary>
-internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, CoreOutbox outbox)
+internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, CoreOutputCollector outbox)
 {
     private long _portSinceMs = long.MinValue;
 
@@ -84,8 +84,8 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     /// show whether the node is reachable from the internet.
     /// </summary>
     private bool IsOnLan(IPAddress address) =>
-        GetForFamily(address).ObservedAddress is { } seen && AddressGroup.GetHost(seen) is not null
-        && AddressGroup.GetHost(address) is null;
+        GetForFamily(address).ObservedAddress is { } seen && IpAddressPrefix.GetHost(seen) is not null
+        && IpAddressPrefix.GetHost(address) is null;
 
     private static bool IsIPv6(IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6;
 }

@@ -13,8 +13,8 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// enough to be trusted. Where possible, no two neighbours share an IPv4 /16 or IPv6 /32.
 /// </summary>
 internal sealed class PeerDialler(
-    GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission, Overlay overlay,
-    IMembershipQueries members, RecordSet records, SplitMix64 random)
+    GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission,
+    GossipNeighbourManager overlay, IMembershipQueries members, RecordSet records, SplitMix64 random)
 {
     private const int MaxDials = 4;
 
@@ -111,7 +111,7 @@ internal sealed class PeerDialler(
             .MinBy(a => (a.NotBeforeMs, -a.KnownMs));
     }
 
-    private PeerAddress? ChooseTrusted(SortedSet<AddressGroup> networks, Instant now)
+    private PeerAddress? ChooseTrusted(SortedSet<IpAddressPrefix> networks, Instant now)
     {
         List<PeerAddress> best = [];
         var highest = (PeerTrustLevel.None, false);
@@ -142,14 +142,14 @@ internal sealed class PeerDialler(
     private bool IsBlocked(PeerAddress address, Instant now) =>
         admission.IsBlocked(address.Peer, address.EndPoint.Address, now);
 
-    private static bool SharesRange(PeerAddress address, SortedSet<AddressGroup> networks) =>
-        AddressGroup.GetWideRange(address.EndPoint.Address) is { } wide && networks.Contains(wide);
+    private static bool SharesRange(PeerAddress address, SortedSet<IpAddressPrefix> networks) =>
+        IpAddressPrefix.GetWideRange(address.EndPoint.Address) is { } wide && networks.Contains(wide);
 
-    private SortedSet<AddressGroup> GetLinkedRanges()
+    private SortedSet<IpAddressPrefix> GetLinkedRanges()
     {
-        SortedSet<AddressGroup> networks = [];
+        SortedSet<IpAddressPrefix> networks = [];
         foreach (var session in sessions.All)
-            if (session.WeWantLink && AddressGroup.GetWideRange(session.Remote.Address) is { } wide)
+            if (session.WeWantLink && IpAddressPrefix.GetWideRange(session.Remote.Address) is { } wide)
                 networks.Add(wide);
         return networks;
     }

@@ -11,7 +11,7 @@ internal sealed class PeerReconcileState
     public RecordSetReconciler? Reconciler { get; set; }
 
     /// <summary>The reconciliation state for each catalogue shard (bucket); null until one is reconciled.</summary>
-    public SortedDictionary<int, BucketReconcileState>? ByBucket { get; set; }
+    public SortedDictionary<int, CatalogueShardReconcileState>? ByBucket { get; set; }
 
     public long LastMs { get; set; } = long.MinValue;
 
@@ -41,10 +41,11 @@ internal sealed class PeerReconcileState
     }
 
     /// <summary>Returns the reconciliation state for a catalogue shard (bucket), creating it if necessary.</summary>
-    public BucketReconcileState GetBucket(int bucket)
+    public CatalogueShardReconcileState GetBucket(int bucket)
     {
         ByBucket ??= [];
-        if (!ByBucket.TryGetValue(bucket, out var state)) ByBucket.Add(bucket, state = new BucketReconcileState());
+        if (!ByBucket.TryGetValue(bucket, out var state))
+            ByBucket.Add(bucket, state = new CatalogueShardReconcileState());
         return state;
     }
 
@@ -69,7 +70,7 @@ internal sealed class PeerReconcileState
 }
 
 /// <summary>The state of reconciling one catalogue shard (bucket) with one peer.</summary>
-internal sealed class BucketReconcileState
+internal sealed class CatalogueShardReconcileState
 {
     /// <summary>The shard's reconciler; null until this node first starts a reconciliation.</summary>
     public RecordSetReconciler? Reconciler { get; set; }

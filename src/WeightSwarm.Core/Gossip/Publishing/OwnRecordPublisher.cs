@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 /// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
 internal sealed class OwnRecordPublisher(
     RecordSigner author, RecordSet records, SwarmViewUpdater views, GossipCoordinator gossip, ClockMonitor clocks,
-    CoreOutbox outbox, CoreTime time)
+    CoreOutputCollector outbox, CoreTime time)
 {
     private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
 
@@ -27,7 +27,7 @@ internal sealed class OwnRecordPublisher(
 
     public void Publish(Record record)
     {
-        if (records.OfferLocal(record, time.Now) is not (RecordAcceptance.Accepted or RecordAcceptance.Equivocation))
+        if (records.OfferLocal(record, time.Now) is not (AddRecordResult.Accepted or AddRecordResult.Equivocation))
             return;
         outbox.Add(new CoreOutput.Persist(record));
         views.OnAccepted(record, time.Now);

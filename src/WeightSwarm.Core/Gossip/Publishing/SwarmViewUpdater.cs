@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 
 /// <summary>Keeps the network view in sync with the record set.</summary>
 internal sealed class SwarmViewUpdater(
-    RecordSet records, SwarmViewBuilder views, LivenessState liveness, CoreOutbox outbox)
+    RecordSet records, SwarmViewBuilder views, LivenessState liveness, CoreOutputCollector outbox)
 {
     /// <summary>Applies an accepted record to the network view, and removes any records that it invalidates.</summary>
     public void OnAccepted(Record record, Instant now)

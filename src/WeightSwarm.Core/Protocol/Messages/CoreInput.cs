@@ -132,7 +132,7 @@ public abstract record CoreInput
     /// The complete set of requests to free disk space, caused by the owner or by a volume's state. Replaces the
     /// previous set.
     /// </summary>
-    public sealed record ReleaseDemanded(ImmutableArray<SpaceReleaseRequest> Demands) : CoreInput;
+    public sealed record ReleaseDemanded(ImmutableArray<FreeUpSpaceRequest> Demands) : CoreInput;
 
     /// <summary>The complete set of models the user is waiting for. This node must learn who holds them.</summary>
     public sealed record ModelsWanted(ImmutableSortedSet<Hash256> Models) : CoreInput;
@@ -142,10 +142,12 @@ public abstract record CoreInput
     /// that node says it announced that it plans to delete its own copy; 0 if it has not.
     /// </summary>
     public sealed record ProofEnded(
-        NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, ChallengeOutcome Outcome, long TicketMs) : CoreInput;
+        NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, StorageChallengeOutcome Outcome, long TicketMs)
+        : CoreInput;
 
     /// <summary>An audit challenge ended. <paramref name="Fault"/> describes a bad answer, or is empty.</summary>
-    public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
+    public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
+        : CoreInput;
 
     /// <summary>A challenge ended in which another node had to hash its copy of a slice within a time limit.</summary>
     public sealed record TimedEnded(CopyKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
@@ -154,7 +156,8 @@ public abstract record CoreInput
     /// A challenge ended in which another node had to prove its announced download progress. <paramref name="Fault"/>
     /// describes a bad answer, or is empty.
     /// </summary>
-    public sealed record ProgressEnded(CopyKey Claim, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
+    public sealed record ProgressEnded(CopyKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
+        : CoreInput;
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>
     public sealed record AuditsRestored(IReadOnlyList<KeyValuePair<CopyKey, ReplicaAuditHistory>> Saved) : CoreInput;

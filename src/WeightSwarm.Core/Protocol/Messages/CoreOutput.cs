@@ -54,14 +54,14 @@ public abstract record CoreOutput
         : CoreOutput;
 
     /// <summary>
-    /// Send an audit challenge for 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> leaves, selected by the nonce.
-    /// The outcome is always reported to the core.
+    /// Send an audit challenge for 1 to <see cref="StorageChallengeBlockSelector.MaxLeaves"/> leaves, selected by the
+    /// nonce. The outcome is always reported to the core.
     /// </summary>
     public sealed record RequestAudit(CopyKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Ask a node to hash 1 to <see cref="TimedHashSpanSelector.MaxSpans"/> spans of a slice that this node also holds.
-    /// The nonce selects the spans. The outcome is always reported to the core.
+    /// Ask a node to hash 1 to <see cref="TimedChallengeSpanSelector.MaxSpans"/> spans of a slice that this node also
+    /// holds. The nonce selects the spans. The outcome is always reported to the core.
     /// </summary>
     public sealed record RequestTimedHash(CopyKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
@@ -81,7 +81,7 @@ public abstract record CoreOutput
     /// slice is being deleted without proof of those replicas.
     /// </summary>
     public sealed record MoveToTrash(
-        Hash256 Model, int Slice, SliceReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
+        Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
     /// <summary>A content or proof request or response that the core passes on for the I/O layer to handle.</summary>
     public sealed record Content(SessionId Session, V1.Frame Frame) : CoreOutput;

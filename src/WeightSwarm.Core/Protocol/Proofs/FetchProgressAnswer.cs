@@ -32,7 +32,7 @@ public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slic
 
     /// <summary>Returns the Merkle leaf that the challenge asks for; null if its parts have no leaves.</summary>
     public MerkleLeafPosition? SelectLeaf(SliceMerkleLeafMap layout) =>
-        ChallengeLeafSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
+        StorageChallengeBlockSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
 }
 
 /// <summary>Creates and checks signed answers to challenges that test a fetch's reported download progress.</summary>
@@ -61,12 +61,13 @@ public static class FetchProgressAnswer
     {
         var signed = GetSignedBytes(answer, network, challenge);
         if (ChallengeAnswerSigning.FindFault(answer, claimant, challenge.Head, verifier, signed) is { } mismatch)
-            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, mismatch);
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, mismatch);
         return answer.State switch
         {
-            V1.AnswerState.NotHeld or V1.AnswerState.Trash => new ChallengeVerdict(ChallengeOutcome.NotHeld, 0, ""),
+            V1.AnswerState.NotHeld or V1.AnswerState.Trash =>
+                new ChallengeVerdict(StorageChallengeOutcome.NotHeld, 0, ""),
             V1.AnswerState.Held => Check(answer, challenge, layout),
-            _ => new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "it is busy"),
+            _ => new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "it is busy"),
         };
     }
 
@@ -74,12 +75,12 @@ public static class FetchProgressAnswer
     {
         // A challenge for parts that the slice lacks proves nothing and is not the claimant's fault.
         if (challenge.SelectLeaf(layout) is not { } leaf)
-            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "the slice has no such parts");
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the slice has no such parts");
         var fault = PossessionProof.FindFault(
             layout, [leaf], [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);
         return fault is null
-            ? new ChallengeVerdict(ChallengeOutcome.Proven, 0, "")
-            : new ChallengeVerdict(ChallengeOutcome.Failed, 0, fault);
+            ? new ChallengeVerdict(StorageChallengeOutcome.Proven, 0, "")
+            : new ChallengeVerdict(StorageChallengeOutcome.Failed, 0, fault);
     }
 
     private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, FetchProgressChallenge challenge)

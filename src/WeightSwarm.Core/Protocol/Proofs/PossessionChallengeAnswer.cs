@@ -7,8 +7,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated possession challenge for 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> leaves, selected by the
-/// nonce.
+/// A validated possession challenge for 1 to <see cref="StorageChallengeBlockSelector.MaxLeaves"/> leaves, selected by
+/// the nonce.
 /// </summary>
 public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, int Leaves)
 {
@@ -24,7 +24,8 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
 
     /// <summary>Decodes a challenge; null if it is out of limits.</summary>
     public static PossessionChallenge? Read(V1.Challenge message) =>
-        ChallengeHeader.Read(message) is { } head && message.Leaves is >= 1 and <= ChallengeLeafSelector.MaxLeaves
+        ChallengeHeader.Read(message) is { } head
+        && message.Leaves is >= 1 and <= StorageChallengeBlockSelector.MaxLeaves
             ? new PossessionChallenge(head.Nonce, head.Model, head.Slice, (int)message.Leaves)
             : null;
 }
@@ -33,7 +34,7 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
 /// The result of checking a node's answer to a challenge. <c>TicketMs</c> is when that node announced that it intends
 /// to delete the slice, or 0 if it has not. <c>Fault</c> is empty if there is none.
 /// </summary>
-public sealed record ChallengeVerdict(ChallengeOutcome Outcome, long TicketMs, string Fault);
+public sealed record ChallengeVerdict(StorageChallengeOutcome Outcome, long TicketMs, string Fault);
 
 /// <summary>Creates and checks signed answers to possession challenges.</summary>
 public static class PossessionChallengeAnswer
@@ -59,23 +60,23 @@ public static class PossessionChallengeAnswer
     {
         var signed = GetSignedBytes(answer, network, challenge);
         if (ChallengeAnswerSigning.FindFault(answer, holder, challenge.Head, verifier, signed) is { } mismatch)
-            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, mismatch);
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, mismatch);
         var ticket = (long)Math.Min(answer.TicketMs, 1UL << 53);
         switch (answer.State)
         {
             case V1.AnswerState.NotHeld:
             case V1.AnswerState.Trash:
-                return new ChallengeVerdict(ChallengeOutcome.NotHeld, ticket, "");
+                return new ChallengeVerdict(StorageChallengeOutcome.NotHeld, ticket, "");
             case V1.AnswerState.Held:
-                var drawn = ChallengeLeafSelector.Select(
+                var drawn = StorageChallengeBlockSelector.Select(
                     layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves);
                 var fault = PossessionProof.FindFault(
                     layout, drawn, [.. answer.Proofs.Select(ChallengeAnswerSigning.FromMessage)]);
                 return fault is null
-                    ? new ChallengeVerdict(ChallengeOutcome.Proven, ticket, "")
-                    : new ChallengeVerdict(ChallengeOutcome.Failed, ticket, fault);
+                    ? new ChallengeVerdict(StorageChallengeOutcome.Proven, ticket, "")
+                    : new ChallengeVerdict(StorageChallengeOutcome.Failed, ticket, fault);
             default:
-                return new ChallengeVerdict(ChallengeOutcome.Unknown, ticket, "it is busy");
+                return new ChallengeVerdict(StorageChallengeOutcome.Unknown, ticket, "it is busy");
         }
     }
 

@@ -53,7 +53,7 @@ public sealed class RecordIndex
     {
         ArgumentNullException.ThrowIfNull(key);
         if (key.IsTrusting) return Reconciliation.RangeFingerprint.FromSum(Sum(from, to), to - from, key);
-        var product = new FingerprintProductVisitor(key);
+        var product = new RangeFingerprintAccumulator(key);
         Visit(from, to, ref product);
         return product.ToFingerprint(to - from);
     }

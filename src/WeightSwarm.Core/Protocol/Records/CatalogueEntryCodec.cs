@@ -42,7 +42,7 @@ internal static class CatalogueEntryCodec
         Copies = (int)body.Copies,
         Active = body.State == V1.EntryState.Active,
         SliceLeaves = [.. body.SliceLeaves.Select(leaves => (int)leaves)],
-        Facts = body.Facts is null ? null : ModelFactsCodec.Map(body.Facts),
+        Facts = body.Facts is null ? null : WeightMetadataCodec.Map(body.Facts),
     };
 
     public static V1.Entry Map(Entry entry)
@@ -74,7 +74,7 @@ internal static class CatalogueEntryCodec
             ProofHash = entry.ProofHash is { } proof ? ByteString.CopyFrom(proof.ToArray()) : ByteString.Empty,
             Copies = (uint)entry.Copies,
             State = entry.Active ? V1.EntryState.Active : V1.EntryState.Withdrawn,
-            Facts = entry.Facts is null ? null : ModelFactsCodec.Map(entry.Facts),
+            Facts = entry.Facts is null ? null : WeightMetadataCodec.Map(entry.Facts),
         };
         body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
         return body;
@@ -113,7 +113,7 @@ internal static class CatalogueEntryCodec
         body.Origin.Length <= Origin.MaxUrlLength && body.Origin.All(c => c is > ' ' and <= '~') &&
         body.InfoHashV1.Length == 20 && body.ManifestHash.Length == 32 && body.MetainfoHash.Length == 32 &&
         subject.Length == 32 && subject.SequenceEqual(body.InfoHashV2.Span) && IsValidGeometry(body) &&
-        (body.Facts is null || ModelFactsCodec.IsValid(body.Facts));
+        (body.Facts is null || WeightMetadataCodec.IsValid(body.Facts));
 
     /// <summary>
     /// Whether <c>add</c> would accept the name and revision. <see cref="IsValid"/> does not check this: older daemons

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 public sealed record CatalogueShardingRules(int Above, int Below, int Bits)
 {
     /// <summary>Production rules: split into 1,024 shards above 20,000 nodes, and merge below 16,000.</summary>
-    public static CatalogueShardingRules Default { get; } = new(20_000, 16_000, Bucket.MaxBits);
+    public static CatalogueShardingRules Default { get; } = new(20_000, 16_000, CatalogueShard.MaxBits);
 
     /// <summary>The number of catalogue shards.</summary>
     public int Count => 1 << Bits;

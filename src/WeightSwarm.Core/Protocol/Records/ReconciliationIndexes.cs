@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal sealed class ReconciliationIndexes(RecordTable table)
 {
-    private PerBucketRecordIndexes? _scopes;
+    private CatalogueShardRecordIndexes? _scopes;
     private bool _isSharded;
 
     /// <summary>The index reconciled with every peer. If the catalogue is sharded, it omits the shards.</summary>
@@ -20,7 +20,7 @@ internal sealed class ReconciliationIndexes(RecordTable table)
 
     /// <summary>The records in no catalogue shard, except the expired ones that version 0.1 daemons drop.</summary>
     public UnexpiredRecordIndex LeasedGlobal { get; } =
-        new(table, static r => Bucket.Compute(r, Bucket.MaxBits) == Bucket.None);
+        new(table, static r => CatalogueShard.Compute(r, CatalogueShard.MaxBits) == CatalogueShard.None);
 
     /// <summary>Enters sharded mode, splitting the catalogue into 2^<paramref name="bits"/> shards.</summary>
     public void Shard(int bits)
@@ -64,7 +64,7 @@ internal sealed class ReconciliationIndexes(RecordTable table)
         LeasedGlobal.Remove(record);
     }
 
-    private PerBucketRecordIndexes GetScopes(int bits)
+    private CatalogueShardRecordIndexes GetScopes(int bits)
     {
         if (_scopes is null) BuildScopes(bits);
         return _scopes!;
@@ -72,7 +72,7 @@ internal sealed class ReconciliationIndexes(RecordTable table)
 
     private void BuildScopes(int bits)
     {
-        _scopes = new PerBucketRecordIndexes(bits);
+        _scopes = new CatalogueShardRecordIndexes(bits);
         foreach (var record in table.All) _scopes.Add(record);
     }
 }

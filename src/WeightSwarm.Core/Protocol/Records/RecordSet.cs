@@ -101,10 +101,10 @@ public sealed class RecordSet
     /// Decodes a serialised record and stores it if it passes the acceptance checks. <paramref name="record"/> is set
     /// whenever it can be decoded.
     /// </summary>
-    public RecordAcceptance Offer(ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
+    public AddRecordResult Offer(ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
     {
         record = Read(bytes);
-        return record is null ? RecordAcceptance.Malformed : Offer(record, now);
+        return record is null ? AddRecordResult.Malformed : Offer(record, now);
     }
 
     /// <summary>Decodes an envelope without the acceptance checks; null if it is malformed.</summary>
@@ -132,24 +132,24 @@ public sealed class RecordSet
     }
 
     /// <summary>Applies the acceptance checks to a record, and stores it if it passes.</summary>
-    public RecordAcceptance Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
+    public AddRecordResult Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
 
     /// <summary>
     /// Tries to add a record that this node saved or signed. A charter or catalogue entry is accepted whatever its
     /// date, so that a wrong clock never hides the catalogue.
     /// </summary>
-    public RecordAcceptance OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
+    public AddRecordResult OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
 
-    private RecordAcceptance Offer(Record record, bool mayBeFuture, Instant now)
+    private AddRecordResult Offer(Record record, bool mayBeFuture, Instant now)
     {
         var isVerified = ReferenceEquals(_known?.Find(record.Bytes), record);
         var verdict = Evaluate(record, isVerified, mayBeFuture, now);
-        if (verdict is not (RecordAcceptance.Accepted or RecordAcceptance.Equivocation)) return verdict;
-        if (verdict == RecordAcceptance.Equivocation)
+        if (verdict is not (AddRecordResult.Accepted or AddRecordResult.Equivocation)) return verdict;
+        if (verdict == AddRecordResult.Equivocation)
         {
             _equivocators.Add(record.Author);
             // The record with the smaller id is not stored, so it must not be reported as new.
-            if (Find(record.Key)!.Id.CompareTo(record.Id) > 0) return RecordAcceptance.Stale;
+            if (Find(record.Key)!.Id.CompareTo(record.Id) > 0) return AddRecordResult.Stale;
         }
         if (!isVerified) _known?.Add(record);
         Put(record, now);
@@ -219,29 +219,29 @@ public sealed class RecordSet
         && _proposals.TryGetValue(record.Author, out var known)
         && known.Values.Count(r => r.Key != record.Key && r.Seq > record.Seq) >= CatalogueProposal.MaxPerProposer;
 
-    private RecordAcceptance Evaluate(Record record, bool isVerified, bool mayBeFuture, Instant now)
+    private AddRecordResult Evaluate(Record record, bool isVerified, bool mayBeFuture, Instant now)
     {
         var stored = Find(record.Key);
         var horizon = now.UnixMs + ClockSkewMs;
         if (stored is not null)
         {
-            if (stored.Id == record.Id) return RecordAcceptance.Duplicate;
+            if (stored.Id == record.Id) return AddRecordResult.Duplicate;
             var isMisdated = IsClockConfirmed && stored.Seq > (ulong)horizon;
-            if (record.Seq < stored.Seq && !isMisdated) return RecordAcceptance.Stale;
+            if (record.Seq < stored.Seq && !isMisdated) return AddRecordResult.Stale;
         }
-        if (_filter?.Has(record) == false) return RecordAcceptance.NotSubscribed;
-        if (!mayBeFuture && record.IsDatedAfter(horizon)) return RecordAcceptance.Future;
-        if (record.TtlMs > GetMaxTtlMs(record.Kind)) return RecordAcceptance.TooLongLived;
+        if (_filter?.Has(record) == false) return AddRecordResult.NotSubscribed;
+        if (!mayBeFuture && record.IsDatedAfter(horizon)) return AddRecordResult.Future;
+        if (record.TtlMs > GetMaxTtlMs(record.Kind)) return AddRecordResult.TooLongLived;
         if (!record.IsPermanent && record.IssuedMs + record.TtlMs <= GetLeaseCutoffMs(now) &&
             !_leases.IsRenewed(record, now))
-            return RecordAcceptance.Expired;
-        if (!isVerified && !RecordBodies.IsWellFormed(record)) return RecordAcceptance.Malformed;
-        if (!MayAuthor(record)) return RecordAcceptance.NotAuthorised;
-        if (ExceedsProposalLimit(record)) return RecordAcceptance.Stale;
+            return AddRecordResult.Expired;
+        if (!isVerified && !RecordBodies.IsWellFormed(record)) return AddRecordResult.Malformed;
+        if (!MayAuthor(record)) return AddRecordResult.NotAuthorised;
+        if (ExceedsProposalLimit(record)) return AddRecordResult.Stale;
         if (!isVerified && !RecordEnvelopeCodec.IsSigned(record, Network, _verifier))
-            return RecordAcceptance.BadSignature;
+            return AddRecordResult.BadSignature;
         return stored is not null && stored.Seq == record.Seq
-            ? RecordAcceptance.Equivocation : RecordAcceptance.Accepted;
+            ? AddRecordResult.Equivocation : AddRecordResult.Accepted;
     }
 
     /// <summary>Returns the earlier of the local time and the time according to most peers.</summary>

@@ -15,5 +15,5 @@ internal sealed class ShardedRecordFilter(NodeId self, int bits, IEnumerable<int
     public bool Has(int bucket) => _buckets.Contains(bucket);
 
     public bool Has(Record record) => record.Author == self ||
-        Bucket.Compute(record, bits) is var bucket && (bucket == Bucket.None || Has(bucket));
+        CatalogueShard.Compute(record, bits) is var bucket && (bucket == CatalogueShard.None || Has(bucket));
 }

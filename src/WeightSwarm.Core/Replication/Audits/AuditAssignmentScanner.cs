@@ -121,7 +121,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
         if (isNew)
             queue.Add(new ScheduledAudit(
                 copy, AuditCause.FirstHolding, now.MonotonicMs + AuditSchedule.GetJitterMs(copy, timings.AuditMs / 480),
-                ChallengeLeafSelector.MaxLeaves));
+                StorageChallengeBlockSelector.MaxLeaves));
         else queue.Add(new ScheduledAudit(copy, AuditCause.Turn, GetTurnMs(copy, epoch, place, timings, now), 1));
     }
 
@@ -194,5 +194,5 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
     /// that can clear the failure.
     /// </summary>
     private void AddRetry(CopyKey copy, long dueMs) => queue.Add(new ScheduledAudit(
-        copy, AuditCause.Failure, dueMs, 1, 1 + AuditTracker.ClearingLeaves / ChallengeLeafSelector.MaxLeaves));
+        copy, AuditCause.Failure, dueMs, 1, 1 + AuditTracker.ClearingLeaves / StorageChallengeBlockSelector.MaxLeaves));
 }

@@ -12,11 +12,12 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// Runs this node's audits: tracks pending audits, open challenges and verdicts, and builds the audit report. Never
 /// blocks: the I/O layer sends the challenges and reports their outcomes.
 /// </summary>
-internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory<byte> secret, RecordSet records)
+internal sealed class AuditRunner(
+    NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, RecordSet records)
 {
     private const int MaxConcurrent = 16, MaxTries = 3;
-    private const int BurstLeaves = ChallengeLeafSelector.MaxLeaves,
-        BurstChallenges = AuditTracker.ClearingLeaves / ChallengeLeafSelector.MaxLeaves;
+    private const int BurstLeaves = StorageChallengeBlockSelector.MaxLeaves,
+        BurstChallenges = AuditTracker.ClearingLeaves / StorageChallengeBlockSelector.MaxLeaves;
     private const int ProofBytes = 17_200, BytesPerSecond = 50_000;
 
     private readonly AuditQueue _queue = new();
@@ -91,7 +92,7 @@ internal sealed class AuditRunner(NodeId self, CoreOutbox outbox, ReadOnlyMemory
                     Add(audit with
                     {
                         Challenges = audit.Challenges - 1,
-                        Leaves = ChallengeLeafSelector.MaxLeaves,
+                        Leaves = StorageChallengeBlockSelector.MaxLeaves,
                         DueMs = now.MonotonicMs + GetGapMs(timings),
                     });
                 break;

@@ -97,12 +97,12 @@ internal sealed class AuditSchedule
         var (self, holder) = (_nodes.Find(auditor), _nodes.Find(copy.Holder));
         if (self < 0 || holder < 0 || !MayAudit(self, holder)) return -1;
         var order = GetOrderDigest(copy, epoch);
-        var own = Rendezvous.Draw(order, _nodes.Digests[self]);
+        var own = RendezvousHashing.Draw(order, _nodes.Digests[self]);
         Span<int> ahead = stackalloc int[MaxConsidered];
         var count = 0;
         for (var node = 0; node < _nodes.Count; node++)
         {
-            var score = Rendezvous.Draw(order, _nodes.Digests[node]);
+            var score = RendezvousHashing.Draw(order, _nodes.Digests[node]);
             if (score > own || score == own && node >= self || !MayAudit(node, holder)) continue;
             // Sixteen nodes rank higher. Most nodes reach this early exit quickly.
             if (count == MaxConsidered - 1) return -1;
@@ -115,9 +115,9 @@ internal sealed class AuditSchedule
 
     private int Insert(int node, ulong order, Span<int> best, int count)
     {
-        var score = Rendezvous.Draw(order, _nodes.Digests[node]);
+        var score = RendezvousHashing.Draw(order, _nodes.Digests[node]);
         var place = count;
-        while (place > 0 && score < Rendezvous.Draw(order, _nodes.Digests[best[place - 1]])) place--;
+        while (place > 0 && score < RendezvousHashing.Draw(order, _nodes.Digests[best[place - 1]])) place--;
         if (place == best.Length) return count;
         count = Math.Min(count + 1, best.Length);
         best[place..(count - 1)].CopyTo(best[(place + 1)..]);
@@ -156,9 +156,9 @@ internal sealed class AuditSchedule
     private static ulong GetOrderDigest(CopyKey copy, long epoch) =>
         SplitMix64.Mix(HashReplica(copy) + SplitMix64.Mix((ulong)epoch ^ EpochSeed));
 
-    private static ulong HashReplica(CopyKey copy) => Rendezvous.Draw(
-        SplitMix64.Mix(Rendezvous.ComputeOrderDigest(_salt, copy.Model) + (ulong)copy.Slice),
-        Rendezvous.ComputeNodeDigest(copy.Holder));
+    private static ulong HashReplica(CopyKey copy) => RendezvousHashing.Draw(
+        SplitMix64.Mix(RendezvousHashing.ComputeOrderDigest(_salt, copy.Model) + (ulong)copy.Slice),
+        RendezvousHashing.ComputeNodeDigest(copy.Holder));
 
     private static long GetOffsetMs(ulong hash, Timings timings) =>
         (long)(hash % EpochOffsets) * timings.AuditMs / EpochOffsets;

@@ -91,15 +91,16 @@ public sealed class AuditTracker
 
     /// <summary>Records the outcome of a challenge for the given number of leaves and returns the verdict.</summary>
     public AuditVerdict RecordOutcome(
-        CopyKey copy, ChallengeOutcome outcome, int leaves, AuditOutcomeContext context, Timings timings,
+        CopyKey copy, StorageChallengeOutcome outcome, int leaves, AuditOutcomeContext context, Timings timings,
         string fault = "")
     {
         var (audits, verdict) = outcome switch
         {
-            ChallengeOutcome.Proven => ApplyPass(Get(copy), leaves, context),
-            ChallengeOutcome.Failed => ApplyFailure(Get(copy), context, fault),
-            ChallengeOutcome.NotHeld => ApplyDenial(Get(copy), context, timings),
-            ChallengeOutcome.Offline => (Get(copy) with { Offline = Get(copy).Offline + 1 }, AuditVerdict.Inconclusive),
+            StorageChallengeOutcome.Proven => ApplyPass(Get(copy), leaves, context),
+            StorageChallengeOutcome.Failed => ApplyFailure(Get(copy), context, fault),
+            StorageChallengeOutcome.NotHeld => ApplyDenial(Get(copy), context, timings),
+            StorageChallengeOutcome.Offline =>
+                (Get(copy) with { Offline = Get(copy).Offline + 1 }, AuditVerdict.Inconclusive),
             _ => (Get(copy) with { Unknown = Get(copy).Unknown + 1 }, AuditVerdict.Inconclusive),
         };
         Put(copy, audits);

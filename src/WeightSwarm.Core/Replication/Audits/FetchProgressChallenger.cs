@@ -16,7 +16,8 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// A missing answer has no effect. After one wrong answer, or two denials of having the data, this node ignores the
 /// announcement. Results are not gossiped.
 /// </summary>
-internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
+internal sealed class FetchProgressChallenger(
+    CoreOutputCollector outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
 {
     private const int MaxConcurrent = 16, MaxPerClaimant = 4, MaxDoublings = 10, ProofBytes = 17_400,
         BytesPerSecond = 50_000;
@@ -75,9 +76,9 @@ internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilde
         _claimants[ended.Claim.Holder] = claimant with
         {
             Open = claimant.Open - 1,
-            Responsive = ended.Outcome == ChallengeOutcome.Proven,
+            Responsive = ended.Outcome == StorageChallengeOutcome.Proven,
         };
-        if (ended.Outcome == ChallengeOutcome.Proven)
+        if (ended.Outcome == StorageChallengeOutcome.Proven)
         {
             Count = (Count.Challenges, Count.Shown + 1);
             _next[ended.Claim] = new RetryState(open.NotBeforeMs, 0, 0);
@@ -93,10 +94,10 @@ internal sealed class FetchProgressChallenger(CoreOutbox outbox, SwarmViewBuilde
     private void OnUnproven(CoreInput.ProgressEnded ended, Timings timings, Instant now)
     {
         var (_, tries, denials) = _next.GetValueOrDefault(ended.Claim);
-        if (ended.Outcome == ChallengeOutcome.NotHeld) denials++;
+        if (ended.Outcome == StorageChallengeOutcome.NotHeld) denials++;
         var gapMs = Backoff.Compute(timings.PlanMs, tries, timings.PlanMs << MaxDoublings);
         _next[ended.Claim] = new RetryState(now.MonotonicMs + gapMs, tries + 1, denials);
-        if (ended.Outcome == ChallengeOutcome.Failed || denials > 1) views.OnDisproved(ended.Claim);
+        if (ended.Outcome == StorageChallengeOutcome.Failed || denials > 1) views.OnDisproved(ended.Claim);
         else views.OnUnproven(ended.Claim);
     }
 

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <see cref="Timings.TimedChallengeMs"/>, at an offset derived from the two nodes and the slice. Challenges run one at
 /// a time and only while both nodes are online; a missed one waits for the next period.
 /// </summary>
-internal sealed class TimedHashChallenger(NodeId self, CoreOutbox outbox, ReadOnlyMemory<byte> secret)
+internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret)
 {
     private const int ScansPerPeriod = 720;
 
@@ -22,7 +22,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutbox outbox, ReadOn
     private long _scannedUnixMs = long.MinValue, _nextScanMs = long.MaxValue;
     private bool _started;
 
-    public TimedChallengeTracker Tracker { get; } = new();
+    public TimedStorageChallengeTracker Tracker { get; } = new();
 
     /// <summary>Time (monotonic) of the next scan or challenge.</summary>
     public long NextDueMs => _open is not null || _due.Count == 0 ? _nextScanMs : Math.Min(_nextScanMs, _due.Min.DueMs);
@@ -54,7 +54,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutbox outbox, ReadOn
         var nonce = Nonce.Derive(secret.Span, long.MinValue + now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         _open = (copy, nonce);
         outbox.Add(
-            new CoreOutput.RequestTimedHash(copy, nonce, TimedHashSpanSelector.MaxSpans, timings.AuditTimeoutMs));
+            new CoreOutput.RequestTimedHash(copy, nonce, TimedChallengeSpanSelector.MaxSpans, timings.AuditTimeoutMs));
     }
 
     /// <summary>Schedules the challenges that fall due before the next scan.</summary>
@@ -78,7 +78,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutbox outbox, ReadOn
     {
         foreach (var slice in own.Verified.Slices)
         {
-            if (model.Entry.SliceLeaves[slice] < TimedHashSpanSelector.MinLeaves || own.Away.Contains(slice)) continue;
+            if (model.Entry.SliceLeaves[slice] < TimedChallengeSpanSelector.MinLeaves || own.Away.Contains(slice))
+                continue;
             foreach (var holder in model.Holders)
             {
                 if (holder.Node == self || !holder.Verified.Contains(slice)) continue;
@@ -96,8 +97,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutbox outbox, ReadOn
     private long GetChallengeTimeMs(CopyKey copy, long from, Timings timings)
     {
         var hash = SplitMix64.Mix(
-            Rendezvous.Draw(Rendezvous.ComputeOrderDigest(self.Hash, copy.Model) + (ulong)copy.Slice,
-            Rendezvous.ComputeNodeDigest(copy.Holder)));
+            RendezvousHashing.Draw(RendezvousHashing.ComputeOrderDigest(self.Hash, copy.Model) + (ulong)copy.Slice,
+            RendezvousHashing.ComputeNodeDigest(copy.Holder)));
         var offset = (long)Math.BigMul(hash, (ulong)timings.TimedChallengeMs, out _);
         var start = from - from % timings.TimedChallengeMs + offset;
         return start >= from ? start : start + timings.TimedChallengeMs;

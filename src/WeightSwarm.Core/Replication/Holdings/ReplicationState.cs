@@ -15,12 +15,12 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// Tracks the model slices that this node stores or is fetching, and publishes records that announce both. Starts the
 /// downloads that the planner chooses. Never blocks: the host performs the I/O and reports the results.
 /// </summary>
-internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecordPublisher publisher)
+internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, OwnRecordPublisher publisher)
 {
     private readonly SortedDictionary<Hash256, Held> _held = [];
     private readonly SortedDictionary<(Hash256 Model, int Slice), Fetch> _fetching = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
-    private readonly Planner _planner = new();
+    private readonly ReplicationPlanner _planner = new();
     private CoreInput.CapacityChanged _space = new(0, 0, 0);
     private long _nextPassMs = long.MinValue;
     private long? _oldestPublishedMs;
@@ -226,7 +226,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutbox outbox, OwnRecord
     public void RunPlanner(SwarmView view, bool quiet, Instant now)
     {
         Plan = _planner.Plan(view, GetSituation(quiet), now);
-        _nextPassMs = PlanValidity.GetNextPassMs(view, Plan, now);
+        _nextPassMs = ReplicationPlanExpiry.GetNextPassMs(view, Plan, now);
         foreach (var step in Plan.Steps)
         {
             if (step.Action == PlanAction.Take) Start(step, view.Policy.Timings, now);

@@ -8,12 +8,12 @@ namespace WeightSwarm.Core.Replication.OriginChecks;
 /// <param name="Root">The server's base address; its path ends with a slash.</param>
 /// <param name="Model">ORG/MODEL.</param>
 /// <param name="Revision">A commit, a branch or a tag.</param>
-public sealed record HubRevisionLocation(Uri Root, string Model, string Revision);
+public sealed record HuggingFaceRevisionLocation(Uri Root, string Model, string Revision);
 
 /// <summary>The address at which nodes check whether a model can still be downloaded from its origin.</summary>
 /// <param name="Files">The base address of the model's files.</param>
 /// <param name="Hub">The repository, if the address has the Hugging Face form; otherwise null.</param>
-public sealed record DownloadOriginLocation(Origin Files, HubRevisionLocation? Hub)
+public sealed record DownloadOriginLocation(Origin Files, HuggingFaceRevisionLocation? Hub)
 {
     /// <summary>Returns the download origin of a catalogue entry, or null if it is unknown.</summary>
     public static DownloadOriginLocation? FromEntry(Entry entry, Policy policy)
@@ -22,7 +22,8 @@ public sealed record DownloadOriginLocation(Origin Files, HubRevisionLocation? H
         if (address is null || Origin.Parse(address, out _) is not { } files) return null;
         return new DownloadOriginLocation(files, files.ToString().Split('/') switch
         {
-            [.. { Length: >= 3 } root, var org, var model, "resolve", var revision, ""] => new HubRevisionLocation(
+            [.. { Length: >= 3 } root, var org, var model, "resolve", var revision, ""] =>
+                new HuggingFaceRevisionLocation(
                 new Uri(string.Join('/', root) + "/"), $"{org}/{model}", Uri.UnescapeDataString(revision)),
             _ => null,
         });

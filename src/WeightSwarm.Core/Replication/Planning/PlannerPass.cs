@@ -10,14 +10,14 @@ namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
 /// The first half of a planner pass: examines every model slice once and classifies it as being fetched, held or
-/// missing. <see cref="FetchSelector"/>, the second half, decides which missing slices to fetch.
+/// missing. <see cref="SliceFetchScheduler"/>, the second half, decides which missing slices to fetch.
 /// </summary>
 internal sealed class PlannerPass
 {
     private readonly SwarmView _view;
     private readonly LocalPlannerInput _own;
     private readonly PlannerNodeTable _nodes;
-    private readonly FetchCandidateRanker _candidates;
+    private readonly ReplicaPlacementRanker _candidates;
     private readonly FetchClaimBudget _budget;
     private readonly FetchClaimCheckSelector _claimChecks;
     private readonly ScarceSpaceAllocator _allocation;
@@ -31,7 +31,7 @@ internal sealed class PlannerPass
         _view = view;
         _own = own;
         _nodes = new PlannerNodeTable(view, now);
-        _candidates = new FetchCandidateRanker(_nodes, own);
+        _candidates = new ReplicaPlacementRanker(_nodes, own);
         _budget = new FetchClaimBudget(view.Policy, own);
         _claimChecks = new FetchClaimCheckSelector(_nodes, _candidates);
         _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
@@ -41,11 +41,11 @@ internal sealed class PlannerPass
     /// Runs the planner pass, and replaces <paramref name="memory"/> with the under-replicated slices that this node is
     /// still waiting to fetch.
     /// </summary>
-    public Plan Run(ref SortedDictionary<(Hash256 Model, int Slice), DeficitWaitState> memory)
+    public Plan Run(ref SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory)
     {
         foreach (var model in _view.Watched) ScanModel(model);
         CancelUnknown();
-        var loop = new FetchSelector(_nodes, _own, _budget, memory, _candidates.OthersUsableBytes, _allocation);
+        var loop = new SliceFetchScheduler(_nodes, _own, _budget, memory, _candidates.OthersUsableBytes, _allocation);
         var decided = loop.Decide(_deficits);
         memory = loop.StillWaiting;
         // OrderBy is stable, so the order within an urgency class is kept.
@@ -73,7 +73,7 @@ internal sealed class PlannerPass
 
     /// <summary>Whether this node trusts its view enough to ask others to prove their fetch progress.</summary>
     private bool CanChallengeClaims =>
-        !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalHealth.DegradedScore;
+        !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalNodeHealthScore.DegradedScore;
 
     private void SelectClaimsToCheck(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool mine)
     {

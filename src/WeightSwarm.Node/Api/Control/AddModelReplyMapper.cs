@@ -18,7 +18,8 @@ internal static class AddModelReplyMapper
             Held = outcome.AlreadyHeld,
             Proposed = outcome.Proposed,
             Holders = (uint)others + 1,
-            Facts = outcome.Facts is { } read ? ModelFactsMapper.Map(read) : ModelFactsMapper.Map(entry, outcome.Paths),
+            Facts = outcome.Facts is { } read
+                ? ModelMetadataReplyMapper.Map(read) : ModelMetadataReplyMapper.Map(entry, outcome.Paths),
         };
         result.Notes.AddRange(outcome.Notes);
         var related = (outcome.Facts?.Facts ?? entry.Facts)?.Related;

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>adopt</c>: reports whether the network has this machine's models, and shares them.</summary>
 internal sealed class AdoptModelsHandler(
-    LocalModelCatalogueMatcher survey, ModelAdopter adopter, KnownPrivateModelCheck privacy, SwarmInbox inbox,
+    LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, KnownPrivateModelCheck privacy, SwarmInbox inbox,
     DownloadJobManager jobs, Clock clock)
 {
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
@@ -60,7 +60,7 @@ internal sealed class AdoptModelsHandler(
                 throw ControlException.Usage("bad-path", $"the file '{file.Path}' of {model.Path} {fault}");
         return new DiscoveredModel
         {
-            Store = new ToolModelFolder("", model.Store),
+            Store = new ExternalToolModelFolder("", model.Store),
             Name = model.Name,
             Revision = model.Revision,
             Licence = model.Licence,

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class ConfigCommandHandler(
-    LiveSettings settings, BandwidthLimiter bandwidth, DonationConfigApplier donations)
+    LiveSettings settings, BandwidthLimiter bandwidth, DonatedFolderConfigApplier donations)
 {
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
     private static readonly SettingLocation _donate = new(SettingSource.Command, "weightswarm donate");
@@ -37,7 +37,7 @@ internal sealed class ConfigCommandHandler(
 
     private void AddDonationState(SettingsReply reply, IReadOnlyList<SettingValue> section)
     {
-        var path = DonationConfigApplier.GetPath(section);
+        var path = DonatedFolderConfigApplier.GetPath(section);
         var size = section.First(value => value.Setting == SettingTable.DonationSize);
         var shown = reply.Settings.First(info => info.Place == $"{size.Place}" && info.Name == size.Setting.Name);
         shown.Problem = donations.GetProblem(path);

@@ -6,15 +6,16 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>The gRPC service on the control socket. Forwards each call to the handler for its command group.</summary>
 internal sealed class ControlService(
-    StatusHandler status, NetworkCommandHandler network, DonationHandler donations, ModelCommandHandler models,
+    StatusHandler status, NetworkCommandHandler network, DonatedSpaceHandler donations, ModelCommandHandler models,
     ModelDownloadHandler hubs,
     RestoreHandler restoring, VerifyHandler verifying, ModelHealthHandler health, PlanCommandHandler planning,
-    WhatIfHandler whatIf,
+    PlanWhatIfHandler whatIf,
     CuratorCommandHandler curation, DeclineModelsHandler consent, UnshareHandler unsharing,
     BandwidthLimitHandler limits, ConfigCommandHandler settings,
     NodeLabelHandler labels, AdoptModelsHandler adopting, PauseHandler pausing, NotificationCommandHandler notifying,
     OpenDashboardHandler web,
-    FindModelHandler finding, LocateModelFilesHandler locating, LeaveNetworkHandler leaving, OfferModelsHandler offers)
+    FindModelHandler finding, LocateModelFilesHandler locating, LeaveNetworkHandler leaving,
+    CatalogueSubmissionHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>

@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network curator</c> (add, remove, list), <c>proposals</c> and <c>withdraw</c>.</summary>
 internal sealed class CuratorCommandHandler(
-    SwarmInbox inbox, Clock clock, NetworkService network, CatalogueService catalogue, CuratorService curators,
-    ModelProposalService proposals, NodeStore store)
+    SwarmInbox inbox, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
+    CuratorService curators, ModelProposalService proposals, NodeStore store)
 {
     public Task<CuratorsReply> ListCuratorsAsync(ListCuratorsRequest request, CancellationToken cancellation) =>
         BuildCuratorsReplyAsync(default, cancellation);
@@ -67,7 +67,7 @@ internal sealed class CuratorCommandHandler(
     }
 
     private Task<CuratorsReply> BuildCuratorsReplyAsync(
-        CuratorHandoverResult succession, CancellationToken cancellation) =>
+        CuratorRemovalResult succession, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core =>
         {
             var reply = new CuratorsReply

@@ -41,7 +41,8 @@ internal static class CuratorReplyMapper
     }
 
     /// <summary>Lists all nodes' current catalogue proposals, then those this node has yet to publish.</summary>
-    public static IEnumerable<ProposalInfo> ListProposals(SwarmCore core, IReadOnlyList<PendingCatalogueOffer> offers)
+    public static IEnumerable<ProposalInfo> ListProposals(
+        SwarmCore core, IReadOnlyList<PendingCatalogueSubmission> offers)
     {
         var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);
         foreach (var proposal in core.Proposals)
@@ -56,7 +57,7 @@ internal static class CuratorReplyMapper
                     : proposal,
                 core.Self);
         foreach (var offer in offers.Where(
-            o => unlisted.ContainsKey(o.Entry.ModelId) && !CatalogueOfferPlan.IsDecided(core, o)))
+            o => unlisted.ContainsKey(o.Entry.ModelId) && !CatalogueSubmissionPlan.IsDecided(core, o)))
         {
             var info = MapProposal(new(core.Self, offer.Entry, "", offer.OfferedMs, offer.RejectionReason), core.Self);
             info.Queued = offer.RejectionReason is null;

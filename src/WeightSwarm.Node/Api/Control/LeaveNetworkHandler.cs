@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network leave</c>, and previews the consequences of any command that leaves a network.</summary>
 internal sealed class LeaveNetworkHandler(
-    NetworkService network, NetworkMembershipManager membership, SwarmInbox inbox, NodeStore store,
+    NetworkMembershipService network, NetworkMembershipManager membership, SwarmInbox inbox, NodeStore store,
     DownloadJobManager jobs)
 {
     public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
@@ -29,7 +29,7 @@ internal sealed class LeaveNetworkHandler(
         {
             NetworkId = core.Network.ToString(),
             Name = core.Charter?.Name ?? "",
-            LastCopies = { NetworkDeparture.FindLastCopies(core).Select(ModelReferenceResolver.FormatShortName)
+            LastCopies = { LeaveNetworkPlanner.FindLastCopies(core).Select(ModelReferenceResolver.FormatShortName)
                 .Order(StringComparer.Ordinal) },
             Warnings = { GetNetworkWarnings(core) },
             Curators = { core.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
@@ -51,7 +51,8 @@ internal sealed class LeaveNetworkHandler(
             .Where(entry => held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices)
             .Select(entry => entry.Model).ToList();
         if (incomplete.Count > 0)
-            yield return $"Without the other members, this node cannot restore {SentenceText.JoinFirst(incomplete)}.";
+            yield return $"Without the other members, this node cannot restore " +
+                $"{SentenceFormatter.JoinFirst(incomplete)}.";
         if (KnowsOthers(core) && !core.Peers.Any())
             yield return "No member is connected, so the network will keep counting this node's copies for up to "
                 + $"{DurationText.Format(view.Policy.Timings.LeaseTtlMs)}.";
@@ -63,9 +64,10 @@ internal sealed class LeaveNetworkHandler(
             yield return "The founder's key stays on this node. Nobody can change that network's rules or curators "
                 + "unless this node joins it again.";
         var offered = store.Offers.List().Where(o => o.RejectionReason is null).Select(o => o.Entry.Model).ToList();
-        if (offered.Count > 0) yield return $"This node stops proposing {SentenceText.JoinFirst(offered)}.";
+        if (offered.Count > 0) yield return $"This node stops proposing {SentenceFormatter.JoinFirst(offered)}.";
         if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
-            yield return $"This node stops downloading {SentenceText.JoinFirst(fetching)}; the same 'add' resumes it.";
+            yield return $"This node stops downloading {SentenceFormatter.JoinFirst(fetching)}; the same 'add' " +
+                $"resumes it.";
         if (store.Drain.Get() is not null) yield return "The drain ends, and the remaining data stays on this node.";
     }
 }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
-    SwarmInbox inbox, NodeStore store, ReplicaTable replica, ServedModelLibrary library, IHeldModelSource held)
+    SwarmInbox inbox, NodeStore store, ReplicaTable replica, ServedModelLibrary library, IStoredModelSource held)
 {
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
     {

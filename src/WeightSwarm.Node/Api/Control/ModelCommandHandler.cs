@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>add</c> for local files, <c>ls</c> and <c>show</c>.</summary>
 internal sealed class ModelCommandHandler(
-    SwarmInbox inbox, Clock clock, ModelAdder adder, ModelMetadataProvider contents, IHeldModelSource held,
+    SwarmInbox inbox, Clock clock, ModelAdder adder, ModelMetadataProvider contents, IStoredModelSource held,
     ScrubProgressTracker scrub, TorrentLinkBuilder links, DownloadJobManager jobs, CommitProofProvider proofs,
     NodeStore store, ReplicaTable table)
 {
@@ -75,7 +75,7 @@ internal sealed class ModelCommandHandler(
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         reply.Read = ScrubStatusMapper.Map(held, scrub, entry.ModelId);
         reply.ProofKept = entry.ProofHash is not null;
-        reply.Facts = ModelFactsMapper.Map(entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
+        reply.Facts = ModelMetadataReplyMapper.Map(entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
                 ? throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem)

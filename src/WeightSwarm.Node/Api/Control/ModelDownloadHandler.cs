@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>jobs</c>, and <c>add</c> for models downloaded from Hugging Face or a torrent.</summary>
 internal sealed class ModelDownloadHandler(
-    DownloadJobManager jobs, CommitCatalogueMatcher entries, CommitProofBackfill proofs, LocalHttpPort web,
+    DownloadJobManager jobs, GitCommitCatalogueMatcher entries, GitCommitProofBackfiller proofs, LocalHttpPort web,
     SwarmInbox inbox, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
@@ -121,7 +121,7 @@ internal sealed class ModelDownloadHandler(
             Preserved = true,
             Held = isHeld,
             Holders = (uint)(ModelSourcePeers.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
-            Facts = ModelFactsMapper.Map(entry, []),
+            Facts = ModelMetadataReplyMapper.Map(entry, []),
         };
         result.Notes.AddRange([.. notes, .. GetCopiesNotes(core, request, entry)]);
         var related = entry.Facts?.Related;

@@ -45,8 +45,8 @@ internal sealed class ModelHealthHandler(
     private Hash256 FindCatalogued(SwarmCore core, string name)
     {
         var entry = ModelLookup.FindEntry(core, store, name);
-        var state = ModelListing.Find(core, entry.ModelId).State;
-        return state == ModelListingState.Catalogued ? entry.ModelId : throw new ControlException(
+        var state = ModelCatalogueStatus.Find(core, entry.ModelId).State;
+        return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new ControlException(
             ControlExit.NotFound, "no-such-model",
             $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are neither "
                 + $"tracked nor repaired; `weightswarm show {ShellText.Quote(name)}` shows what this node has of it");
@@ -70,7 +70,7 @@ internal sealed class ModelHealthHandler(
         var unwanted = new UnplaceableSliceFinder(view, now);
         var needed = new ModelDependencyMapper(
             core, jobs.Fetching, now, view.Watched.Where(IsRequested).Select(model => model.Entry.Facts?.Related));
-        var next = new NextCopyEstimator(view, now);
+        var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelLossEstimator(view, now, lifetime.Days) : null;
         foreach (var health in HealthReport.FromView(view, now).Models)
         {
@@ -107,11 +107,11 @@ internal sealed class ModelHealthHandler(
         Online = (uint)health.Online,
         Risk = HealthReport.FormatRisk(health.Risk),
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
-        Missing = ModelFactsMapper.MapMissingFiles(health.Entry),
+        Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
         Extent = ModelReplyMapper.FormatExtent(health.Entry),
     };
 
-    private static NextCopyInfo Map(NextCopyEstimate copy, Instant now) => new()
+    private static NextCopyInfo Map(NextReplicaTimeEstimate copy, Instant now) => new()
     {
         Bytes = (ulong)copy.Bytes,
         BytesDone = (ulong)copy.BytesDone,

@@ -50,8 +50,8 @@ internal static class ModelLookup
         var entries = RequireModels(core).Select(m => m.Entry).ToList();
         if (ModelReferenceResolver.Find(name, entries).IsEmpty)
             entries.AddRange(core!.Records.Where(record => record.Kind == RecordKind.Entry)
-                .Select(RecordBodies.GetModel).Distinct().Select(model => ModelListing.Find(core, model))
-                .Where(listing => listing.State == ModelListingState.WithdrawnByCurator)
+                .Select(RecordBodies.GetModel).Distinct().Select(model => ModelCatalogueStatus.Find(core, model))
+                .Where(listing => listing.State == ModelCatalogueState.WithdrawnByCurator)
                 .Select(listing => listing.Entry!));
         return GetSingle(name, ModelReferenceResolver.Find(name, entries), entries);
     }

@@ -24,11 +24,11 @@ internal static class ModelReplyMapper
         return info;
     }
 
-    public static string FormatState(ModelListingState state) => state switch
+    public static string FormatState(ModelCatalogueState state) => state switch
     {
-        ModelListingState.Catalogued => "active",
-        ModelListingState.Proposed => "proposed",
-        ModelListingState.Local => "local",
+        ModelCatalogueState.Catalogued => "active",
+        ModelCatalogueState.Proposed => "proposed",
+        ModelCatalogueState.Local => "local",
         _ => "withdrawn",
     };
 
@@ -47,7 +47,7 @@ internal static class ModelReplyMapper
         // Just after the slice size changes, the core still has the old slice numbers.
         var held = SliceSet.FromBitmap(core?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
         var view = core?.View?.Find(entry.ModelId);
-        var listing = ModelListing.Find(core, entry.ModelId);
+        var listing = ModelCatalogueStatus.Find(core, entry.ModelId);
         return new ModelInfo
         {
             Name = entry.Model,
@@ -70,7 +70,7 @@ internal static class ModelReplyMapper
             BytesHeld = (ulong)held.Slices.Sum(entry.GetSliceBytes),
             InPlace = view?.Holders.Any(h => h.Node == core!.Self && h.InPlace) ?? false,
             AddedMs = (ulong)(view?.AddedMs ?? core?.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0),
-            Missing = ModelFactsMapper.MapMissingFiles(entry),
+            Missing = ModelMetadataReplyMapper.MapMissingFiles(entry),
             Extent = FormatExtent(entry),
         };
     }

@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network</c> (create, join, set, show) and <c>invite</c>.</summary>
 internal sealed class NetworkCommandHandler(
-    SwarmInbox inbox, Clock clock, NodeKey key, NodeStore store, NetworkService network,
-    NetworkMembershipManager membership, NetworkRuleEditor rules, OfferModelsHandler offers)
+    SwarmInbox inbox, Clock clock, NodeKey key, NodeStore store, NetworkMembershipService network,
+    NetworkMembershipManager membership, NetworkRuleEditor rules, CatalogueSubmissionHandler offers)
 {
     public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
     {
@@ -41,7 +41,8 @@ internal sealed class NetworkCommandHandler(
             cancellation);
         if (request.Copies > 0 && exceptions.Count > 0)
             reply.Notes.Add(
-                $"These models keep their own number of copies: {SentenceText.JoinFirst(exceptions)}. To change that: "
+                $"These models keep their own number of copies: {SentenceFormatter.JoinFirst(exceptions)}. To change " +
+                $"that: "
                     + "`weightswarm network set --model MODEL --copies default`");
         return reply;
     }

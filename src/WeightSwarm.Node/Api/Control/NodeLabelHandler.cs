@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>labels</c> and <c>labels set</c>.</summary>
-internal sealed class NodeLabelHandler(SwarmInbox inbox, NodeStore store, NetworkService network)
+internal sealed class NodeLabelHandler(SwarmInbox inbox, NodeStore store, NetworkMembershipService network)
 {
     private const int MaxLabelLength = 64;
 

@@ -15,9 +15,9 @@ internal sealed class PlanCommandHandler(SwarmInbox inbox, Clock clock, Download
         inbox.QueryNetworkAsync(core =>
     {
         var reply = new PlanReply { ViewVersion = (ulong)core.Plan.ViewVersion };
-        reply.Lines.AddRange(PlanCondenser.Collapse(core.Plan).Select(range => MapLine(core, range)));
-        UnplaceableSliceNotes.AddTo(core, reply, clock.Now);
-        reply.Lines.AddRange(ReplicaReleaseMapper.Map(core).Select(MapLine));
+        reply.Lines.AddRange(ReplicationPlanSummariser.Collapse(core.Plan).Select(range => MapLine(core, range)));
+        ReplicaPlacementFailureNotes.AddTo(core, reply, clock.Now);
+        reply.Lines.AddRange(ReplicaDeletionReplyMapper.Map(core).Select(MapLine));
         return reply;
     }, cancellation);
 
@@ -34,7 +34,7 @@ internal sealed class PlanCommandHandler(SwarmInbox inbox, Clock clock, Download
         };
         for (var slice = 0; slice < view.Entry.Slices && reply.NotWatched.Length == 0; slice++)
             reply.Slices.Add(PlanExplanationMapper.Map(core, view, slice, clock.Now));
-        UnplaceableSliceNotes.AddTo(core, view, reply, clock.Now);
+        ReplicaPlacementFailureNotes.AddTo(core, view, reply, clock.Now);
         AuditReplyMapper.AddTo(reply, core, view);
         return reply;
     }, cancellation);

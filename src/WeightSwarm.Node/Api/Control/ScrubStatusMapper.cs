@@ -10,7 +10,7 @@ internal static class ScrubStatusMapper
     /// <summary>
     /// Maps the verification state of every model that has stored, possibly corrupt or under-repair slices.
     /// </summary>
-    public static IEnumerable<ModelReadInfo> MapAll(IHeldModelSource models, ScrubProgressTracker scrub)
+    public static IEnumerable<ModelReadInfo> MapAll(IStoredModelSource models, ScrubProgressTracker scrub)
     {
         var reads = scrub.GetReadTimes().ToLookup(read => read.Key);
         return models.List().Where(model => !model.IsEmpty)
@@ -18,10 +18,10 @@ internal static class ScrubStatusMapper
     }
 
     /// <summary>Maps when one model was last verified; null if this node stores none of it.</summary>
-    public static ModelReadInfo? Map(IHeldModelSource models, ScrubProgressTracker scrub, Hash256 model) =>
+    public static ModelReadInfo? Map(IStoredModelSource models, ScrubProgressTracker scrub, Hash256 model) =>
         MapAll(models, scrub).FirstOrDefault(info => info.InfoHashV2 == model.ToString());
 
-    private static ModelReadInfo Map(HeldModel model, IEnumerable<SliceScrubTime> reads) => new()
+    private static ModelReadInfo Map(StoredModelSnapshot model, IEnumerable<SliceScrubTime> reads) => new()
     {
         Name = model.Content.Entry.Model,
         Revision = model.Content.Entry.Revision,

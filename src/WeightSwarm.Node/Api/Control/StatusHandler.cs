@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class StatusHandler(
     SwarmInbox inbox, Clock clock, DaemonRuntimeInfo daemon, DiagnosticCollector diagnostics,
     NetworkCommandHandler network,
-    DonationHandler donations, BandwidthLimitHandler limits, PauseHandler pausing, IHeldModelSource held,
+    DonatedSpaceHandler donations, BandwidthLimitHandler limits, PauseHandler pausing, IStoredModelSource held,
     ScrubProgressTracker scrub, TransferStatusMapper transfers, NodeStore store, ReplicaTable table)
 {
     public async Task<StatusReply> StatusAsync(StatusRequest request, CancellationToken cancellation)
@@ -37,7 +37,7 @@ internal sealed class StatusHandler(
             cancellation));
         // Counting replicas is slow, so do it outside the core's thread.
         if (await inbox.QueryAsync(core => AddCounts(core, reply), cancellation) is (var view, var slices))
-            LastCopyStatusMapper.AddTo(reply, view, slices, clock.Now);
+            LastReplicaStatusReporter.AddTo(reply, view, slices, clock.Now);
         return reply;
     }
 

@@ -14,13 +14,13 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmInbox inbox
     private const int MaxPeers = 4, MaxDhtNodes = 16;
 
     /// <summary>Returns hints that help a BitTorrent client find the nodes that currently hold the model.</summary>
-    public async Task<TorrentHints> GetHintsAsync(ModelContent content, CancellationToken cancellation)
+    public async Task<TorrentSourceHints> GetHintsAsync(ModelContent content, CancellationToken cancellation)
     {
         var holders = await inbox.QueryAsync(
             core => ModelSourcePeers.GetHolderAddresses(core, content.Entry.ModelId), cancellation);
         // A loopback-only node joins no DHT, and a private network keeps its models off it.
         var isInDht = !options.IsLoopbackOnly && !await inbox.IsPrivateAsync(cancellation);
-        return new TorrentHints
+        return new TorrentSourceHints
         {
             Peers = [.. holders.Take(MaxPeers)],
             DhtNodes = isInDht ? [.. holders.Take(MaxDhtNodes)] : [],
@@ -32,7 +32,7 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmInbox inbox
     /// Builds a BEP 9 magnet link with both hashes of the hybrid torrent (BEP 52: multihash 1220… for v2), or with only
     /// the hash of the v1 torrent.
     /// </summary>
-    public static string BuildMagnetLink(ModelContent content, TorrentHints hints, bool version1)
+    public static string BuildMagnetLink(ModelContent content, TorrentSourceHints hints, bool version1)
     {
         var link = new StringBuilder("magnet:?xt=urn:btih:").Append(version1
             ? ComputeV1Hash(content.Metainfo)

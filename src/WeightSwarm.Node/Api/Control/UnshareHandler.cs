@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 internal sealed class UnshareHandler(
-    SwarmInbox inbox, DeclineRuleService consent, NodeStore store, StateFolder state, FetchQueue replica,
+    SwarmInbox inbox, DeclineRuleService consent, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
     DonationLedger ledger)
 {
     /// <summary>The reason stored in the rule that <c>unshare</c> adds to block a model.</summary>
@@ -27,7 +27,7 @@ internal sealed class UnshareHandler(
         var (entry, listing, view) = await inbox.QueryAsync(core =>
         {
             var found = ModelLookup.FindEntry(core, store, request.Model, prefersCatalogue: false);
-            return (found, ModelListing.Find(core, found.ModelId), core?.View);
+            return (found, ModelCatalogueStatus.Find(core, found.ModelId), core?.View);
         }, cancellation);
         // Decided here and only here, so that a later withdrawal never turns a waiting unshare into a deletion.
         var deletes = request.Now || listing.IsWithdrawn;
@@ -45,16 +45,16 @@ internal sealed class UnshareHandler(
     /// Adds a rule that stops this node from storing the model. Rules are normally published, which would reveal the
     /// model's name, so the rule stays private if the model is not in the catalogue.
     /// </summary>
-    private int AddRule(Entry entry, ModelListing listing)
+    private int AddRule(Entry entry, ModelCatalogueStatus listing)
     {
-        if (listing.State != ModelListingState.Catalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
+        if (listing.State != ModelCatalogueState.Catalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
             || consent.TryDecline(new ModelDeclineRule { Name = entry.Model, Reason = Reason }) is not { } rule)
             return store.Unshared.AddWithLocalRule(entry.ModelId);
         store.Unshared.Add(entry.ModelId, rule);
         return rule;
     }
 
-    private UnshareReply Describe(Entry entry, ModelListing listing, SwarmView? view, bool deletes)
+    private UnshareReply Describe(Entry entry, ModelCatalogueStatus listing, SwarmView? view, bool deletes)
     {
         var localModels = store.Models.ListFolders(entry.ModelId);
         var donated = localModels.Where(local => !local.InPlace).ToList();
@@ -89,10 +89,10 @@ internal sealed class UnshareHandler(
     /// </summary>
     private bool HasUnknownSlices(Entry entry, List<LocalModelFolder> donated) =>
         donated.Exists(local =>
-            store.Models.Marks.Has(local.Key, ModelFolderMark.Scan)
+            store.Models.Marks.Has(local.Key, ModelFolderFlag.Scan)
             || !store.Models.Marks.GetPartial(local.Key).IsEmpty)
-        || ledger.GetStatus().Where(status => status.State != DonationState.Away)
-            .Select(status => DonationFolder.GetModelFolder(status.Donation.Path, entry.ModelId))
+        || ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away)
+            .Select(status => DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId))
             .Except(donated.Select(local => local.Key.Folder)).Any(Directory.Exists);
 
     private IEnumerable<int> ListSlicesOnDisk(LocalModelFolder local) =>

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
     SwarmInbox inbox, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
-    FetchQueue replica)
+    ReplicaWorkQueue replica)
 {
     public async Task VerifyAsync(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)

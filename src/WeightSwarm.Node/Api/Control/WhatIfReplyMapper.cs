@@ -56,7 +56,7 @@ internal static class WhatIfReplyMapper
         Worst = Map(model.Worst),
     };
 
-    private static WhatIfOutcome Map(ModelForecast outlook) => new()
+    private static WhatIfOutcome Map(ModelRepairForecast outlook) => new()
     {
         TargetCopies = (uint)outlook.Target,
         Copies = (uint)outlook.Copies,
@@ -66,7 +66,7 @@ internal static class WhatIfReplyMapper
         BytesUnplaced = (ulong)outlook.BytesUnplaced,
     };
 
-    private static WhatIfTotals Map(WhatIfTrialTotals total) => new()
+    private static WhatIfTotals Map(WhatIfSimulationTotals total) => new()
     {
         Thin = (uint)total.Thin,
         Endangered = (uint)total.Endangered,

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>Handles the dashboard's buttons, under /do/, with the same handlers as the CLI commands.</summary>
 internal sealed class DashboardActions(
-    DashboardAuthenticator pass, PauseHandler pausing, DonationHandler donations, NetworkCommandHandler network,
+    DashboardAuthenticator pass, PauseHandler pausing, DonatedSpaceHandler donations, NetworkCommandHandler network,
     TestRestoreRunner trial) : IHttpRouteProvider
 {
     private const int MaxFormBytes = 16 * 1024;

@@ -24,7 +24,7 @@ internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator
 /// own key if the network's rules allow that key to add models.
 /// </summary>
 internal sealed class CatalogueKeySelector(
-    NetworkService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
+    NetworkMembershipService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
 {
     /// <summary>Returns the key that may sign the named model's catalogue entry; null if this node has none.</summary>
     public async Task<CatalogueSigningKey?> FindForModelAsync(string model, CancellationToken cancellation)

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueMaintenance(
-    NetworkService network, CatalogueKeySelector keys, CatalogueService catalogue, CuratorService curators,
+    NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, CuratorService curators,
     SwarmInbox inbox,
     Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueMaintenance> log) : BackgroundLoop(failure)
 {

@@ -11,10 +11,11 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
 /// Publishes catalogue entries or proposals for the local models that the owner wants in the catalogue. Recomputes the
-/// <see cref="CatalogueOfferPlan"/> periodically and whenever the catalogue changes.
+/// <see cref="CatalogueSubmissionPlan"/> periodically and whenever the catalogue changes.
 /// </summary>
 internal sealed partial class CatalogueSubmissionQueue(
-    NetworkService network, CatalogueKeySelector keys, CatalogueService catalogue, NodeKey own, NodeStore store,
+    NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, NodeKey own,
+    NodeStore store,
     SwarmInbox inbox, Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueSubmissionQueue> log)
     : BackgroundLoop(failure)
 {
@@ -25,9 +26,9 @@ internal sealed partial class CatalogueSubmissionQueue(
 
     /// <summary>
     /// Durably queues models for the catalogue and publishes the first batch. The caller must hold
-    /// <see cref="NetworkService.LockAsync"/>.
+    /// <see cref="NetworkMembershipService.LockAsync"/>.
     /// </summary>
-    internal async Task AddAsync(IEnumerable<PendingCatalogueOffer> offers, CancellationToken cancellation)
+    internal async Task AddAsync(IEnumerable<PendingCatalogueSubmission> offers, CancellationToken cancellation)
     {
         store.Offers.Save(offers);
         ScheduleIn(0);
@@ -75,7 +76,7 @@ internal sealed partial class CatalogueSubmissionQueue(
         var shared = store.Offers.ListHeld().Except(store.Unshared.List()).ToHashSet();
         var plan = await inbox.QueryAsync(
             core => core?.Charter is null
-                ? null : CatalogueOfferPlan.Compute(core, offers, shared, isFounder), cancellation);
+                ? null : CatalogueSubmissionPlan.Compute(core, offers, shared, isFounder), cancellation);
         if (plan is null) return;
         foreach (var entry in plan.Catalogue.Take(MaxEntriesPerRound))
         {

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// The result of removing a curator (a key allowed to add models): how many of its catalogue entries the founder
 /// re-signed, and how many were dropped. Existing replicas of dropped entries stay where they are.
 /// </summary>
-internal readonly record struct CuratorHandoverResult(int TakenOver, int Dropped);
+internal readonly record struct CuratorRemovalResult(int TakenOver, int Dropped);
 
 /// <summary>
 /// Lets the network's founder add and remove curators (the nodes that may edit the catalogue). Every change publishes a
@@ -57,7 +57,7 @@ internal sealed class CuratorService(
     /// <param name="sinceMs">Unix milliseconds; 0 takes over all entries.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="ControlException">This node lacks the founder's key, or the node is not a curator.</exception>
-    public async Task<CuratorHandoverResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
+    public async Task<CuratorRemovalResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
         var curator = await inbox.QueryAsync(core => FindCurator(GetCharter(core), node), cancellation);
@@ -68,7 +68,7 @@ internal sealed class CuratorService(
     /// Re-signs the catalogue entries of a curator (a key allowed to add models) with the founder's key. Then removes
     /// the curator from the network's rules, unless its expiry time has changed in the meantime.
     /// </summary>
-    internal async Task<CuratorHandoverResult> RemoveAsync(
+    internal async Task<CuratorRemovalResult> RemoveAsync(
         CatalogueSigningKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
     {
         var (records, curation) = await inbox.QueryNetworkAsync(
@@ -77,7 +77,7 @@ internal sealed class CuratorService(
         foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodies.IsMisnamed(r))
             .Select(RecordBodies.ReadCuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
         {
-            if (CuratorEntryTakeover.Decide(old, curation.IsWithinBudget(old), sinceMs) is not { } kept)
+            if (RemovedCuratorEntryPolicy.Decide(old, curation.IsWithinBudget(old), sinceMs) is not { } kept)
             {
                 dropped++;
                 continue;
@@ -91,7 +91,7 @@ internal sealed class CuratorService(
         {
             Curators = charter.Curators.RemoveAll(c => c.Key == curator.Key && c.ExpiresMs == curator.ExpiresMs),
         }, cancellation);
-        return new CuratorHandoverResult(takenOver, dropped);
+        return new CuratorRemovalResult(takenOver, dropped);
     }
 
     /// <summary>

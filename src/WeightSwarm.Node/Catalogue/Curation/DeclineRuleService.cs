@@ -8,7 +8,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Manages the owner's rules for which models this node declines, and publishes every change.</summary>
-internal sealed class DeclineRuleService(NodeStore store, NetworkService network, Clock clock)
+internal sealed class DeclineRuleService(NodeStore store, NetworkMembershipService network, Clock clock)
 {
     private static readonly string[] _hazards =
     [

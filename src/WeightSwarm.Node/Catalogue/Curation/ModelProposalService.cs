@@ -14,10 +14,12 @@ internal sealed class ModelProposalService(
     CatalogueKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
     SwarmInbox inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
 {
-    /// <summary>Queues a proposal for a local model. The caller holds <see cref="NetworkService.LockAsync"/>.</summary>
+    /// <summary>
+    /// Queues a proposal for a local model. The caller holds <see cref="NetworkMembershipService.LockAsync"/>.
+    /// </summary>
     public async Task ProposeAsync(Entry entry, CancellationToken cancellation) => await offers.AddAsync(
         await inbox.QueryNetworkAsync(
-            core => CatalogueOfferPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
+            core => CatalogueSubmissionPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
         cancellation);
 
     /// <summary>

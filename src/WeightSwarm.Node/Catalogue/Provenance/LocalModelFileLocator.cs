@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 internal static class LocalModelFileLocator
 {
     /// <summary>Returns a function that gives a file's local path, or null if it is missing or incomplete.</summary>
-    public static Func<ManifestFile, string?> CreatePathResolver(IHeldModelSource held, Hash256 model)
+    public static Func<ManifestFile, string?> CreatePathResolver(IStoredModelSource held, Hash256 model)
     {
         var paths = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var local in held.List().Where(one => one.Key.Model == model))

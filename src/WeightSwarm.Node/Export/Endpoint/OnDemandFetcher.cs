@@ -17,8 +17,8 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// replica: in complete slices, within the donated space, and deleted when the network no longer needs it.
 /// </summary>
 internal sealed class OnDemandFetcher(
-    FetchQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmInbox inbox,
-    DownloadOriginTracker origins, ModelInterestTracker wants, Clock clock)
+    ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmInbox inbox,
+    DownloadOriginTracker origins, AwaitedModelTracker wants, Clock clock)
 {
     private const int PrioritisedPieces = 16;
 
@@ -138,7 +138,7 @@ internal sealed class OnDemandFetcher(
         if (replica is { InPlace: true })
             throw CreateNoSpaceError(
                 $"{entry.Model} is shared from the node owner's own folder, which is never written to");
-        var available = ledger.GetStatus().Where(d => d.State == DonationState.Present && !d.IsSuspended)
+        var available = ledger.GetStatus().Where(d => d.State == DonatedFolderState.Present && !d.IsSuspended)
             .Where(d => replica is null || d.Donation.Id == replica.Donation)
             .Select(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id)).DefaultIfEmpty(0).Max();
         if (available < bytes)

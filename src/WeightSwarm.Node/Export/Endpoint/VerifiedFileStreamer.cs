@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// any of it is sent; a corrupt one is repaired from peers, or the response fails.
 /// </summary>
 internal sealed partial class VerifiedFileStreamer(
-    ReplicaTable table, OnDemandFetcher missing, IHeldModelSource held, Func<IScrubReader> readers, Clock clock,
+    ReplicaTable table, OnDemandFetcher missing, IStoredModelSource held, Func<IScrubReader> readers, Clock clock,
     ILogger<VerifiedFileStreamer> log)
 {
     private const int BlockBytes = 1 << 20, MaxMismatches = 2;
@@ -126,7 +126,7 @@ internal sealed partial class VerifiedFileStreamer(
     /// Reports a slice as damaged and verifies all of it now, so that repair does not wait up to a minute for the
     /// background scrub. Continues if the request is cancelled, so that the client's retry finds it repaired.
     /// </summary>
-    private async Task RepairAsync(HeldModel model, SliceVerificationResult damage)
+    private async Task RepairAsync(StoredModelSnapshot model, SliceVerificationResult damage)
     {
         await held.ReportFindingAsync(damage with { IsComplete = false });
         var slice = SliceVerifier.Resume(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);

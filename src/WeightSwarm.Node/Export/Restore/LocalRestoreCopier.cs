@@ -57,8 +57,9 @@ internal sealed class LocalRestoreCopier(NodeStore store, DonationLedger ledger)
     {
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
             yield return new PieceSourceFolder(local.Key.Folder, ModelDiskLayout.CreateUncut(content.Metainfo));
-        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonationState.Away).Select(d => d.Donation))
-            if (DonationFolder.GetModelFolder(donation.Path, content.Entry.ModelId) is var folder
+        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
+            .Select(d => d.Donation))
+            if (DonatedFolderStructure.GetModelFolder(donation.Path, content.Entry.ModelId) is var folder
                 && Directory.Exists(folder))
                 yield return new PieceSourceFolder(
                     Path.Combine(folder, content.Metainfo.Name),
@@ -71,7 +72,7 @@ internal sealed class LocalRestoreCopier(NodeStore store, DonationLedger ledger)
             + (files.Count > MaxListed ? $" and {files.Count - MaxListed} more" : "");
         var away = store.Models.ListFolders(entry.ModelId).Select(m => m.Donation).OfType<Guid>()
             .Select(ledger.GetStatus)
-            .FirstOrDefault(status => status?.State == DonationState.Away);
+            .FirstOrDefault(status => status?.State == DonatedFolderState.Away);
         return new ControlException(
             ControlExit.Incomplete, "incomplete",
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, "

@@ -54,7 +54,7 @@ internal sealed record RestoreOutcome(
 internal sealed class ModelRestorer(
     SwarmInbox inbox, ModelMetadataProvider contents, TorrentEngineHost engine, ITorrentEngineFactory engines,
     BandwidthLimiter bandwidth,
-    ModelInterestTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
+    AwaitedModelTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
     NatConnectBackRequester natHolders, IVolumeInspector volumes,
     Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
     IHostApplicationLifetime lifetime)
@@ -209,7 +209,7 @@ internal sealed class ModelRestorer(
         var timeout = await GetTimeoutAsync(cancellation);
         await using var own = await Task.Run(CreateEngine, cancellation);
         using var membership = await bandwidth.JoinAsync(own, cancellation);
-        using var origin = new OriginWebSeedAttachment(origins, shim, own);
+        using var origin = new DownloadOriginWebSeed(origins, shim, own);
         var fetch = new RestoreDownloader(own, selection, staging, clock, report)
         {
             Origin = swarmOnly ? null : origin,

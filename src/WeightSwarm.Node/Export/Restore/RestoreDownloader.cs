@@ -23,7 +23,7 @@ internal sealed class RestoreDownloader(
         _saveTimeout = TimeSpan.FromSeconds(3);
     private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
 
-    private readonly PeerBanLiftMonitor _bans = new();
+    private readonly TorrentPeerUnbanScheduler _bans = new();
     private string _key = "";
     private bool _isChecked;
     private long _connectAtMs, _saveAtMs, _saveGapMs = FirstSaveMs;
@@ -31,7 +31,7 @@ internal sealed class RestoreDownloader(
     private enum RoundEnd { Done, Stalled, LiftBans }
 
     /// <summary>Connects this download to the URL that the model came from; null if that must not be used.</summary>
-    public OriginWebSeedAttachment? Origin { get; init; }
+    public DownloadOriginWebSeed? Origin { get; init; }
 
     public bool IsPrivate { get; init; }
 

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 internal sealed class GossipFrameRouter(
     GossipStreamTable sessions, PeerMetadataServer content, ProofChallengeExchange exchange,
     PossessionProofServer possessionProofs,
-    TimedChallengeServer timed, FetchProgressProofServer progress, FetchQueue fetches)
+    TimedChallengeServer timed, FetchProgressProofServer progress, ReplicaWorkQueue fetches)
 {
     /// <summary>Passes a frame to its handler. An unrequested response counts as a protocol violation.</summary>
     public void Route(SessionId session, Frame frame)
@@ -43,7 +43,7 @@ internal sealed class GossipFrameRouter(
     private void OnCall(GossipStream stream, Call call)
     {
         if (call.Port is > 0 and <= IPEndPoint.MaxPort && Hash256.TryRead(call.Model.Span, out var model))
-            fetches.Post(new FetchQueue.PeerCalled(model, new IPEndPoint(stream.Remote.Address, (int)call.Port)));
+            fetches.Post(new ReplicaWorkQueue.PeerCalled(model, new IPEndPoint(stream.Remote.Address, (int)call.Port)));
     }
 
     private void RouteChallenge(GossipStream stream, Challenge challenge)

@@ -18,8 +18,8 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// </summary>
 internal sealed class SwarmEventLoop(
     Clock clock, SwarmInbox inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
-    FetchQueue fetches,
-    ReplicaReleaseProofRequester releaseProofs, AuditChallengeSender audits, TimedChallengeSender timed,
+    ReplicaWorkQueue fetches,
+    PreDeletionProofRequester releaseProofs, AuditChallengeSender audits, TimedStorageChallengeSender timed,
     FetchProgressChallengeSender progress, GossipAdmissionControl gate, BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
 {

@@ -56,7 +56,7 @@ internal sealed record AddModelPlan(
         var name = request.Name.Length > 0 ? ParseName(request.Name) : ModelName.Parse(source.Name, out _);
         List<string> notes = [.. IncludeExcludeCheck.Run(request, scan)];
         // The daemon's own downloads are in a donation, and were verified when they finished.
-        if (request.Donation is null) notes.AddRange(DonatedFilesCheck.Run(scan, request.Force));
+        if (request.Donation is null) notes.AddRange(PartialReplicaImportGuard.Run(scan, request.Force));
         var card = ReadCardLicence(scan.Root);
         if (given.Length > 0 && card?.Licence is { } other && !IsSameLicence(given, other))
             notes.Add(

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// <summary>Catalogue entries that may match a folder, found without reading its files.</summary>
 /// <param name="Named">Active entries with the given name (and revision).</param>
 /// <param name="SameSize">Entries of any name with the same number of files and bytes.</param>
-internal sealed record CatalogueCandidates(ImmutableArray<Entry> Named, ImmutableArray<Entry> SameSize);
+internal sealed record CatalogueMatchCandidates(ImmutableArray<Entry> Named, ImmutableArray<Entry> SameSize);
 
 /// <summary>Matches a user's model folder against the catalogue and describes any differences.</summary>
 internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelMetadataProvider contents)
@@ -20,12 +20,12 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
     // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;
 
-    public Task<CatalogueCandidates> FindCandidatesAsync(
+    public Task<CatalogueMatchCandidates> FindCandidatesAsync(
         ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation) => inbox.QueryAsync(
         core =>
         {
             var entries = GetEntries(core).ToList();
-            return new CatalogueCandidates(
+            return new CatalogueMatchCandidates(
                 [.. entries.Where(e => e.Active && e.Model == name?.ToString()
                     && (revision.Length == 0 || e.Revision == revision))],
                 [.. entries.Where(e => e.Bytes == scan.Bytes && e.Files == scan.Files.Length)]);
@@ -36,8 +36,8 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
     /// Removes candidate entries that are a different subset of the same commit: they lack one of the folder's files,
     /// and the other sizes match. Such a folder is not a damaged copy, so it may be added as a separate entry.
     /// </summary>
-    public async Task<CatalogueCandidates> ExcludeSelectionsAsync(
-        CatalogueCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
+    public async Task<CatalogueMatchCandidates> ExcludeSelectionsAsync(
+        CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
     {
         var named = candidates.Named;
         foreach (var entry in candidates.Named.Where(entry => entry.Extent != Extent.Commit).Take(MaxCompared))

@@ -85,13 +85,14 @@ internal sealed record AddModelResult(
 /// matching catalogue entry or becomes a new one, which is only proposed if this node may not add models.
 /// </summary>
 internal sealed class ModelAdder(
-    NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue replica, ModelMetadataProvider contents,
+    NetworkMembershipService network, SwarmInbox inbox, NodeStore store, ReplicaWorkQueue replica,
+    ModelMetadataProvider contents,
     DownloadOriginTracker origins, CatalogueKeySelector keys, CatalogueService catalogue,
-    ModelProposalService proposals, PublishedFileGuard guard, Clock clock)
+    ModelProposalService proposals, FilePublishPermissionCheck guard, Clock clock)
 {
-    private readonly FolderChangeCheck _changeCheck = new(clock);
+    private readonly FolderStillChangingCheck _changeCheck = new(clock);
     private readonly CatalogueMatcher _matcher = new(inbox, store, contents);
-    private readonly CommitProofBuilder _proofs = new(store.Content, clock);
+    private readonly GitCommitProofBuilder _proofs = new(store.Content, clock);
 
     /// <summary>Adds a model. The result is durable on return.</summary>
     /// <exception cref="ControlException">The input is invalid, or this node may not catalogue it; nothing was
@@ -136,7 +137,7 @@ internal sealed class ModelAdder(
             manifest => ModelFolderComparer.Compare(manifest, model.Manifest), cancellation);
     }
 
-    private async Task<CatalogueCandidates> FindCandidatesAsync(
+    private async Task<CatalogueMatchCandidates> FindCandidatesAsync(
         AddModelRequest request, AddModelPlan plan, CancellationToken cancellation)
     {
         var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
@@ -179,7 +180,7 @@ internal sealed class ModelAdder(
     {
         var (request, scan) = (add.Request, add.Scan);
         // Nobody else writes to a donation, and the engine may have a file open that is shared with another model.
-        if (request.Donation is null) FolderChangeCheck.CheckWriters(scan);
+        if (request.Donation is null) FolderStillChangingCheck.CheckWriters(scan);
         add.Phase("inspecting");
         var force = request.Force || !add.Candidates.SameSize.IsEmpty;
         var facts = await Task.Run(
@@ -213,7 +214,7 @@ internal sealed class ModelAdder(
     {
         var (request, scan, notes) = (add.Request, add.Scan, BuildNotes(add.Plan, facts, model, add.Request));
         WeightFileValidator.ThrowIfBroken(facts, request.Force);
-        if (request is { Donation: null, Force: false }) DonatedFilesCheck.CheckHashes(scan.Root, model);
+        if (request is { Donation: null, Force: false }) PartialReplicaImportGuard.CheckHashes(scan.Root, model);
         var entry = CreateEntry(model, add.Name, request, licence, add.Charter.Policy);
         var proof = await _proofs.MakeAsync(request, scan.Root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
@@ -224,7 +225,7 @@ internal sealed class ModelAdder(
                 $"rest, run `weightswarm add {ShellText.Quote($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
         {
-            if (network.Network != add.StartedIn) throw NetworkService.NetworkChanged(entry.Model);
+            if (network.Network != add.StartedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
             await CatalogueAsync(key, entry, request, scan.Root, model, cancellation);
         }
         store.Ingest.Delete(add.TorrentName);
@@ -290,7 +291,7 @@ internal sealed class ModelAdder(
         cancellation);
 
     // Guesses the name of an unnamed folder by size; hashing confirms or refutes the guess.
-    private static ModelName? GuessName(CatalogueCandidates candidates) =>
+    private static ModelName? GuessName(CatalogueMatchCandidates candidates) =>
         candidates.SameSize.IsEmpty ? null : ModelName.Parse(candidates.SameSize[0].Model, out _);
 
     private static string GetExplicitLicence(AddModelRequest request, AddModelPlan plan) =>
@@ -346,7 +347,8 @@ internal sealed class ModelAdder(
     private async Task<Charter> GetCharterAsync(CancellationToken cancellation)
     {
         if (network.Network is null) throw SwarmInbox.NoNetwork();
-        return await inbox.QueryAsync(core => core?.Charter, cancellation) ?? throw NetworkService.NoCharter();
+        return await inbox.QueryAsync(core => core?.Charter, cancellation)
+            ?? throw NetworkMembershipService.NoCharter();
     }
 
     /// <summary>Starts seeding the hashed files as a replica of the existing catalogue entry that they match.</summary>
@@ -426,7 +428,8 @@ internal sealed class ModelAdder(
 
     /// <summary>The state of a running <c>add</c>, once the folder is scanned and the model's name is known.</summary>
     private sealed record PendingModelAdd(
-        AddModelRequest Request, AddModelPlan Plan, ModelName Name, CatalogueCandidates Candidates, Charter Charter,
+        AddModelRequest Request, AddModelPlan Plan, ModelName Name, CatalogueMatchCandidates Candidates,
+        Charter Charter,
         NetworkId? StartedIn, string Origin, IProgress<FileHashProgress> Progress, Action<string> Phase)
     {
         public FolderScanResult Scan => Plan.Scan;

@@ -13,7 +13,7 @@ public sealed record DiscoveredModelFile(string Path, string FullPath, long Byte
 /// <summary>A folder in which another program, such as Ollama or LM Studio, stores models.</summary>
 /// <param name="Tool">The program's display name, or "folder" for a folder given by the user.</param>
 /// <param name="Path">Absolute path.</param>
-public sealed record ToolModelFolder(string Tool, string Path);
+public sealed record ExternalToolModelFolder(string Tool, string Path);
 
 /// <summary>
 /// A model that another program stores on this machine. Only the headers of its weight files have been read.
@@ -21,7 +21,7 @@ public sealed record ToolModelFolder(string Tool, string Path);
 public sealed record DiscoveredModel
 {
     /// <summary>The program's model folder in which this model was found.</summary>
-    public required ToolModelFolder Store { get; init; }
+    public required ExternalToolModelFolder Store { get; init; }
 
     /// <summary>The model's name as ORG/MODEL; empty if unknown.</summary>
     public required string Name { get; init; }
@@ -88,7 +88,7 @@ public sealed record DiscoveredModel
             IsPlain = false,
             IsCompleteCommit = false,
             Revision = GitCommitProofVerifier.GetCommitId(Revision) is { } commit
-                ? FileSubsetRevision.GetRevision(commit, files.Select(file => file.Path)) : "",
+                ? PartialCommitRevisionNamer.GetRevision(commit, files.Select(file => file.Path)) : "",
         };
     }
 

@@ -12,9 +12,10 @@ public static class KnownModelFolders
     /// Lists the programs' model folders, both those set by environment variables and the defaults, because moving a
     /// cache often leaves models behind. Does not check that they exist. The home path is absolute or empty.
     /// </summary>
-    public static ImmutableArray<ToolModelFolder> List(Func<string, string?> environment, string home) =>
+    public static ImmutableArray<ExternalToolModelFolder> List(Func<string, string?> environment, string home) =>
     [
-        .. ListLocations(environment, home).Select(location => new ToolModelFolder(location.Tool, location.Path))
+        .. ListLocations(environment, home)
+            .Select(location => new ExternalToolModelFolder(location.Tool, location.Path))
             .DistinctBy(store => store.Path),
     ];
 

@@ -26,7 +26,8 @@ internal sealed class KnownPrivateModelCheck(
     {
         var restrictions = store.Offers.GetRestrictions();
         var restricted = store.Entries.List()
-            .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == ModelOfferRestriction.Private).ToList();
+            .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == CatalogueSubmissionRestriction.Private)
+            .ToList();
         var reasons = models.Select(model => model is not null && restricted.Exists(entry => Resembles(entry, model))
             ? "comes from a private network" : "").ToArray();
         if (token.Length == 0) return reasons;

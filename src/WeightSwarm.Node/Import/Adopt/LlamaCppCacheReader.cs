@@ -28,7 +28,7 @@ internal static class LlamaCppCacheReader
         || Array.Exists(_suffixes, suffix => file.EndsWith(suffix, StringComparison.Ordinal)));
 
     /// <summary>Reads a cache's models. A model is one file or a set of shards, plus its image projector.</summary>
-    public static IEnumerable<DiscoveredModel> Read(ToolModelFolder store, string folder)
+    public static IEnumerable<DiscoveredModel> Read(ExternalToolModelFolder store, string folder)
     {
         var names = Directory.EnumerateFiles(folder, ManifestPrefix + "*").SelectMany(ReadManifest)
             .DistinctBy(listed => listed.Flat).ToDictionary(listed => listed.Flat, listed => listed.Name);
@@ -47,7 +47,7 @@ internal static class LlamaCppCacheReader
     private static bool IsProjector(CachedFile file) =>
         Path.GetFileName(file.Name.File).Contains("mmproj", StringComparison.OrdinalIgnoreCase);
 
-    private static DiscoveredModel Read(ToolModelFolder store, string model, ImmutableArray<CachedFile> set)
+    private static DiscoveredModel Read(ExternalToolModelFolder store, string model, ImmutableArray<CachedFile> set)
     {
         var present = set.Where(file => File.Exists(file.FullPath)).ToList();
         return new DiscoveredModel
@@ -65,7 +65,7 @@ internal static class LlamaCppCacheReader
             ],
             Missing =
             [
-                .. ShardInventory.FromPaths(present.Select(file => file.Name.File)).Missing
+                .. WeightShardFileInventory.FromPaths(present.Select(file => file.Name.File)).Missing
                     .Union(set.Except(present).Select(file => file.Name.File)),
             ],
         };

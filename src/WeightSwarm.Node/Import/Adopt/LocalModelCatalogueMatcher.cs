@@ -23,7 +23,7 @@ internal sealed class LocalModelCatalogueMatcher(
     /// <param name="Held">Number of its slices that this node holds.</param>
     private sealed record CatalogueItem(Entry Entry, ModelHealth? Health, int Held);
 
-    private sealed record Match(Entry? Entry, LocalFileCoverage? Partial = null);
+    private sealed record Match(Entry? Entry, LocallyAvailableModelFiles? Partial = null);
 
     /// <summary>Returns the sharing status of each model found on this machine.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
@@ -58,7 +58,8 @@ internal sealed class LocalModelCatalogueMatcher(
     }
 
     /// <summary>Finds the catalogued model that the local files match most completely; null if none.</summary>
-    public async Task<LocalFileCoverage?> FindBestCoverageAsync(DiscoveredModel model, CancellationToken cancellation)
+    public async Task<LocallyAvailableModelFiles?> FindBestCoverageAsync(
+        DiscoveredModel model, CancellationToken cancellation)
     {
         var catalogue = await ListAsync(cancellation);
         return await FindBestCoverageAsync(
@@ -95,7 +96,7 @@ internal sealed class LocalModelCatalogueMatcher(
         }
     }
 
-    private async Task<LocalFileCoverage?> FindBestCoverageAsync(
+    private async Task<LocallyAvailableModelFiles?> FindBestCoverageAsync(
         DiscoveredModel model, List<CatalogueItem> catalogue, ILookup<string, Entry> byHash,
         CancellationToken cancellation)
     {
@@ -106,7 +107,7 @@ internal sealed class LocalModelCatalogueMatcher(
                 .OrderByDescending(entry => HasSameSize(entry, model)).ThenBy(entry => entry.ModelId))
             .Distinct().OrderByDescending(entry => (IsSameRevision(entry, model), HasSameSize(entry, model)))
             .Take(MaxCompared).ToList();
-        LocalFileCoverage? best = null;
+        LocallyAvailableModelFiles? best = null;
         foreach (var entry in candidates)
         {
             if (await CompareAsync(entry, model, cancellation) is not { } coverage || !coverage.Covers(model)) continue;
@@ -117,12 +118,12 @@ internal sealed class LocalModelCatalogueMatcher(
     }
 
     /// <summary>Compares the local files with a catalogue entry; null if its manifest cannot be fetched.</summary>
-    private async Task<LocalFileCoverage?> CompareAsync(
+    private async Task<LocallyAvailableModelFiles?> CompareAsync(
         Entry entry, DiscoveredModel model, CancellationToken cancellation)
     {
         var holders = await inbox.QueryAsync(core => ModelSourcePeers.GetHolders(core, entry.ModelId), cancellation);
         var (content, _) = await contents.GetAsync(entry, holders, cancellation);
-        return content is null ? null : LocalFileCoverage.Compute(content, model);
+        return content is null ? null : LocallyAvailableModelFiles.Compute(content, model);
     }
 
     /// <summary>
@@ -155,7 +156,8 @@ internal sealed class LocalModelCatalogueMatcher(
     private static bool IsSameRevision(Entry entry, DiscoveredModel model) =>
         entry.Revision == model.Revision && HasSameName(entry, model);
 
-    private DiscoveredModelStatus GetStatus(DiscoveredModel model, CatalogueItem? listed, LocalFileCoverage? part)
+    private DiscoveredModelStatus GetStatus(
+        DiscoveredModel model, CatalogueItem? listed, LocallyAvailableModelFiles? part)
     {
         if (listed is null)
             return new DiscoveredModelStatus(

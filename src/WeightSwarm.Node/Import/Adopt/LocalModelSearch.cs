@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// <summary>
 /// A program's model folder that was searched. The problem is empty if the folder was read or does not exist.
 /// </summary>
-public sealed record SearchedModelFolder(ToolModelFolder Store, string Problem);
+public sealed record SearchedModelFolder(ExternalToolModelFolder Store, string Problem);
 
 /// <summary>The models found on this machine, folder by folder, and every folder that was searched.</summary>
 public sealed record LocalModelSearchResult(
@@ -20,7 +20,7 @@ public static class LocalModelSearch
 {
     /// <summary>Searches the given model folders. One that is reachable by several paths is searched once.</summary>
     public static LocalModelSearchResult Run(
-        IEnumerable<ToolModelFolder> stores, CancellationToken cancellation = default)
+        IEnumerable<ExternalToolModelFolder> stores, CancellationToken cancellation = default)
     {
         var models = ImmutableArray.CreateBuilder<DiscoveredModel>();
         var searched = ImmutableArray.CreateBuilder<SearchedModelFolder>();

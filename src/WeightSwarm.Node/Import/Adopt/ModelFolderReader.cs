@@ -14,7 +14,7 @@ internal static class ModelFolderReader
     private const int MaxHashedBytes = 16 << 20;
 
     /// <summary>Reads the model in a folder or file. If it is incomplete or unreadable, the result says why.</summary>
-    public static DiscoveredModel Read(ToolModelFolder store, string path, CancellationToken cancellation)
+    public static DiscoveredModel Read(ExternalToolModelFolder store, string path, CancellationToken cancellation)
     {
         var found = new DiscoveredModel { Store = store, Name = "", Path = path };
         try

@@ -15,13 +15,14 @@ internal static class ModelFolderSearch
     private static readonly string[] _modelMarkers = ["model_index.json", "config.json", "README.md", ".git"];
 
     /// <summary>Lists the models in path order. Skips folder links, hidden folders and anything unreadable.</summary>
-    public static IEnumerable<DiscoveredModel> FindModels(ToolModelFolder store, CancellationToken cancellation) =>
+    public static IEnumerable<DiscoveredModel> FindModels(
+        ExternalToolModelFolder store, CancellationToken cancellation) =>
         Directory.Exists(store.Path)
             ? SearchFolder(store, store.Path, 0, cancellation)
             : [ModelFolderReader.Read(store, store.Path, cancellation)];
 
     private static IEnumerable<DiscoveredModel> SearchFolder(
-        ToolModelFolder store, string folder, int depth, CancellationToken cancellation)
+        ExternalToolModelFolder store, string folder, int depth, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         if (ListOrEmpty(() => ReadProgramStore(store, folder, cancellation)) is { Count: > 0 } stored) return stored;
@@ -42,7 +43,7 @@ internal static class ModelFolderSearch
     }
 
     private static IEnumerable<DiscoveredModel> ReadProgramStore(
-        ToolModelFolder store, string folder, CancellationToken cancellation)
+        ExternalToolModelFolder store, string folder, CancellationToken cancellation)
     {
         if (OllamaModelStore.IsStore(folder)) return OllamaModelStore.Read(store, folder);
         if (LlamaCppCacheReader.IsCache(folder)) return LlamaCppCacheReader.Read(store, folder);

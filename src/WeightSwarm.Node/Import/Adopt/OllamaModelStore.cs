@@ -45,14 +45,14 @@ internal static class OllamaModelStore
     public static string GetBlobPath(string sha256) => $"blobs/sha256-{sha256}";
 
     /// <summary>Reads the models in a store folder. Tags with identical content yield one model.</summary>
-    public static IEnumerable<DiscoveredModel> Read(ToolModelFolder store, string folder) =>
+    public static IEnumerable<DiscoveredModel> Read(ExternalToolModelFolder store, string folder) =>
         Directory.EnumerateFiles(Path.Combine(folder, "manifests"), "*", SearchOption.AllDirectories)
             .Where(path => !Path.GetFileName(path).StartsWith('.'))
             .OrderBy(path => Path.GetFileName(path) == DefaultTag).ThenBy(path => path, StringComparer.Ordinal)
             .Select(path => Read(store, folder, path)).OfType<DiscoveredModel>()
             .DistinctBy(model => $"{model.Name} {string.Join(' ', model.Files.Select(file => file.Sha256))}");
 
-    private static DiscoveredModel? Read(ToolModelFolder store, string folder, string manifest)
+    private static DiscoveredModel? Read(ExternalToolModelFolder store, string folder, string manifest)
     {
         var segments = Path.GetRelativePath(Path.Combine(folder, "manifests"), manifest).Split('/');
         if (segments is not [var host, .., var model, var tag] || segments.Length < 4) return null;

@@ -38,7 +38,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     private readonly DaemonOptions _options;
     private readonly DownloadOriginTracker _origins;
     private readonly ModelAdder _adder;
-    private readonly CommitCatalogueMatcher _commits;
+    private readonly GitCommitCatalogueMatcher _commits;
     private readonly TorrentDownloader _torrents;
     private readonly DonationLedger _ledger;
     private readonly IdenticalFileFinder _identical;
@@ -52,7 +52,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, DownloadOriginTracker origins,
         ModelAdder adder, SwarmInbox inbox, TorrentDownloader torrents, IdenticalFileFinder identical,
         WorkPauseGate gate,
-        CommitCatalogueMatcher commits, Clock clock, BackgroundFailureHandler failure, ILoggerFactory logs)
+        GitCommitCatalogueMatcher commits, Clock clock, BackgroundFailureHandler failure, ILoggerFactory logs)
         : base(failure)
     {
         (_options, _origins, _adder, _ledger, _inbox, _clock) = (options, origins, adder, ledger, inbox, clock);
@@ -160,7 +160,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         await _started.Task;
         foreach (var job in _jobs.Values.Where(job => !job.IsFinished))
         {
-            job.Cancel(NetworkService.NetworkChanged(job.Stored.Model));
+            job.Cancel(NetworkMembershipService.NetworkChanged(job.Stored.Model));
             await ((Task)job.Done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -252,7 +252,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     private Donation ChooseDonation(StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Guid? earlier)
     {
-        var present = _ledger.GetStatus().Where(d => d.State == DonationState.Present).ToList();
+        var present = _ledger.GetStatus().Where(d => d.State == DonatedFolderState.Present).ToList();
         // A download that has already started stays in its donation.
         if (present.Find(d => d.Donation.Id == earlier
             || Directory.Exists(wanted.GetDownloadFolder(d.Donation.Path).Path)) is { } started)

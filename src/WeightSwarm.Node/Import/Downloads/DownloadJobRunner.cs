@@ -46,7 +46,7 @@ internal sealed class DownloadJobRunner(
                 return await AttemptAsync(job, cancellation);
             }
             catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e)
-                || ledger.GetStatus(job.Stored.Donation) is { State: DonationState.Away })
+                || ledger.GetStatus(job.Stored.Donation) is { State: DonatedFolderState.Away })
             {
                 job.Progress.SetWaiting(e.Message);
                 await DelayAsync(cancellation);
@@ -91,7 +91,7 @@ internal sealed class DownloadJobRunner(
     /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
     public async Task DiscardAsync(StoredDownloadJob stored)
     {
-        if (ledger.GetStatus(stored.Donation) is not { State: not DonationState.Away } status) return;
+        if (ledger.GetStatus(stored.Donation) is not { State: not DonatedFolderState.Away } status) return;
         var folder = stored.GetDownloadFolder(status.Donation.Path);
         await Task.Run(folder.Delete);
         await ledger.RecountAsync(stored.Donation, CancellationToken.None);
@@ -101,7 +101,7 @@ internal sealed class DownloadJobRunner(
     /// <exception cref="ControlException">The donation is being returned.</exception>
     private void CheckDonation(DownloadJob job)
     {
-        if (ledger.GetStatus(job.Stored.Donation) is { State: not DonationState.Returning }) return;
+        if (ledger.GetStatus(job.Stored.Donation) is { State: not DonatedFolderState.Returning }) return;
         throw new ControlException(
             ControlExit.Refused, DonationReturnedCode,
             $"the donation that {job.Stored.Model} was being downloaded to has been taken back: add the model again " +
@@ -168,7 +168,7 @@ internal sealed class DownloadJobRunner(
                 ControlExit.Failure, "donation-gone",
                 $"the donation that held {job.Stored.Model} has been taken back: add the model again to download it " +
                 "to another one");
-            if (status.State != DonationState.Away) return status.Donation;
+            if (status.State != DonatedFolderState.Away) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
             await DelayAsync(cancellation);
         }
@@ -180,7 +180,7 @@ internal sealed class DownloadJobRunner(
     {
         var origin = Origin.Parse(filesUrl, out var fault)
             ?? throw new ControlException(ControlExit.Usage, "bad-hub", $"'{filesUrl}' {fault}");
-        var files = new OriginFileUrls(
+        var files = new DownloadOriginFileUrls(
             origin, file => (model.Files[file].Path, model.Files[file].Bytes),
             await GetTokenAsync(job, model.IsGated, cancellation));
         using var http = HuggingFaceClient.CreateHttpClient(new Hub(new Uri(job.Stored.Hub + "/")), options);

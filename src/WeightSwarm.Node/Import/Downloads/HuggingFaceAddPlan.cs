@@ -67,7 +67,7 @@ internal sealed record HuggingFaceAddPlan(
             notes.Add(
                 $"the URL selects {wanted.Length} of {modelFiles.Length} files; for all of them, add {model.Name}");
         var revision = wanted.Length == modelFiles.Length ? model.Commit
-            : FileSubsetRevision.GetRevision(model.Commit, wanted.Select(file => file.Path));
+            : PartialCommitRevisionNamer.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(
             choice, model with { Files = wanted }, revision, given.Length > 0 ? given : card?.Licence ?? "", [.. notes])
         { LicenceProblem = card?.Reason ?? "" };

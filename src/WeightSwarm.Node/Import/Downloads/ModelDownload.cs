@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// errors. Verifies each file as soon as it is complete, and resumes an interrupted download.
 /// </summary>
 internal sealed class ModelDownload(
-    HuggingFaceModel model, ModelDownloadFolder folder, OriginFileUrls files, OriginServerState server,
+    HuggingFaceModel model, ModelDownloadFolder folder, DownloadOriginFileUrls files, DownloadOriginThrottle server,
     OriginRangeDownloader source, DownloadedRangeLog log,
     DownloadVerifier check, Func<Timings> timings, Clock clock, DownloadJobProgress progress, Action checkCanContinue)
 {
@@ -54,7 +54,7 @@ internal sealed class ModelDownload(
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         List<Task> work = [VerifyFilesAsync(ended.Token)];
-        for (var i = 0; i < OriginServerState.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
+        for (var i = 0; i < DownloadOriginThrottle.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
         while (work.Count > 0)
         {
             var done = await Task.WhenAny(work);
@@ -176,9 +176,9 @@ internal sealed class ModelDownload(
 
     private string GetPath(int file) => Path.Combine(folder.Files, model.Files[file].Path);
 
-    private static ControlException CreateRejectedError(string path, OriginRequestError error) => new(
-        error.Fault == OriginRequestFault.Gone ? ControlExit.NotFound : ControlExit.Refused,
-        error.Fault == OriginRequestFault.Gone ? "gone" : "refused",
+    private static ControlException CreateRejectedError(string path, DownloadOriginError error) => new(
+        error.Fault == DownloadOriginErrorKind.Gone ? ControlExit.NotFound : ControlExit.Refused,
+        error.Fault == DownloadOriginErrorKind.Gone ? "gone" : "refused",
         $"Hugging Face does not serve '{path}': {error.Detail}; the partial download is kept; run the same " +
         "'add' " +
         "to resume");

@@ -28,7 +28,7 @@ internal sealed record ModelDownloadFolder(string Path)
     /// <summary>Returns the download folder for a model revision or a torrent.</summary>
     public static ModelDownloadFolder For(string donation, ModelName name, string revision) =>
         new(System.IO.Path.Combine(
-        DonationFolder.GetModelsFolder(donation), $"{name.Organisation}--{name.Model}@{revision}"));
+        DonatedFolderStructure.GetModelsFolder(donation), $"{name.Organisation}--{name.Model}@{revision}"));
 
     /// <summary>Returns the disk space allocated to the files, in bytes.</summary>
     public long GetAllocatedBytes() => !Directory.Exists(Files) ? 0

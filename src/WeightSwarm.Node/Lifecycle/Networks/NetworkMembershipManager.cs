@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// <see cref="ControlException"/> is thrown before anything has changed.
 /// </summary>
 internal sealed class NetworkMembershipManager(
-    NetworkService network, SwarmInbox inbox, NodeStore store, StateFolder state, FetchQueue replica,
+    NetworkMembershipService network, SwarmInbox inbox, NodeStore store, StateFolder state, ReplicaWorkQueue replica,
     DownloadJobManager jobs, ReplicaTable table, Clock clock)
 {
     /// <summary>Creates a network with a new key.</summary>
@@ -55,7 +55,7 @@ internal sealed class NetworkMembershipManager(
     {
         var invite = NetworkInvite.Parse(text, out var problem) ?? throw ControlException.Usage("bad-invite", problem);
         using var membership = await network.LockAsync(cancellation);
-        var peers = invite.Addresses.Select(address => new InvitePeer(address, null)).ToList();
+        var peers = invite.Addresses.Select(address => new InviteBootstrapPeer(address, null)).ToList();
         if (network.Network == invite.Network)
         {
             store.Membership.Join(invite.Network, default, peers);
@@ -78,15 +78,16 @@ internal sealed class NetworkMembershipManager(
     private async Task SwitchAsync(
         NetworkMembershipChange change, OfferSelection? offer, CancellationToken cancellation)
     {
-        var stored = OfferableModelInventory.Load(store, table);
-        var models = await inbox.QueryAsync(core => OfferableModelInventory.ApplyDeparture(stored, core), cancellation);
+        var stored = CatalogueSubmissionSelector.Load(store, table);
+        var models = await inbox.QueryAsync(
+            core => CatalogueSubmissionSelector.ApplyDeparture(stored, core), cancellation);
         var offered = offer is null
-            ? [] : OfferableModelInventory.SelectNamed(models, offer)
-                .Union(OfferableModelInventory.SelectAll(models, offer));
+            ? [] : CatalogueSubmissionSelector.SelectNamed(models, offer)
+                .Union(CatalogueSubmissionSelector.SelectAll(models, offer));
         change = change with
         {
-            Offers = [.. offered.Select(entry => new PendingCatalogueOffer(entry, clock.Now.UnixMs))],
-            Restrictions = models.Where(model => model.Restriction != ModelOfferRestriction.None)
+            Offers = [.. offered.Select(entry => new PendingCatalogueSubmission(entry, clock.Now.UnixMs))],
+            Restrictions = models.Where(model => model.Restriction != CatalogueSubmissionRestriction.None)
                 .ToDictionary(model => model.Entry.ModelId, model => model.Restriction),
         };
         await jobs.StopForNetworkChangeAsync();
@@ -102,7 +103,7 @@ internal sealed class NetworkMembershipManager(
 
     private static (Policy Policy, IReadOnlyList<RecordDraft> Entries) CopyNetwork(SwarmCore core)
     {
-        var view = core.View ?? throw NetworkService.NoCharter();
+        var view = core.View ?? throw NetworkMembershipService.NoCharter();
         // An entry's dates cannot be later than its signature, so a clock that is behind would change them.
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
             throw new ControlException(

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>Changes the network's policy and the replica targets of individual models.</summary>
 internal sealed class NetworkRuleEditor(
-    NetworkService network, CatalogueKeySelector keys, CatalogueService catalogue, SwarmInbox inbox)
+    NetworkMembershipService network, CatalogueKeySelector keys, CatalogueService catalogue, SwarmInbox inbox)
 {
     /// <summary>Signs a new charter (network rules) with the changed policy, and returns the old policy.</summary>
     /// <exception cref="ControlException">This node does not have the founder's key.</exception>
@@ -19,7 +19,7 @@ internal sealed class NetworkRuleEditor(
     {
         using var membership = await network.LockAsync(cancellation);
         var before = await inbox.QueryNetworkAsync(
-            core => core.Charter?.Policy ?? throw NetworkService.NoCharter(), cancellation);
+            core => core.Charter?.Policy ?? throw NetworkMembershipService.NoCharter(), cancellation);
         using var founder = keys.LoadFounder();
         var after = change(before);
         if (after != before)

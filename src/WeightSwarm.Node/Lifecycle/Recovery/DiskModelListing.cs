@@ -26,13 +26,13 @@ public sealed record DiskModelListing(
         IReadOnlyList<string> disks, bool verify, Action<RestoreProgress> report, Action<string> warn,
         CancellationToken cancellation) =>
     [
-        .. DonatedDiskSearch.FindModels(disks, warn, cancellation)
+        .. DonatedDiskModelFinder.FindModels(disks, warn, cancellation)
             .Select(model => Inspect(model, verify, report, warn, cancellation))
             .OrderBy(model => model.Entry is null).ThenBy(model => model.Entry?.Model, StringComparer.Ordinal),
     ];
 
     private static DiskModelListing Inspect(
-        RecoverableDiskModel model, bool verify, Action<RestoreProgress> report, Action<string> warn,
+        ModelFoundOnDisks model, bool verify, Action<RestoreProgress> report, Action<string> warn,
         CancellationToken cancellation)
     {
         var (content, problem) = model.Load();

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// that the daemon uses, so disks can be attached one after another.
 /// </summary>
 internal sealed class OfflineDiskRestorer(
-    RecoverableDiskModel model, ModelContent content, Action<RestoreProgress> report, Action<string> warn)
+    ModelFoundOnDisks model, ModelContent content, Action<RestoreProgress> report, Action<string> warn)
     : IProgress<FileHashProgress>
 {
     public Entry Entry => content.Entry;
@@ -25,7 +25,7 @@ internal sealed class OfflineDiskRestorer(
         string name, IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn,
         CancellationToken cancellation)
     {
-        var model = Choose(name, DonatedDiskSearch.FindModels(disks, warn, cancellation), disks);
+        var model = Choose(name, DonatedDiskModelFinder.FindModels(disks, warn, cancellation), disks);
         var (content, problem) = model.Load();
         return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new ControlException(
             ControlExit.Incomplete, "no-metainfo",
@@ -74,8 +74,8 @@ internal sealed class OfflineDiskRestorer(
     void IProgress<FileHashProgress>.Report(FileHashProgress value) =>
         report(new RestoreProgress("verifying", value.Bytes, value.TotalBytes, 0, 0, value.File));
 
-    private static RecoverableDiskModel Choose(
-        string name, IReadOnlyList<RecoverableDiskModel> models, IReadOnlyList<string> disks)
+    private static ModelFoundOnDisks Choose(
+        string name, IReadOnlyList<ModelFoundOnDisks> models, IReadOnlyList<string> disks)
     {
         // A complete info-hash is never matched against names, which a disk can forge.
         if (Hash256.TryParseHex(name, out var id)) models = [.. models.Where(m => m.Id == id)];
@@ -100,8 +100,8 @@ internal sealed class OfflineDiskRestorer(
 
     private void CheckOutsideSources(string target)
     {
-        var resolved = DonationPaths.Resolve(target);
-        if (model.Folders.FirstOrDefault(folder => DonationPaths.IsWithin(resolved, folder)) is { } source)
+        var resolved = DonatedFolderPaths.Resolve(target);
+        if (model.Folders.FirstOrDefault(folder => DonatedFolderPaths.IsWithin(resolved, folder)) is { } source)
             throw ControlException.Usage(
                 "bad-path",
                 $"{target} is inside {source}, which is a source for this restore; restore into another folder");
@@ -109,7 +109,7 @@ internal sealed class OfflineDiskRestorer(
 
     private RestoreStagingFolder OpenStaging(string target)
     {
-        var existing = DonationPaths.FindNearestExisting(target);
+        var existing = DonatedFolderPaths.FindNearestExisting(target);
         return Posix.GetWriteError(existing) is { } reason
             ? throw ControlException.NotWritable($"{existing} is not writable ({reason}); restore into another folder")
             : RestoreStagingFolder.Open(Entry, target);

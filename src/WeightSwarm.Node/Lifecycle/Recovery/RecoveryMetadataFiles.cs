@@ -13,7 +13,7 @@ internal sealed record SignedCatalogueEntry(Record Record, NetworkId Network, bo
 /// <summary>The names and contents of the files in a model's metadata folder; see docs/guides/recovery.md.</summary>
 internal static class RecoveryMetadataFiles
 {
-    public const string Torrent = DonationFolder.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",
+    public const string Torrent = DonatedFolderStructure.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",
         Envelope = "signed-entry.pb", Network = "network-id.txt", Proof = "commit-proof.pb",
         Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
 

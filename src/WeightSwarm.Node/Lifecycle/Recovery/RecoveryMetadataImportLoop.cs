@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
 /// Imports the recovery metadata of each donated folder when it appears: at startup, when it is donated, and when its
-/// disk returns. Polling the folders also answers a <see cref="DonationInUseProbe"/> (a check whether a daemon is using
-/// the folder) while the replica storage layer is busy.
+/// disk returns. Polling the folders also answers a <see cref="DonatedFolderInUseCheck"/> (a check whether a daemon is
+/// using the folder) while the replica storage layer is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
@@ -25,7 +25,8 @@ internal sealed partial class RecoveryMetadataImportLoop(
     {
         while (true)
         {
-            var present = ledger.GetStatus().Where(s => s.State != DonationState.Away).Select(s => s.Donation).ToList();
+            var present = ledger.GetStatus().Where(s => s.State != DonatedFolderState.Away).Select(s => s.Donation)
+                .ToList();
             foreach (var gone in _dueMs.Keys.Except(present.Select(d => d.Id)).ToList()) _dueMs.Remove(gone);
             foreach (var donation in present)
                 if (_dueMs.GetValueOrDefault(donation.Id, long.MinValue) <= clock.Now.MonotonicMs)
@@ -53,9 +54,9 @@ internal sealed partial class RecoveryMetadataImportLoop(
     // RecoveryMetadataUpdateLoop covers only the one folder that each model is served from.
     private void BackfillSpareFolders(Donation donation)
     {
-        foreach (var (id, folder) in DonationFolder.ListModels(donation.Path))
+        foreach (var (id, folder) in DonatedFolderStructure.ListModels(donation.Path))
             if (table.Models.TryGetValue(id, out var served) && served.LocalKey.Folder != folder
-                && new RecoverableDiskModel(id, [folder]).Load().Content is null)
+                && new ModelFoundOnDisks(id, [folder]).Load().Content is null)
                 writer.Write(served.Content, donation.Id, folder, signed: null);
     }
 

@@ -18,11 +18,11 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
     public IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)
     {
         List<Hash256> unknown = [];
-        foreach (var (id, folder) in DonationFolder.ListModels(donation))
+        foreach (var (id, folder) in DonatedFolderStructure.ListModels(donation))
         {
             cancellation.ThrowIfCancellationRequested();
             var isAdopted = store.Models.Find(new LocalModelKey(id, folder)) is not null;
-            if (!isAdopted || !IsStored(id)) Import(new RecoverableDiskModel(id, [folder]), isAdopted);
+            if (!isAdopted || !IsStored(id)) Import(new ModelFoundOnDisks(id, [folder]), isAdopted);
             if (!IsStored(id)) unknown.Add(id);
         }
         return unknown;
@@ -32,7 +32,7 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
         && store.Content.GetSize(entry.MetainfoHash) is not null
         && store.Content.GetSize(entry.ManifestHash) is not null;
 
-    private void Import(RecoverableDiskModel model, bool isAdopted)
+    private void Import(ModelFoundOnDisks model, bool isAdopted)
     {
         if (model.Load() is not ({ Entry: var entry } content, _) || model.ReadTorrent(entry) is not { } torrent)
             return;
@@ -45,8 +45,9 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
             && CommitProofProvider.Check(proof, entry.Revision, content.Manifest).Proof is not null)
             store.Content.Put(proof);
         if (store.Entries.Get(model.Id) is not null) return;
-        if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, ModelOfferRestriction.Private);
-        if (model.Entries.Any(e => !e.Active)) store.Offers.Restrict(model.Id, ModelOfferRestriction.Withdrawn);
+        if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, CatalogueSubmissionRestriction.Private);
+        if (model.Entries.Any(e => !e.Active))
+            store.Offers.Restrict(model.Id, CatalogueSubmissionRestriction.Withdrawn);
         // Saved last, because the replica layer starts as soon as it sees the entry.
         store.Entries.Save(entry);
     }

@@ -49,7 +49,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
         _attempts.Where(pair => pair.Value.Outcome.Error is not null && table.IsCurrent(pair.Key))
             .DistinctBy(pair => pair.Key.Donation)
             .Select(pair => new Diagnostic(
-                DiagnosticKinds.FilesRefused, DonationFolder.GetMetadataFolder(pair.Key.SaveFolder, ""),
+                DiagnosticKinds.FilesRefused, DonatedFolderStructure.GetMetadataFolder(pair.Key.SaveFolder, ""),
                 $"The recovery metadata of {pair.Key.Entry.Model} cannot be written: {pair.Value.Outcome.Error}",
                 $"Check the disk and the folder's owner: `ls -la {ShellText.Quote(pair.Key.SaveFolder)}`")));
 
@@ -80,7 +80,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
                 models.ToDictionary(replica => replica, replica => FindSigned(core, replica.Entry.ModelId))),
             cancellation);
         foreach (var gone in _attempts.Keys.Except(models)) _attempts.TryRemove(gone, out _);
-        foreach (var status in ledger.GetStatus().Where(status => status.State != DonationState.Away))
+        foreach (var status in ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away))
         {
             var missingBytes = 0L;
             foreach (var replica in models.Where(replica => replica.Donation == status.Donation.Id))
@@ -92,7 +92,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     }
 
     private async Task<Outcome> UpdateAsync(
-        LocalReplica replica, SignedCatalogueEntry? signed, DonationStatus status, Timings timings,
+        LocalReplica replica, SignedCatalogueEntry? signed, DonatedFolderStatus status, Timings timings,
         CancellationToken cancellation)
     {
         var (content, donation, nowMs) = (replica.Content, status.Donation.Id, clock.Now.MonotonicMs);
@@ -109,7 +109,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
         return outcome;
     }
 
-    private static bool ShouldRetry(Attempt last, DonationStatus status, Timings timings, long nowMs) =>
+    private static bool ShouldRetry(Attempt last, DonatedFolderStatus status, Timings timings, long nowMs) =>
         last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * timings.PlanMs
             : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataAvailableBytes;
 

@@ -19,10 +19,10 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
     public long Write(ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
     {
-        if (ledger.GetStatus(donation) is not { State: not DonationState.Away } status)
+        if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status)
             throw new IOException("its donation is unavailable");
         if (FileMetadata.Read(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
-        var folder = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
+        var folder = DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         // A small folder takes one block, which is 128 KiB or more on exFAT.
         var blockBytes = Math.Max(MinBlockBytes, parent.AllocatedBytes);
         var hasFolder = TryPrepareFolder(donation, folder, blockBytes);
@@ -42,8 +42,8 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     private static void WriteReadme(string donation)
     {
         var (path, text) =
-            (DonationFolder.GetReadmePath(donation), Encoding.UTF8.GetBytes(RecoveryInstructions.Donation));
-        if (!BoundedFileReader.HasContent(path, text) && File.Exists(DonationMarker.GetPath(donation)))
+            (DonatedFolderStructure.GetReadmePath(donation), Encoding.UTF8.GetBytes(RecoveryInstructions.Donation));
+        if (!BoundedFileReader.HasContent(path, text) && File.Exists(DonatedFolderMarkerFile.GetPath(donation)))
             AtomicFile.Write(path, text, Mode0640 | UnixFileMode.OtherRead, replace: true);
     }
 
@@ -57,7 +57,8 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     // The .torrents of a terabyte take about 50 MB, and are checked at every start and daily.
     private byte[]? ReadTorrentUnlessCurrent(ModelContent content, string saveFolder)
     {
-        var (entry, folder) = (content.Entry, DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name));
+        var (entry, folder) =
+            (content.Entry, DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name));
         return BoundedFileReader.HasHash(
             Path.Combine(folder, RecoveryMetadataFiles.Torrent), entry.MetainfoBytes, entry.MetainfoHash)
             ? null : store.Content.Read(entry.MetainfoHash).Bytes;

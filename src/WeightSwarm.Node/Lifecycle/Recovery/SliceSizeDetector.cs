@@ -17,12 +17,12 @@ internal static class SliceSizeDetector
     /// Returns the number of pieces per slice that fits the most files, preferring a catalogue entry's value; null if
     /// no file is split into slices.
     /// </summary>
-    public static int? Detect(Metainfo metainfo, string folder, RecoverableDiskModel model)
+    public static int? Detect(Metainfo metainfo, string folder, ModelFoundOnDisks model)
     {
         var samples = metainfo.Files.Where(file => file.Pieces > 1)
             .SelectMany(file => ListSamples(metainfo, folder, file)).Take(MaxSamples).ToList();
         if (samples.Count == 0) return null;
-        return (int)RecoverableDiskModel.ReadEntries(folder).Concat(model.Entries)
+        return (int)ModelFoundOnDisks.ReadEntries(folder).Concat(model.Entries)
             .Select(entry => (long)entry.PiecesPerSlice)
             .Concat(samples.SelectMany(GuessSizes)).Select(size => Math.Clamp(size, 1, metainfo.Pieces)).Distinct()
             .MaxBy(size => samples.Count(sample => CountPieces(sample, size) == sample.Pieces));
@@ -47,7 +47,7 @@ internal static class SliceSizeDetector
         {
             return !cut.Exists ? [] :
             [
-                .. cut.EnumerateFiles().Where(part => DonationFolder.IsSliceFile(part.Name) && part.Length > 0)
+                .. cut.EnumerateFiles().Where(part => DonatedFolderStructure.IsSliceFile(part.Name) && part.Length > 0)
                     .Select(part => new Sample(
                         file, int.Parse(part.Name.AsSpan(^5), CultureInfo.InvariantCulture),
                         PieceLength.CountPieces(part.Length, metainfo.PieceLength))),

@@ -122,19 +122,22 @@ public static class DiagnosticKinds
         MachineBusy = new("machine-busy", Note,
             "this machine is busy",
             "the machine or its network is currently too slow for this node to assess other nodes reliably",
-            "none, if it is temporary")
+            "no action needed if it is temporary")
         { IsWarning = true },
         ManyNodesGone = new("many-nodes-gone", Note,
             "many nodes went offline together",
-            "many nodes went offline together, so only the most urgent copies are made", "none, if it is temporary")
+            "many nodes went offline together, so only the most urgent copies are made",
+            "no action needed if it is temporary")
         { IsWarning = true },
         AuditsFailed = new("audits-failed", Note,
             "other nodes failed an audit",
-            "other nodes could not prove that they hold copies they announced", "none: other nodes replace the copies")
+            "other nodes could not prove that they hold copies they announced",
+            "no action needed: other nodes replace the copies")
         { IsWarning = true },
         OriginUnusable = new("origin-unusable", Note,
             "a model's origin serves the wrong files",
-            "the URL that a model came from returns wrong data or no data", "none: other sources are used")
+            "the URL that a model came from returns wrong data or no data",
+            "no action needed: the model is downloaded from peers instead")
         { IsWarning = true },
         ModelIncomplete = new("model-incomplete", Attention,
             "one of your models is missing files",

@@ -17,7 +17,7 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
     {
         // Counting a large catalogue is slow, so do it off the core's thread.
         var view = await inbox.QueryAsync(core => core?.View, cancellation);
-        return view is null ? [] : CheckModels(OwnDonationViewUpdater.ApplyTo(view, ledger), clock.Now);
+        return view is null ? [] : CheckModels(SwarmViewLocalSpaceUpdater.ApplyTo(view, ledger), clock.Now);
     }
 
     internal static IEnumerable<Diagnostic> CheckModels(SwarmView view, Instant now)
@@ -32,7 +32,7 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
             .Where(m => m is { Risk: Risk.Critical or Risk.Lost, Fetching: 0 } && m.Entry.Slices > 0).ToList();
         if (endangered.Count == 0) return null;
         var models = view.Models.ToDictionary(model => model.Entry.ModelId);
-        var (next, unwanted) = (new NextCopyEstimator(view, now), new UnplaceableSliceFinder(view, now));
+        var (next, unwanted) = (new NextReplicaTimeEstimator(view, now), new UnplaceableSliceFinder(view, now));
         var stuck = endangered.Select(m => (m.Entry, m.Risk, WhyNobody: unwanted.Explain(models[m.Entry.ModelId])))
             // If another copy is about to be made, no action is needed.
             .Where(m => m.WhyNobody is not null || next.Estimate(models[m.Entry.ModelId]) is not { IsExpected: true })
@@ -41,7 +41,7 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
         var (first, risk, why) = stuck[0];
         var text = stuck.Count > 1
             ? $"{stuck.Count} models have at most one copy, and no node is making another: " +
-                SentenceText.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
+                SentenceFormatter.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
             : risk == Risk.Lost ? $"Part of {first.Model} is lost: no node has a copy that counts"
             : $"{first.Model} is down to its last copy, and no node is making another";
         return new Diagnostic(
@@ -64,7 +64,7 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
             && m.Holders.Any(holder => holder.Node == view.Self && holder.InPlace)).Select(m => m.Entry.Model).ToList();
         return incompleteModels.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.ModelIncomplete, "",
-            $"{SentenceText.JoinFirst(incompleteModels)} {(incompleteModels.Count == 1 ? "is" : "are")} missing " +
+            $"{SentenceFormatter.JoinFirst(incompleteModels)} {(incompleteModels.Count == 1 ? "is" : "are")} missing " +
             $"files " +
             "and cannot run without them",
             $"`weightswarm show {ShellText.Quote(incompleteModels[0])}` lists the missing files: put them in the " +

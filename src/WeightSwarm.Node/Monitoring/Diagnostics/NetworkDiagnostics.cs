@@ -24,7 +24,7 @@ internal sealed class NetworkDiagnostics(SwarmInbox inbox, DonationLedger ledger
         if (!isMember) return [NoNetwork];
         var silentMs = now.MonotonicMs - Interlocked.Read(ref _linkedMs);
         return CheckMembership(
-            view is null ? null : OwnDonationViewUpdater.ApplyTo(view, ledger), now, silentMs) is { } diagnostic
+            view is null ? null : SwarmViewLocalSpaceUpdater.ApplyTo(view, ledger), now, silentMs) is { } diagnostic
             ? [diagnostic] : [];
     }
 

@@ -7,7 +7,8 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports local slices that are overdue for a scrub.</summary>
-internal sealed class ScrubDiagnostics(IHeldModelSource held, ScrubProgressTracker scrub, SwarmInbox inbox, Clock clock)
+internal sealed class ScrubDiagnostics(
+    IStoredModelSource held, ScrubProgressTracker scrub, SwarmInbox inbox, Clock clock)
     : IDiagnosticSource
 {
     private const int DayMs = 86_400_000;

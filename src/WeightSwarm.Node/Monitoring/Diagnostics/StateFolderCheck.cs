@@ -18,7 +18,7 @@ public static class StateFolderCheck
         if (Posix.IsReadOnly(folder))
             yield return new Diagnostic(
                 DiagnosticKinds.DiskReadOnly, folder, $"The state folder {folder} is on a read-only disk",
-                SentenceText.Capitalise(FileSystemIdentifier.FormatRemountHint(folder)));
+                SentenceFormatter.Capitalise(FileSystemIdentifier.FormatRemountHint(folder)));
         var (_, free) = Posix.GetSpace(folder);
         if (free < NeededBytes)
             yield return new Diagnostic(
@@ -35,7 +35,7 @@ public static class StateFolderCheck
                 DiagnosticKinds.WrongOwner, folder,
                 $"The state folder {folder} contains files that belong to another " +
                 "user, as happens after a start with sudo, so the daemon may be unable to write to them: " +
-                $"{SentenceText.JoinFirst([.. others.Select(path => Path.GetFileName(path))])}",
+                $"{SentenceFormatter.JoinFirst([.. others.Select(path => Path.GetFileName(path))])}",
                 $"Restore their ownership: `sudo chown -R --reference={ShellText.Quote(folder)} " +
                 $"{ShellText.Quote(folder)}`");
         foreach (var key in Directory.EnumerateFiles(folder, "*.key"))

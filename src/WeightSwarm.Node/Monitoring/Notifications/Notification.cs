@@ -54,19 +54,19 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
 
     /// <summary>Formats problem names, such as "disk full, donation away and 2 more".</summary>
     private static string FormatNames(IEnumerable<string> kinds) =>
-        SentenceText.JoinFirst([.. kinds.Distinct().Select(kind => kind.Replace('-', ' '))], MaxNamed);
+        SentenceFormatter.JoinFirst([.. kinds.Distinct().Select(kind => kind.Replace('-', ' '))], MaxNamed);
 
     private static string FormatRaised(IGrouping<Diagnostic, Alert> alerts)
     {
         var diagnostic = alerts.Key;
         var isPart = alerts.Count() < diagnostic.Items.Distinct().Count();
-        var added = isPart ? $" New: {SentenceText.JoinFirst([.. alerts.Select(alert => alert.About)])}." : "";
+        var added = isPart ? $" New: {SentenceFormatter.JoinFirst([.. alerts.Select(alert => alert.About)])}." : "";
         return $"{diagnostic.Text}.{added} {diagnostic.Remedy}.";
     }
 
     private static string FormatResolved(IGrouping<string, NotifiedProblem> resolved) => resolved.Count() == 1
         ? $"Resolved: {resolved.Single().Text}."
-        : $"Resolved for {SentenceText.JoinFirst([.. resolved.Select(diagnostic => diagnostic.About)])}: " +
+        : $"Resolved for {SentenceFormatter.JoinFirst([.. resolved.Select(diagnostic => diagnostic.About)])}: " +
             $"{resolved.Key.Replace('-', ' ')}.";
 
     /// <summary>Reduces untrusted text to one line, so that it cannot end a header or start a paragraph.</summary>

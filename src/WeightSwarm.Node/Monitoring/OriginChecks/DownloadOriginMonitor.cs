@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Monitoring.OriginChecks;
 /// report per planning period, because that is the rate that every daemon version relays.
 /// </summary>
 internal sealed partial class DownloadOriginMonitor(
-    SwarmInbox inbox, ReplicaTable held, HuggingFaceOriginProbe hubs, WebOriginProbe web, LiveSettings settings,
+    SwarmInbox inbox, ReplicaTable held, HuggingFaceOriginProbe hubs, DownloadUrlChecker web, LiveSettings settings,
     WorkPauseGate gate,
     Clock clock, BackgroundFailureHandler failure, ILogger<DownloadOriginMonitor> log) : BackgroundLoop(failure)
 {

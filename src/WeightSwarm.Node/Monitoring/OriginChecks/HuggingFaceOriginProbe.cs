@@ -13,7 +13,7 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
 {
     /// <summary>Checks the model on Hugging Face; returns the most severe change since it was catalogued.</summary>
     public async Task<OriginProbeResult> ProbeAsync(
-        HubRevisionLocation place, ModelContent content, CancellationToken cancellation)
+        HuggingFaceRevisionLocation place, ModelContent content, CancellationToken cancellation)
     {
         try
         {
@@ -76,7 +76,7 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
         : LicenceNameParser.ParseCard(model.Licences, model.LicenceName).Licence ?? string.Join('+', model.Licences);
 
     private async Task<HuggingFaceModel?> ReadPreservedCommitAsync(
-        HubRevisionLocation place, CancellationToken cancellation)
+        HuggingFaceRevisionLocation place, CancellationToken cancellation)
     {
         try
         {
@@ -89,7 +89,7 @@ internal sealed class HuggingFaceOriginProbe(DownloadOriginTracker origins, Cloc
     }
 
     private async Task<HuggingFaceModel> ReadAsync(
-        HubRevisionLocation place, string revision, CancellationToken cancellation)
+        HuggingFaceRevisionLocation place, string revision, CancellationToken cancellation)
     {
         var target = new HuggingFaceModelReference(new Hub(place.Root), place.Model, revision);
         using var client = new HuggingFaceClient(target, token: "", origins.Rule, () => origins.Timings, clock);

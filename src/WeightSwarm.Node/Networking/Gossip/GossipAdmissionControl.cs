@@ -83,7 +83,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     internal bool TryEnter(IPAddress address)
     {
         // Many nodes may share a private or loopback address.
-        var shared = AddressGroup.GetHost(address) is null;
+        var shared = IpAddressPrefix.GetHost(address) is null;
         lock (_lock)
         {
             var now = clock.Now.MonotonicMs;
@@ -115,7 +115,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     internal static IPAddress GetHostKey(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6) return address.MapToIPv4();
-        if (AddressGroup.GetHost(address) is not { IsV6: true }) return address;
+        if (IpAddressPrefix.GetHost(address) is not { IsV6: true }) return address;
         var bytes = address.GetAddressBytes();
         Array.Clear(bytes, 8, 8);
         return new IPAddress(bytes);

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// libtorrent itself detects only new IPv4 addresses.
 /// </summary>
 internal sealed class LocalAddressMonitor(
-    DaemonOptions options, TorrentEngineHost engine, NetworkService network, Clock clock,
+    DaemonOptions options, TorrentEngineHost engine, NetworkMembershipService network, Clock clock,
     BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
 {

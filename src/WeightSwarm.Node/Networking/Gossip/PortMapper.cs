@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// loopback.
 /// </summary>
 internal sealed partial class PortMapper(
-    DaemonOptions options, TorrentEngineHost engine, GossipServer server, NetworkService network, SwarmInbox inbox,
-    ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure, ILogger<PortMapper> log)
+    DaemonOptions options, TorrentEngineHost engine, GossipServer server, NetworkMembershipService network,
+    SwarmInbox inbox, ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure, ILogger<PortMapper> log)
     : BackgroundLoop(failure)
 {
     private const long RetryIntervalMs = 30 * 60_000, NewAddressRetryMs = 5 * 60_000;

@@ -76,7 +76,7 @@ internal sealed class HuggingFaceClient : IDisposable
     {
         for (var attempt = 0; ; attempt++)
         {
-            var diagnostic = new OriginRequestError(OriginRequestFault.Stalled, "the server is not responding");
+            var diagnostic = new DownloadOriginError(DownloadOriginErrorKind.Stalled, "the server is not responding");
             try
             {
                 using var timeout = new CancellationTokenSource(
@@ -98,7 +98,7 @@ internal sealed class HuggingFaceClient : IDisposable
             }
             catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
             {
-                diagnostic = new OriginRequestError(OriginRequestFault.Failing, e.Message);
+                diagnostic = new DownloadOriginError(DownloadOriginErrorKind.Failing, e.Message);
             }
             var wait = OriginCircuitBreaker.ComputeBackoffMs(diagnostic, attempt, _timings()) +
                 RandomNumberGenerator.GetInt32(100);
@@ -155,7 +155,7 @@ internal sealed class HuggingFaceClient : IDisposable
         return null;
     }
 
-    private ControlException Unreachable(OriginRequestError diagnostic) => new(
+    private ControlException Unreachable(DownloadOriginError diagnostic) => new(
         ControlExit.Incomplete, "hub-unreachable",
         $"could not get {_target.Model} from {_target.Hub}: {diagnostic.Detail}"
             + (diagnostic.RetryAfterMs > 0

@@ -46,7 +46,7 @@ internal sealed class NatConnectBackRequester(SwarmInbox inbox, GossipStreamTabl
     private static int GetPortForPeer(IPEndPoint peer, ITorrentEngine engine)
     {
         var isBeyondRouter = peer.AddressFamily == AddressFamily.InterNetwork &&
-            AddressGroup.GetHost(peer.Address) is not null;
+            IpAddressPrefix.GetHost(peer.Address) is not null;
         return (isBeyondRouter ? engine.GetExternalPort(engine.ListenPort) : null) ?? engine.ListenPort;
     }
 

@@ -18,9 +18,10 @@ internal sealed class DownloadOriginTracker : IDisposable
 {
     private const int TokenBytes = 16;
 
-    private readonly ConcurrentDictionary<string, OriginModelState> _modelsByToken = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<(Hash256 Model, string Origin), OriginModelState> _models = new();
-    private readonly ConcurrentDictionary<string, OriginServerState> _servers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ModelDownloadOriginState> _modelsByToken =
+        new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(Hash256 Model, string Origin), ModelDownloadOriginState> _models = new();
+    private readonly ConcurrentDictionary<string, DownloadOriginThrottle> _servers = new(StringComparer.Ordinal);
     private readonly OriginHttpClient _client;
     private readonly DaemonOptions _options;
     private readonly Clock _clock;
@@ -30,10 +31,10 @@ internal sealed class DownloadOriginTracker : IDisposable
     {
         (_options, _clock) = (options, clock);
         _client = new OriginHttpClient(() => Rule);
-        Relay = new OriginRangeRelay(_client, () => _timings, clock, log);
+        Relay = new DownloadOriginRangeProxy(_client, () => _timings, clock, log);
     }
 
-    internal OriginRangeRelay Relay { get; }
+    internal DownloadOriginRangeProxy Relay { get; }
 
     /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
     internal OriginAddressPolicy Rule =>
@@ -101,7 +102,7 @@ internal sealed class DownloadOriginTracker : IDisposable
     {
         if (content.Entry.Origin.Length == 0 || Origin.Parse(content.Entry.Origin, out _) is not { } origin)
             return null;
-        var model = _models.GetOrAdd((content.Entry.ModelId, origin.ToString()), _ => new OriginModelState(
+        var model = _models.GetOrAdd((content.Entry.ModelId, origin.ToString()), _ => new ModelDownloadOriginState(
             content, origin, GetServer(origin)));
         var token = RandomNumberGenerator.GetHexString(2 * TokenBytes, lowercase: true);
         _modelsByToken[token] = model;
@@ -112,11 +113,11 @@ internal sealed class DownloadOriginTracker : IDisposable
     internal void RevokeToken(string token) => _modelsByToken.TryRemove(token, out _);
 
     /// <summary>Returns the circuit breaker and concurrency limit of the server that hosts a download origin.</summary>
-    internal OriginServerState GetServer(Origin origin) =>
-        _servers.GetOrAdd(origin.Server, _ => new OriginServerState());
+    internal DownloadOriginThrottle GetServer(Origin origin) =>
+        _servers.GetOrAdd(origin.Server, _ => new DownloadOriginThrottle());
 
     /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
-    internal OriginModelState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
+    internal ModelDownloadOriginState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
 
     public void Dispose()
     {
@@ -125,7 +126,7 @@ internal sealed class DownloadOriginTracker : IDisposable
     }
 
     /// <summary>Returns a warning if a model's download origin is faulty; null if it is only slow or busy.</summary>
-    private DownloadOriginWarning? GetWarning(OriginModelState model)
+    private DownloadOriginWarning? GetWarning(ModelDownloadOriginState model)
     {
         var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);
         return wait > 0 && model.Health.Diagnostic is { } diagnostic

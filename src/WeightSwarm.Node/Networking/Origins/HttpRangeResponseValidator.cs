@@ -14,7 +14,7 @@ internal static class HttpRangeResponseValidator
     private const long MinPartBytes = 64 << 10;
 
     /// <summary>Checks a response before its body is read: it must be the range, a prefix or the whole file.</summary>
-    public static OriginRequestError? Validate(
+    public static DownloadOriginError? Validate(
         HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
     {
         var headers = response.Content.Headers;
@@ -39,37 +39,38 @@ internal static class HttpRangeResponseValidator
     /// Some servers cap the response size, openly or by disconnecting; this is tolerated unless each request yields
     /// very little. <paramref name="error"/> is null if the response ended normally.
     /// </summary>
-    public static OriginRequestError? CheckPartialDelivery(
-        OriginRequestError? error, long receivedBytes, bool isComplete)
+    public static DownloadOriginError? CheckPartialDelivery(
+        DownloadOriginError? error, long receivedBytes, bool isComplete)
     {
-        if (receivedBytes >= MinPartBytes) return error is { Fault: OriginRequestFault.Failing } ? null : error;
+        if (receivedBytes >= MinPartBytes) return error is { Fault: DownloadOriginErrorKind.Failing } ? null : error;
         return error is null && !isComplete
-            ? new OriginRequestError(
-                OriginRequestFault.Failing, $"the server sends only {receivedBytes} bytes per request")
+            ? new DownloadOriginError(
+                DownloadOriginErrorKind.Failing, $"the server sends only {receivedBytes} bytes per request")
             : error;
     }
 
-    public static OriginRequestError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
+    public static DownloadOriginError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
     {
         var status = (int)response.StatusCode;
         var retryAfterMs = RetryAfterParser.GetDelayMs(response.Headers, now);
         return status switch
         {
-            429 => new OriginRequestError(
-                OriginRequestFault.Busy, "the server returned 429: too many requests", retryAfterMs),
+            429 => new DownloadOriginError(
+                DownloadOriginErrorKind.Busy, "the server returned 429: too many requests", retryAfterMs),
             408 or >= 500 =>
-                new OriginRequestError(OriginRequestFault.Failing, $"the server returned {status}", retryAfterMs),
+                new DownloadOriginError(DownloadOriginErrorKind.Failing, $"the server returned {status}", retryAfterMs),
             401 or 403 or 451 =>
-                new OriginRequestError(OriginRequestFault.Refused, $"the server returned {status}: access denied"),
+                new DownloadOriginError(
+                    DownloadOriginErrorKind.Refused, $"the server returned {status}: access denied"),
             404 or 410 =>
-                new OriginRequestError(
-                    OriginRequestFault.Gone, $"the server returned {status}: the file no longer exists"),
+                new DownloadOriginError(
+                    DownloadOriginErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
             416 => WrongFile("the server's file is shorter than the model's"),
             _ => WrongFile($"the server returned {status}"),
         };
     }
 
-    private static OriginRequestError? ValidateBody(HttpContentHeaders headers, string path)
+    private static DownloadOriginError? ValidateBody(HttpContentHeaders headers, string path)
     {
         if (headers.ContentEncoding.FirstOrDefault(e => !e.Equals("identity", StringComparison.OrdinalIgnoreCase))
             is { } encoding)
@@ -80,7 +81,7 @@ internal static class HttpRangeResponseValidator
         return isPage && !mayBePage ? WrongFile("the server returned a web page instead of the file") : null;
     }
 
-    private static OriginRequestError? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    private static DownloadOriginError? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
     {
         if (headers.ContentRange is not { Unit: "bytes", From: { } from, To: { } to } given)
             return WrongFile("the server sent part of the file without saying which range");
@@ -94,7 +95,7 @@ internal static class HttpRangeResponseValidator
             : null;
     }
 
-    private static OriginRequestError? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    private static DownloadOriginError? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
     {
         if (headers.ContentLength is { } length && length != fileBytes)
             return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
@@ -103,5 +104,5 @@ internal static class HttpRangeResponseValidator
             : null;
     }
 
-    private static OriginRequestError WrongFile(string detail) => new(OriginRequestFault.WrongContent, detail);
+    private static DownloadOriginError WrongFile(string detail) => new(DownloadOriginErrorKind.WrongContent, detail);
 }

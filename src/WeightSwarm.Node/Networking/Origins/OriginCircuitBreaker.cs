@@ -14,10 +14,10 @@ internal sealed class OriginCircuitBreaker
     private readonly Lock _lock = new();
     private int _faults;
     private long _untilMs;
-    private OriginRequestError? _diagnostic;
+    private DownloadOriginError? _diagnostic;
 
     /// <summary>The latest request error; null if there was none or a request has since succeeded.</summary>
-    public OriginRequestError? Diagnostic
+    public DownloadOriginError? Diagnostic
     {
         get
         {
@@ -43,7 +43,7 @@ internal sealed class OriginCircuitBreaker
     /// Records a failure at a monotonic time and starts a backoff. The jitter, 0 to 999, keeps nodes that failed
     /// together from retrying together.
     /// </summary>
-    public void RecordFailure(OriginRequestError error, Timings timings, long nowMs, int jitterPerMille)
+    public void RecordFailure(DownloadOriginError error, Timings timings, long nowMs, int jitterPerMille)
     {
         lock (_lock)
         {
@@ -56,11 +56,11 @@ internal sealed class OriginCircuitBreaker
         }
     }
 
-    public static long ComputeBackoffMs(OriginRequestError error, int faultsBefore, Timings timings)
+    public static long ComputeBackoffMs(DownloadOriginError error, int faultsBefore, Timings timings)
     {
         var (first, max) = error.Fault switch
         {
-            OriginRequestFault.WrongBytes => (timings.OriginDistrustMs, timings.OriginDistrustMs),
+            DownloadOriginErrorKind.WrongBytes => (timings.OriginDistrustMs, timings.OriginDistrustMs),
             _ when error.IsServerWide => (timings.OriginRetryMs, timings.MaxOriginRetryMs),
             _ => (timings.MaxOriginRetryMs, timings.OriginDistrustMs),
         };

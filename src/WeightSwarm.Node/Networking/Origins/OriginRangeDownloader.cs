@@ -15,7 +15,7 @@ internal sealed class OriginRangeResponse(HttpResponseMessage response, Stream b
     public long Last => last;
 
     /// <summary>Reads the next bytes; returns 0 and the problem if the response ends early or stalls.</summary>
-    public async Task<(int Read, OriginRequestError? Error)> ReadAsync(
+    public async Task<(int Read, DownloadOriginError? Error)> ReadAsync(
         Memory<byte> buffer, Timings timings, Clock clock, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
@@ -27,8 +27,8 @@ internal sealed class OriginRangeResponse(HttpResponseMessage response, Stream b
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (0, new OriginRequestError(
-                OriginRequestFault.Stalled, "the server stalled in the middle of a response"));
+            return (0, new DownloadOriginError(
+                DownloadOriginErrorKind.Stalled, "the server stalled in the middle of a response"));
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
@@ -38,7 +38,7 @@ internal sealed class OriginRangeResponse(HttpResponseMessage response, Stream b
 
     public void Dispose() => response.Dispose();
 
-    private static OriginRequestError ConnectionLost(string detail) => new(OriginRequestFault.Failing, detail);
+    private static DownloadOriginError ConnectionLost(string detail) => new(DownloadOriginErrorKind.Failing, detail);
 }
 
 /// <summary>
@@ -54,8 +54,8 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
     /// <paramref name="write"/> until it returns false. Returns the number of bytes delivered, and the error if the
     /// range is incomplete.
     /// </summary>
-    public async Task<(long Bytes, OriginRequestError? Error)> CopyAsync(
-        OriginServerState server, OriginFileUrls files, int file, ByteRange range, Func<Timings> timings,
+    public async Task<(long Bytes, DownloadOriginError? Error)> CopyAsync(
+        DownloadOriginThrottle server, DownloadOriginFileUrls files, int file, ByteRange range, Func<Timings> timings,
         Func<ReadOnlyMemory<byte>, long, ValueTask<bool>> write, CancellationToken cancellation)
     {
         await server.Slots.WaitAsync(cancellation);
@@ -84,12 +84,12 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
         }
     }
 
-    public async Task<(OriginRangeResponse? Response, OriginRequestError? Error)> OpenAsync(
-        OriginFileUrls files, int file, ByteRange range, Timings timings, CancellationToken cancellation)
+    public async Task<(OriginRangeResponse? Response, DownloadOriginError? Error)> OpenAsync(
+        DownloadOriginFileUrls files, int file, ByteRange range, Timings timings, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        var diagnostic = new OriginRequestError(OriginRequestFault.Stalled, "the server is not responding");
+        var diagnostic = new DownloadOriginError(DownloadOriginErrorKind.Stalled, "the server is not responding");
         try
         {
             (var rangeResponse, diagnostic) = await FollowAsync(files, file, range, linked.Token);
@@ -101,20 +101,20 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
         }
         catch (OriginAddressException e)
         {
-            diagnostic = new OriginRequestError(OriginRequestFault.NotAllowed, e.Message);
+            diagnostic = new DownloadOriginError(DownloadOriginErrorKind.NotAllowed, e.Message);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException)
         {
-            diagnostic = new OriginRequestError(
-                OriginRequestFault.Failing, $"the server cannot be reached: {e.Message}");
+            diagnostic = new DownloadOriginError(
+                DownloadOriginErrorKind.Failing, $"the server cannot be reached: {e.Message}");
         }
         // The origin may redirect somewhere better next time.
         files.ForgetTarget(file);
         return (null, diagnostic);
     }
 
-    private async Task<(OriginRangeResponse?, OriginRequestError?)> FollowAsync(
-        OriginFileUrls files, int file, ByteRange range, CancellationToken cancellation)
+    private async Task<(OriginRangeResponse?, DownloadOriginError?)> FollowAsync(
+        DownloadOriginFileUrls files, int file, ByteRange range, CancellationToken cancellation)
     {
         var url = files.GetCurrentUrl(file, clock.Now.MonotonicMs);
         for (var hops = 0; hops <= HttpRedirectPolicy.MaxHops; hops++)
@@ -124,7 +124,7 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
             {
                 response.Dispose();
                 if (HttpRedirectPolicy.GetTarget(url, location, out var fault) is not { } next)
-                    return (null, new OriginRequestError(OriginRequestFault.NotAllowed, fault));
+                    return (null, new DownloadOriginError(DownloadOriginErrorKind.NotAllowed, fault));
                 url = next;
                 continue;
             }
@@ -140,12 +140,13 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
             if (rangeResponse is not null && hops > 0) CacheRedirect(files, file, url);
             return (rangeResponse, diagnostic);
         }
-        return (null, new OriginRequestError(
-            OriginRequestFault.NotAllowed, $"the server redirects more than {HttpRedirectPolicy.MaxHops} times"));
+        return (null, new DownloadOriginError(
+            DownloadOriginErrorKind.NotAllowed, $"the server redirects more than {HttpRedirectPolicy.MaxHops} times"));
     }
 
-    private async Task<(OriginRangeResponse?, OriginRequestError?)> ValidateAsync(
-        OriginFileUrls files, int file, ByteRange range, HttpResponseMessage response, CancellationToken cancellation)
+    private async Task<(OriginRangeResponse?, DownloadOriginError?)> ValidateAsync(
+        DownloadOriginFileUrls files, int file, ByteRange range, HttpResponseMessage response,
+        CancellationToken cancellation)
     {
         var (path, bytes) = files[file];
         if (HttpRangeResponseValidator.Validate(
@@ -158,7 +159,7 @@ internal sealed class OriginRangeDownloader(OriginHttpClient client, Clock clock
         return (null, diagnostic);
     }
 
-    private void CacheRedirect(OriginFileUrls files, int file, Uri target)
+    private void CacheRedirect(DownloadOriginFileUrls files, int file, Uri target)
     {
         // Nothing to cache if the origin now serves the file itself.
         if (target == files.GetOriginUrl(file)) return;

@@ -49,7 +49,7 @@ internal sealed class WebSeedProxyServer(DownloadOriginTracker origins) : Isolat
         await RelayAsync(context, model, file, range);
     }
 
-    private async Task RelayAsync(HttpContext context, OriginModelState model, int file, ByteRange range)
+    private async Task RelayAsync(HttpContext context, ModelDownloadOriginState model, int file, ByteRange range)
     {
         try
         {
@@ -66,7 +66,7 @@ internal sealed class WebSeedProxyServer(DownloadOriginTracker origins) : Isolat
     }
 
     /// <summary>Finds the model and file from the raw request target, so an escaped slash is not a separator.</summary>
-    private (OriginModelState Model, int File)? FindFile(HttpContext context)
+    private (ModelDownloadOriginState Model, int File)? FindFile(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         if (!target.StartsWith(Root, StringComparison.Ordinal) || target.Contains('?')) return null;

@@ -24,7 +24,7 @@ internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lif
         var target = model.GetTarget(view.Policy);
         var groups = CountGroupReplicas(model);
         var maxCopies = Math.Max(target, groups.Max());
-        var worst = Array.IndexOf(groups, groups.Min()) * Rendezvous.GetGroupSize(model.Entry);
+        var worst = Array.IndexOf(groups, groups.Min()) * RendezvousHashing.GetGroupSize(model.Entry);
         var loss = Solve(target, maxCopies, _unwanted.HasCandidate(model, worst));
         // Computes 1 - product(1 - p) without losing precision for small p.
         var logKept = groups.Sum(copies => Math.Log(1 - loss[copies]) is var log && loss[copies] < 1e-8
@@ -35,7 +35,7 @@ internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lif
     /// <summary>Returns the lowest replica count among the slices of each group.</summary>
     private int[] CountGroupReplicas(ModelView model)
     {
-        var size = Rendezvous.GetGroupSize(model.Entry);
+        var size = RendezvousHashing.GetGroupSize(model.Entry);
         var groups = new int[(model.Entry.Slices + size - 1) / size];
         Array.Fill(groups, int.MaxValue);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
@@ -46,7 +46,7 @@ internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lif
     private double[] Solve(int target, int maxCopies, bool repairs)
     {
         if (_solved.TryGetValue((target, maxCopies, repairs), out var solved)) return solved;
-        var chain = new BirthDeathChain(
+        var chain = new ReplicaLossMarkovChain(
             lifetimeDays, repairs ? copies => ReplicaRepairTimes.GetMeanDays(target, copies)
                 : ReplicaRepairTimes.Never, maxCopies);
         return _solved[(target, maxCopies, repairs)] = chain.ComputeLossWithin(Year);

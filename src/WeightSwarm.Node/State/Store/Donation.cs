@@ -10,7 +10,8 @@ namespace WeightSwarm.Node.State.Store;
 /// over.</param>
 /// <param name="Drain">Set once its disk is no longer trusted; otherwise null.</param>
 internal sealed record Donation(
-    Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning, Drain? Drain = null)
+    Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning,
+    FailedDiskEvacuation? Drain = null)
 {
     /// <summary>
     /// The <see cref="DeletionDeadlineClock"/> time after which data over the donation's quota is deleted even if it
@@ -25,4 +26,4 @@ internal sealed record Donation(
 /// </summary>
 /// <param name="SinceMs">Unix milliseconds.</param>
 /// <param name="Reason">A description of the disk failure.</param>
-internal sealed record Drain(long SinceMs, string Reason);
+internal sealed record FailedDiskEvacuation(long SinceMs, string Reason);

@@ -23,7 +23,7 @@ internal sealed class LocalModelFolderStore
 
     internal LocalModelFolderStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
 
-    internal ModelFolderMarkStore Marks => new(_database);
+    internal ModelFolderFlagStore Marks => new(_database);
 
     /// <summary>Lists the ids of all local models, from a cache.</summary>
     internal IReadOnlySet<Hash256> ListIds() => _database.Read(session =>
@@ -69,7 +69,7 @@ internal sealed class LocalModelFolderStore
             "ON CONFLICT DO NOTHING",
             [.. ToKeyParameters(key), ("$donation", donation is { } id ? SqliteColumnCodec.ToBlob(id) : null)]);
         _ids = null;
-        ModelFolderMarkStore.Clear(session, key, ModelFolderMark.Delete);
+        ModelFolderFlagStore.Clear(session, key, ModelFolderFlag.Delete);
         ReplaceFiles(session, key, files);
         return true;
     });
@@ -78,7 +78,7 @@ internal sealed class LocalModelFolderStore
     public void Remove(LocalModelKey key) => _database.Write(session =>
     {
         _ids = null;
-        foreach (var mark in Enum.GetValues<ModelFolderMark>()) ModelFolderMarkStore.Clear(session, key, mark);
+        foreach (var mark in Enum.GetValues<ModelFolderFlag>()) ModelFolderFlagStore.Clear(session, key, mark);
         return session.Execute(
             "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
     });
@@ -91,7 +91,7 @@ internal sealed class LocalModelFolderStore
             ("$model", model.ToArray())))
         {
             ClearSlices(session, row.Id);
-            ModelFolderMarkStore.Set(session, row.Key, ModelFolderMark.Delete, 1);
+            ModelFolderFlagStore.Set(session, row.Key, ModelFolderFlag.Delete, 1);
         }
         return true;
     });

@@ -9,11 +9,11 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record NetworkMembershipChange(NetworkId? Network)
 {
     /// <summary>The first peers to dial.</summary>
-    public IReadOnlyList<InvitePeer> Peers { get; init; } = [];
+    public IReadOnlyList<InviteBootstrapPeer> Peers { get; init; } = [];
     /// <summary>The charter (network rules) and catalogue entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];
-    public IReadOnlyList<PendingCatalogueOffer> Offers { get; init; } = [];
+    public IReadOnlyList<PendingCatalogueSubmission> Offers { get; init; } = [];
     /// <summary>Per-model restrictions on submitting local models to a catalogue. Replaces the stored set.</summary>
-    public IReadOnlyDictionary<Hash256, ModelOfferRestriction> Restrictions { get; init; } =
-        ImmutableDictionary<Hash256, ModelOfferRestriction>.Empty;
+    public IReadOnlyDictionary<Hash256, CatalogueSubmissionRestriction> Restrictions { get; init; } =
+        ImmutableDictionary<Hash256, CatalogueSubmissionRestriction>.Empty;
 }

@@ -3,14 +3,14 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>A peer to dial from a network invite. The node id is null if the invite has none.</summary>
-internal sealed record InvitePeer(IPEndPoint EndPoint, NodeId? Node);
+internal sealed record InviteBootstrapPeer(IPEndPoint EndPoint, NodeId? Node);
 
 /// <summary>
 /// The network that this node belongs to. Immutable. The charter (network rules) is the envelope as received, empty
 /// until it arrives. The join or creation time is in Unix milliseconds.
 /// </summary>
 internal sealed record NetworkMembership(
-    NetworkId Network, ReadOnlyMemory<byte> Charter, ImmutableArray<InvitePeer> InvitePeers, long JoinedMs);
+    NetworkId Network, ReadOnlyMemory<byte> Charter, ImmutableArray<InviteBootstrapPeer> InvitePeers, long JoinedMs);
 
 /// <summary>Stores the node's membership of at most one network. Thread-safe.</summary>
 internal sealed class NetworkMembershipStore
@@ -33,7 +33,7 @@ internal sealed class NetworkMembershipStore
     {
         var peers = session.Query(
             "SELECT endpoint, node FROM invite_peer ORDER BY endpoint",
-            row => new InvitePeer(row.ReadEndPoint(0), row.IsDBNull(1) ? null : row.ReadNodeId(1)));
+            row => new InviteBootstrapPeer(row.ReadEndPoint(0), row.IsDBNull(1) ? null : row.ReadNodeId(1)));
         return session.QueryOne(
             "SELECT network, charter, joined_ms FROM membership",
             row => new NetworkMembership(
@@ -45,7 +45,8 @@ internal sealed class NetworkMembershipStore
     /// unless a new one is given.
     /// </summary>
     /// <exception cref="InvalidOperationException">The node belongs to another network.</exception>
-    public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InvitePeer> peers) => _database.Write(
+    public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InviteBootstrapPeer> peers) =>
+        _database.Write(
         session =>
         {
             var known = session.QueryOne("SELECT network FROM membership", row => row.ReadBytes(0));
@@ -69,7 +70,7 @@ internal sealed class NetworkMembershipStore
         foreach (var table in _networkTables) session.Execute($"DELETE FROM {table} WHERE true");
         session.Execute(
             "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
-        ModelOfferStore.Restrict(session, change.Restrictions);
+        CatalogueSubmissionStore.Restrict(session, change.Restrictions);
         if (change.Network is { } network) Enter(session, network, change);
         return true;
     });
@@ -95,11 +96,11 @@ internal sealed class NetworkMembershipStore
             "SELECT envelope FROM record WHERE kind = $kind", row => row.ReadBytes(0),
             ("$kind", (int)RecordKind.Charter));
         Insert(session, network, charter, change.Peers);
-        ModelOfferStore.Save(session, change.Offers);
+        CatalogueSubmissionStore.Save(session, change.Offers);
     }
 
     private void Insert(
-        SqlSession session, NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InvitePeer> peers)
+        SqlSession session, NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InviteBootstrapPeer> peers)
     {
         session.Execute(
             "INSERT INTO membership (id, network, charter, joined_ms) VALUES (1, $network, $charter, $now) " +

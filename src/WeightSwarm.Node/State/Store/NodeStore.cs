@@ -28,10 +28,10 @@ internal sealed class NodeStore : IDisposable
         Membership = new NetworkMembershipStore(database, time);
         Sequence = new RecordSequenceStore(database, new SequenceHighWaterMark(Path.Combine(folder, "sequence")));
         Records = new GossipRecordStore(database);
-        Donations = new DonationStore(database);
+        Donations = new DonatedFolderStore(database);
         Models = new LocalModelFolderStore(database, time);
         Entries = new LocalCatalogueEntryStore(database);
-        Offers = new ModelOfferStore(database);
+        Offers = new CatalogueSubmissionStore(database);
         Ingest = new ImportHashCache(database, time);
         Peers = new KnownPeerStore(database);
         Reputation = new PeerReputationStore(database);
@@ -47,10 +47,10 @@ internal sealed class NodeStore : IDisposable
         UploadTotal = new UploadTotalStore(database);
         Shortages = new FreeSpaceShortageStore(database);
         Declines = new DeclineRuleStore(database);
-        Lifetimes = new NodeLifetimeStore(database);
+        Lifetimes = new PeerChurnStatisticsStore(database);
         Audits = new AuditResultStore(database);
         Unshared = new UnsharedModelStore(database);
-        ConfiguredDonations = new ConfiguredDonationStore(database);
+        ConfiguredDonations = new ConfiguredDonatedFolderStore(database);
         Notices = new NotificationStore(database);
         Content = new ContentAddressedStore(folder);
         ClosedCleanly = database.Read(
@@ -102,16 +102,16 @@ internal sealed class NodeStore : IDisposable
     public NetworkMembershipStore Membership { get; }
     public RecordSequenceStore Sequence { get; }
     public GossipRecordStore Records { get; }
-    public DonationStore Donations { get; }
+    public DonatedFolderStore Donations { get; }
     public LocalModelFolderStore Models { get; }
     public LocalCatalogueEntryStore Entries { get; }
-    public ModelOfferStore Offers { get; }
+    public CatalogueSubmissionStore Offers { get; }
     public ImportHashCache Ingest { get; }
     /// <summary>The peers to dial at startup.</summary>
     public KnownPeerStore Peers { get; }
     /// <summary>This node's first-hand reputation data on other nodes.</summary>
     public PeerReputationStore Reputation { get; }
-    public ConfiguredDonationStore ConfiguredDonations { get; }
+    public ConfiguredDonatedFolderStore ConfiguredDonations { get; }
     public NotificationStore Notices { get; }
     public RateLimitRuleStore Limits { get; }
     public FailureDomainLabelStore Labels { get; }
@@ -133,7 +133,7 @@ internal sealed class NodeStore : IDisposable
     public FreeSpaceShortageStore Shortages { get; }
     /// <summary>The owner's rules for which models not to host.</summary>
     public DeclineRuleStore Declines { get; }
-    public NodeLifetimeStore Lifetimes { get; }
+    public PeerChurnStatisticsStore Lifetimes { get; }
     /// <summary>The results of this node's audits of others.</summary>
     public AuditResultStore Audits { get; }
     public UnsharedModelStore Unshared { get; }

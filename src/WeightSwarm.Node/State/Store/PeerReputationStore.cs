@@ -60,7 +60,7 @@ internal sealed class PeerReputationStore
     /// </summary>
     public SavedPeerState Load(IEnumerable<RememberedPeer> anchors, Instant now)
     {
-        NodeLifetimeStore.Prune(_database, now.UnixMs);
+        PeerChurnStatisticsStore.Prune(_database, now.UnixMs);
         // No ban lasts a day, so a later end comes from a wrong clock.
         _database.Write(
             "DELETE FROM ban WHERE abs(until_ms - $now) > $day", ("$now", now.UnixMs), ("$day", BanRetentionMs));

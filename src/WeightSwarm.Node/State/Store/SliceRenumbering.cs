@@ -17,15 +17,15 @@ internal static class SliceRenumbering
             ("$model", to.ModelId.ToArray()));
         foreach (var (id, key, isDonated) in folders)
         {
-            var partial = Renumber(session, id, ModelFolderMarkStore.GetPartial(session, key), from, to);
+            var partial = Renumber(session, id, ModelFolderFlagStore.GetPartial(session, key), from, to);
             if (!isDonated) continue;
-            if (ModelFolderMarkStore.GetNumber(session, key, ModelFolderMark.Cut) is null)
-                ModelFolderMarkStore.Set(session, key, ModelFolderMark.Cut, from.PiecesPerSlice);
-            ModelFolderMarkStore.Clear(session, key, ModelFolderMark.Partial);
+            if (ModelFolderFlagStore.GetNumber(session, key, ModelFolderFlag.Cut) is null)
+                ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Cut, from.PiecesPerSlice);
+            ModelFolderFlagStore.Clear(session, key, ModelFolderFlag.Partial);
             if (partial.IsEmpty) continue;
-            ModelFolderMarkStore.Set(session, key, ModelFolderMark.Partial, partial.ToBitmap());
+            ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Partial, partial.ToBitmap());
             // Slices that an earlier change left incomplete may now be complete again.
-            ModelFolderMarkStore.Set(session, key, ModelFolderMark.Scan, 1);
+            ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Scan, 1);
         }
     }
 

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.State.Store;
 /// replicas.</param>
 /// <param name="Emptying">Whether deletion has started, so that it can no longer be restored.</param>
 internal sealed record TrashedSlice(
-    LocalModelKey Key, int Slice, long TrashedMs, SliceReleaseReason Reason, int CopiesLeft, bool Unproven,
+    LocalModelKey Key, int Slice, long TrashedMs, SliceDeletionReason Reason, int CopiesLeft, bool Unproven,
     bool Emptying);
 
 /// <summary>
@@ -38,7 +38,7 @@ internal sealed class SliceTrashStore
         "JOIN local_model ON local_model.id = local_trash.local_model ORDER BY trashed_ms, model, folder, slice",
         row => new TrashedSlice(
             new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
-            Enum.Parse<SliceReleaseReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
+            Enum.Parse<SliceDeletionReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
 
     /// <summary>Returns a model's trashed slices that are still intact.</summary>
     public SliceSet GetRestorable(LocalModelKey key) => _database.Read(session => SliceSet.Create(session.Query(
@@ -46,7 +46,7 @@ internal sealed class SliceTrashStore
         row => row.GetInt32(0), ToKeyParameters(key))));
 
     /// <summary>Moves a verified slice to the trash. Returns false, changing nothing, if it is unverified.</summary>
-    public bool Put(LocalModelKey key, int slice, SliceReleaseReason reason, int copiesLeft, bool unproven)
+    public bool Put(LocalModelKey key, int slice, SliceDeletionReason reason, int copiesLeft, bool unproven)
     {
         var trashedMs = _deadlines.StartTimer();
         return _database.Write(session =>

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Sends scheduled audit challenges to nodes with replicas, and keeps failures as evidence.</summary>
 internal sealed partial class AuditChallengeSender(
-    MerkleLeafChallenger challenger, AuditLeafMapCache layouts, SwarmInbox inbox, NodeStore store, Clock clock,
+    MerkleLeafChallenger challenger, SliceMerkleLeafMapCache layouts, SwarmInbox inbox, NodeStore store, Clock clock,
     BackgroundFailureHandler failure, ILogger<AuditChallengeSender> log)
     : ProofChallengeSender<CoreOutput.RequestAudit>(inbox, failure)
 {
@@ -25,11 +25,11 @@ internal sealed partial class AuditChallengeSender(
     {
         var copy = request.Copy;
         if (await layouts.GetAsync(copy.Model, cancellation) is not { } layout)
-            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "the manifest is unavailable");
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is unavailable");
         var challenge = new PossessionChallenge(request.Nonce, copy.Model, copy.Slice, request.Leaves);
         var (verdict, answer) = await challenger.ChallengeAsync(
             copy.Holder, challenge, layout, TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
-        if (verdict.Outcome is ChallengeOutcome.Failed or ChallengeOutcome.NotHeld && answer is not null)
+        if (verdict.Outcome is StorageChallengeOutcome.Failed or StorageChallengeOutcome.NotHeld && answer is not null)
             StoreEvidence(copy, challenge, verdict, answer);
         return verdict;
     }

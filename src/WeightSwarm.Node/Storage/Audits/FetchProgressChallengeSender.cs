@@ -7,7 +7,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Challenges nodes that claim to be fetching a slice to prove their reported download progress.</summary>
 internal sealed partial class FetchProgressChallengeSender(
-    ProofChallengeExchange exchange, AuditLeafMapCache layouts, SwarmInbox inbox, BackgroundFailureHandler failure,
+    ProofChallengeExchange exchange, SliceMerkleLeafMapCache layouts, SwarmInbox inbox,
+    BackgroundFailureHandler failure,
     ILogger<FetchProgressChallengeSender> log) : ProofChallengeSender<CoreOutput.RequestProgressProof>(inbox, failure)
 {
     private readonly EcdsaVerifier _verifier = new();
@@ -17,7 +18,7 @@ internal sealed partial class FetchProgressChallengeSender(
         CoreOutput.RequestProgressProof request, CancellationToken cancellation)
     {
         var verdict = await ChallengeAsync(request, cancellation);
-        if (verdict.Outcome == ChallengeOutcome.Failed)
+        if (verdict.Outcome == StorageChallengeOutcome.Failed)
             LogFault(request.Claim.Holder.ShortId, request.Claim.Slice, request.Claim.Model.ToString(), verdict.Fault);
         return new CoreInput.ProgressEnded(request.Claim, request.Nonce, verdict.Outcome, verdict.Fault);
     }
@@ -27,13 +28,13 @@ internal sealed partial class FetchProgressChallengeSender(
     {
         var claim = request.Claim;
         if (await layouts.GetAsync(claim.Model, cancellation) is not { } layout)
-            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "the manifest is unavailable");
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is unavailable");
         var challenge = new FetchProgressChallenge(request.Nonce, claim.Model, claim.Slice, request.Parts);
         var (answer, _) = await exchange.SendAsync(claim.Holder, request.Nonce, challenge.ToMessage(),
             TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
-        if (answer is null) return new ChallengeVerdict(ChallengeOutcome.Offline, 0, "");
+        if (answer is null) return new ChallengeVerdict(StorageChallengeOutcome.Offline, 0, "");
         if (await _inbox.QueryAsync(core => core?.Network, cancellation) is not { } network)
-            return new ChallengeVerdict(ChallengeOutcome.Offline, 0, "");
+            return new ChallengeVerdict(StorageChallengeOutcome.Offline, 0, "");
         return FetchProgressAnswer.Check(answer, claim.Holder, network, _verifier, challenge, layout);
     }
 

@@ -56,7 +56,7 @@ internal sealed partial class PossessionProofServer(
         try
         {
             List<MerkleLeafProof> proofs = [];
-            foreach (var place in ChallengeLeafSelector.Select(
+            foreach (var place in StorageChallengeBlockSelector.Select(
                 layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves))
             {
                 var piece = replica.ReadPiece(challenge.Model, layout.GetPieceIndex(place));

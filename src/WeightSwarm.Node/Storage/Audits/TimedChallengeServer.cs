@@ -18,7 +18,7 @@ internal sealed partial class TimedChallengeServer(
     BackgroundFailureHandler failure, ILogger<TimedChallengeServer> log)
     : ProofChallengeServer<TimedHashChallenge>(maxQueued: 8, failure)
 {
-    private readonly TimedChallengeRateLimiter _budget = new(clock.Time);
+    private readonly TimedAuditRateLimiter _budget = new(clock.Time);
 
     private sealed record CoreSnapshot(NetworkId Network, bool Held, bool PeerHolds);
 
@@ -50,7 +50,7 @@ internal sealed partial class TimedChallengeServer(
     {
         if (replica.GetContent(challenge.Model) is not { } content) return null;
         var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
-        var runs = TimedHashSpanSelector.Select(
+        var runs = TimedChallengeSpanSelector.Select(
             layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans);
         try
         {

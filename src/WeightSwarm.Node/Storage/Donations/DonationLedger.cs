@@ -9,17 +9,17 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// </summary>
 internal sealed class DonationLedger
 {
-    private static readonly DonationFault _backoffFault = new(
-        DonationFaultCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
+    private static readonly DonatedFolderFault _backoffFault = new(
+        DonatedFolderFaultCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
 
     private readonly Lock _lock = new();
-    private readonly DonationStore _store;
-    private readonly DonationValidator _rules;
+    private readonly DonatedFolderStore _store;
+    private readonly DonatedFolderValidator _rules;
     private readonly NodeId _self;
     private readonly IVolumeInspector _volumes;
     private readonly TimeProvider _time;
     private readonly long _started;
-    private readonly Dictionary<Guid, DonationAccount> _accounts = [];
+    private readonly Dictionary<Guid, DonatedFolderUsageTracker> _accounts = [];
     private ImmutableArray<Donation> _donations;
 
     /// <summary>
@@ -27,12 +27,12 @@ internal sealed class DonationLedger
     /// subfolder "donation" is the default donation.
     /// </summary>
     public DonationLedger(
-        DonationStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
+        DonatedFolderStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
     {
         (_store, _self, _volumes, _time, _started) = (store, self, volumes, time, time.GetTimestamp());
-        _rules = new DonationValidator(self, stateFolder, volumes);
+        _rules = new DonatedFolderValidator(self, stateFolder, volumes);
         _donations = [.. store.List()];
-        foreach (var donation in _donations) _accounts[donation.Id] = new DonationAccount(donation.Id);
+        foreach (var donation in _donations) _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
     }
 
     /// <summary>
@@ -56,7 +56,7 @@ internal sealed class DonationLedger
             var known = Find(wanted);
             if (quotaBytes == 0) return StartReturn(known, wanted, deadlineMs);
             return known is null
-                ? Create(quotaBytes, ServiceSandbox.ResolveServiceFolder(DonationPaths.Resolve(wanted)))
+                ? Create(quotaBytes, ServiceSandbox.ResolveServiceFolder(DonatedFolderPaths.Resolve(wanted)))
                 : ChangeQuota(known, quotaBytes, deadlineMs);
         }
     }
@@ -64,7 +64,7 @@ internal sealed class DonationLedger
     internal string DefaultPath => _rules.DefaultPath;
 
     /// <summary>Returns the error that <see cref="TakeOver"/> would fail with, or null if it would succeed.</summary>
-    internal DonateResult? CheckTakeOver(long quotaBytes, DonationTakeOverCandidate folder) =>
+    internal DonateResult? CheckTakeOver(long quotaBytes, ExistingDonatedFolder folder) =>
         _rules.CheckTakeOver(quotaBytes, folder, _donations);
 
     /// <summary>
@@ -72,14 +72,14 @@ internal sealed class DonationLedger
     /// call returns.
     /// </summary>
     /// <exception cref="IOException">The marker cannot be written.</exception>
-    internal DonateResult TakeOver(long quotaBytes, DonationTakeOverCandidate folder)
+    internal DonateResult TakeOver(long quotaBytes, ExistingDonatedFolder folder)
     {
         lock (_lock)
         {
             if (CheckTakeOver(quotaBytes, folder) is { } rejection) return rejection;
             var known = _donations.FirstOrDefault(d => d.Path == folder.Path);
             var id = known?.Id ?? folder.Marker?.Donation ?? Guid.NewGuid();
-            var marker = DonationMarker.Create(_self, id) with
+            var marker = DonatedFolderMarkerFile.Create(_self, id) with
             {
                 CutFiles = folder.CutFiles,
                 QuotaBytes = quotaBytes,
@@ -90,7 +90,7 @@ internal sealed class DonationLedger
             var donation = new Donation(
                 id, folder.Path, quotaBytes, _volumes.GetVolume(folder.Path)?.ReserveBytes ?? 0,
                 known?.CreatedMs ?? _time.GetUtcNow().ToUnixTimeMilliseconds(), Returning: false);
-            _accounts.TryAdd(id, new DonationAccount(id));
+            _accounts.TryAdd(id, new DonatedFolderUsageTracker(id));
             Save(donation);
             return CreateResult(DonateOutcome.Created, donation, $"took over {folder.Path}");
         }
@@ -105,7 +105,7 @@ internal sealed class DonationLedger
         var wanted = string.IsNullOrEmpty(path) ? _rules.DefaultPath : path;
         lock (_lock)
         {
-            var real = DonationPaths.Resolve(wanted);
+            var real = DonatedFolderPaths.Resolve(wanted);
             return _donations.FirstOrDefault(d => d.Path == real)
                 ?? _donations.FirstOrDefault(d => d.Path == Path.TrimEndingDirectorySeparator(wanted))
                 ?? _donations.FirstOrDefault(d => d.Path == Path.Combine(real, ServiceSandbox.Subfolder));
@@ -121,8 +121,8 @@ internal sealed class DonationLedger
     {
         lock (_lock)
         {
-            var real = DonationPaths.Resolve(string.IsNullOrEmpty(path) ? _rules.DefaultPath : path);
-            if (_volumes.GetVolume(DonationPaths.FindNearestExisting(real)) is not { } volume) return 0;
+            var real = DonatedFolderPaths.Resolve(string.IsNullOrEmpty(path) ? _rules.DefaultPath : path);
+            if (_volumes.GetVolume(DonatedFolderPaths.FindNearestExisting(real)) is not { } volume) return 0;
             var here = _donations.Where(d => _rules.GetVolume(d.Path)?.Device == volume.Device).Select(ComputeStatus)
                 .ToList();
             var own = here.FirstOrDefault(
@@ -141,9 +141,10 @@ internal sealed class DonationLedger
         var path = _rules.DefaultPath;
         try
         {
-            if (_donations.Any(d => d.Path == path) || DonationMarker.Read(path) is not { } marker) return;
+            if (_donations.Any(d => d.Path == path) || DonatedFolderMarkerFile.Read(path) is not { } marker) return;
             if (marker.Node == _self.ToString())
-                Donate(Math.Max(marker.QuotaBytes, DonationFolder.CountBytes(path, CancellationToken.None)), path);
+                Donate(
+                    Math.Max(marker.QuotaBytes, DonatedFolderStructure.CountBytes(path, CancellationToken.None)), path);
         }
         catch (InvalidDataException)
         {
@@ -152,13 +153,13 @@ internal sealed class DonationLedger
     }
 
     /// <summary>Returns the current status of every donation, oldest first.</summary>
-    public ImmutableArray<DonationStatus> GetStatus()
+    public ImmutableArray<DonatedFolderStatus> GetStatus()
     {
         lock (_lock) return [.. _donations.Select(ComputeStatus)];
     }
 
     /// <summary>Returns the current status of a donation; null if it is unknown.</summary>
-    public DonationStatus? GetStatus(Guid id)
+    public DonatedFolderStatus? GetStatus(Guid id)
     {
         lock (_lock) return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? ComputeStatus(donation) : null;
     }
@@ -171,7 +172,7 @@ internal sealed class DonationLedger
     /// model) if possible, otherwise the one with the most space. Returns null if the slice fits nowhere.
     /// </summary>
     public Donation? Choose(long bytes, IReadOnlyCollection<Guid>? preferred = null) => GetStatus()
-        .Where(s => s.State == DonationState.Present && s.AvailableBytes >= bytes)
+        .Where(s => s.State == DonatedFolderState.Present && s.AvailableBytes >= bytes)
         .OrderByDescending(s => preferred?.Contains(s.Donation.Id) == true)
         .ThenByDescending(s => s.AvailableBytes)
         .ThenBy(s => s.Donation.Path, StringComparer.Ordinal)
@@ -179,7 +180,7 @@ internal sealed class DonationLedger
 
     public bool UsesSliceFiles(Guid donation)
     {
-        lock (_lock) return _accounts.GetValueOrDefault(donation)?.Form == DonationLayout.SliceFiles;
+        lock (_lock) return _accounts.GetValueOrDefault(donation)?.Form == DonatedFolderLayout.SliceFiles;
     }
 
     /// <summary>Reserves space for a slice that is about to be fetched; null if there is not enough.</summary>
@@ -187,7 +188,7 @@ internal sealed class DonationLedger
     {
         ArgumentOutOfRangeException.ThrowIfNegative(bytes);
         lock (_lock)
-            return GetStatus(donation) is { State: DonationState.Present } status && status.AvailableBytes >= bytes
+            return GetStatus(donation) is { State: DonatedFolderState.Present } status && status.AvailableBytes >= bytes
                 ? new SpaceReservation(_accounts[donation], bytes)
                 : null;
     }
@@ -196,7 +197,7 @@ internal sealed class DonationLedger
     internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
     {
         lock (_lock)
-            return GetStatus(donation) is { State: not DonationState.Away } status
+            return GetStatus(donation) is { State: not DonatedFolderState.Away } status
                 && status.MetadataAvailableBytes >= bytes
                 ? new SpaceReservation(_accounts[donation], bytes)
                 : null;
@@ -238,14 +239,14 @@ internal sealed class DonationLedger
     public Task<long?> RecountAsync(Guid donation, CancellationToken cancellation) => Task.Run(
         () =>
         {
-            DonationAccount? account;
-            DonationStatus? status;
+            DonatedFolderUsageTracker? account;
+            DonatedFolderStatus? status;
             lock (_lock)
             {
                 account = _accounts.GetValueOrDefault(donation);
                 status = GetStatus(donation);
             }
-            return account is null || status is null or { State: DonationState.Away }
+            return account is null || status is null or { State: DonatedFolderState.Away }
                 ? (long?)null
                 : account.Recount(status.Donation.Path, cancellation);
         },
@@ -264,31 +265,31 @@ internal sealed class DonationLedger
             _donations = _donations.Remove(donation);
             _accounts.Remove(id);
             if (_rules.CheckMarker(donation) is not null) return true;
-            if (Directory.Exists(DonationFolder.GetQuarantineFolder(donation.Path)))
-                Directory.Delete(DonationFolder.GetQuarantineFolder(donation.Path), recursive: true);
-            foreach (var folder in new[] { DonationFolder.GetModelsFolder(donation.Path),
-                DonationFolder.GetTrashFolder(donation.Path) })
+            if (Directory.Exists(DonatedFolderStructure.GetQuarantineFolder(donation.Path)))
+                Directory.Delete(DonatedFolderStructure.GetQuarantineFolder(donation.Path), recursive: true);
+            foreach (var folder in new[] { DonatedFolderStructure.GetModelsFolder(donation.Path),
+                DonatedFolderStructure.GetTrashFolder(donation.Path) })
                 if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
                     Directory.Delete(folder);
             // Keep the marker so that this node can donate the remaining files again without a take-over.
-            if (Directory.Exists(DonationFolder.GetModelsFolder(donation.Path))) return true;
-            File.Delete(DonationFolder.GetReadmePath(donation.Path));
-            File.Delete(DonationMarker.GetPath(donation.Path));
+            if (Directory.Exists(DonatedFolderStructure.GetModelsFolder(donation.Path))) return true;
+            File.Delete(DonatedFolderStructure.GetReadmePath(donation.Path));
+            File.Delete(DonatedFolderMarkerFile.GetPath(donation.Path));
             return true;
         }
     }
 
     /// <summary>
     /// Handles a disk failure by emptying every donated folder on the same volume. The folders accept nothing new, and
-    /// their data moves to other nodes. They stay <see cref="DonationState.Draining"/> until donated again. Durable on
-    /// return. Returns the folders that were not already draining.
+    /// their data moves to other nodes. They stay <see cref="DonatedFolderState.Draining"/> until donated again.
+    /// Durable on return. Returns the folders that were not already draining.
     /// </summary>
     public ImmutableArray<Donation> DrainVolume(Guid donation, string reason)
     {
         lock (_lock)
         {
             var device = _accounts.GetValueOrDefault(donation)?.Device;
-            var drain = new Drain(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
+            var drain = new FailedDiskEvacuation(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
             var failed = _donations
                 .Where(d => d.Id == donation || device is not null && _accounts[d.Id].Device == device)
                 .Where(d => d.Drain is null).Select(d => d with { Drain = drain }).ToImmutableArray();
@@ -311,7 +312,7 @@ internal sealed class DonationLedger
         {
             if (_donations.FirstOrDefault(d => d.Id == id) is not { } donation) return false;
             if (_rules.CheckMarker(donation) is { } fault) throw new IOException(fault.ToString());
-            var marker = DonationMarker.Read(donation.Path)!;
+            var marker = DonatedFolderMarkerFile.Read(donation.Path)!;
             var known = _store.GetGeneration(id);
             var next = Math.Max(known, marker.Generation) + 1;
             _store.SaveGeneration(id, next);
@@ -322,7 +323,7 @@ internal sealed class DonationLedger
 
     private DonateResult Create(long quota, string path)
     {
-        var ancestor = DonationPaths.FindNearestExisting(path);
+        var ancestor = DonatedFolderPaths.FindNearestExisting(path);
         if (_volumes.GetVolume(ancestor) is not { } volume)
             return DonateResult.Reject(DonateOutcome.BadPath, $"{ancestor} is not a folder: choose another path");
         Guid? ownId = null;
@@ -337,7 +338,7 @@ internal sealed class DonationLedger
             return DonateResult.Reject(
                 DonateOutcome.NotWritable,
                 $"{path} is not writable ({reason}): choose a folder that this user can write to");
-        _accounts[donation.Id] = new DonationAccount(donation.Id);
+        _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
         Save(donation);
         return CreateResult(DonateOutcome.Created, donation, $"donated {ByteSize.Format(quota)} in {path}");
     }
@@ -397,10 +398,11 @@ internal sealed class DonationLedger
         {
             Directory.CreateDirectory(donation.Path);
             if (_volumes.GetVolume(donation.Path) is { NotWritableReason: { } reason }) return reason;
-            var isCut = DonationMarker.Read(donation.Path)?.CutFiles ?? !_volumes.SupportsSparseFiles(donation.Path);
-            (DonationMarker.Create(_self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
-            Directory.CreateDirectory(DonationFolder.GetModelsFolder(donation.Path));
-            Directory.CreateDirectory(DonationFolder.GetTrashFolder(donation.Path));
+            var isCut = DonatedFolderMarkerFile.Read(donation.Path)?.CutFiles
+                ?? !_volumes.SupportsSparseFiles(donation.Path);
+            (DonatedFolderMarkerFile.Create(_self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
+            Directory.CreateDirectory(DonatedFolderStructure.GetModelsFolder(donation.Path));
+            Directory.CreateDirectory(DonatedFolderStructure.GetTrashFolder(donation.Path));
             FileFlusher.FlushFolder(donation.Path);
             return null;
         }
@@ -417,7 +419,7 @@ internal sealed class DonationLedger
         _donations = older is null ? _donations.Add(donation) : _donations.Replace(older, donation);
     }
 
-    private DonationStatus ComputeStatus(Donation donation)
+    private DonatedFolderStatus ComputeStatus(Donation donation)
     {
         var account = _accounts[donation.Id];
         var (state, fault, volume) = _rules.Examine(donation);
@@ -431,18 +433,19 @@ internal sealed class DonationLedger
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             return CreateAwayStatus(
-                account, donation, new DonationFault(DonationFaultCause.Unreadable,
+                account, donation, new DonatedFolderFault(DonatedFolderFaultCause.Unreadable,
                     $"{donation.Path} cannot be read ({e.Message})", "check its disk, owner and permissions"));
         }
         var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).Sum(a => a.ReservedBytes);
         var available = Math.Min(
             donation.QuotaBytes - account.UsedBytes - account.ReservedBytes,
             volume.FreeBytes - volume.ReserveBytes - onVolume);
-        var isBackingOff = state == DonationState.Present && account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero;
-        var lacksSparseFiles = state == DonationState.Present && account.Form == DonationLayout.FullyAllocated;
-        if (lacksSparseFiles) fault = DonationValidator.CreateNoSparseFilesFault(donation.Path);
-        var takesSlices = state == DonationState.Present && !isBackingOff && !lacksSparseFiles;
-        return new DonationStatus(
+        var isBackingOff = state == DonatedFolderState.Present && account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero;
+        var lacksSparseFiles = state == DonatedFolderState.Present
+            && account.Form == DonatedFolderLayout.FullyAllocated;
+        if (lacksSparseFiles) fault = DonatedFolderValidator.CreateNoSparseFilesFault(donation.Path);
+        var takesSlices = state == DonatedFolderState.Present && !isBackingOff && !lacksSparseFiles;
+        return new DonatedFolderStatus(
             donation, state, isBackingOff
                 ? _backoffFault : fault, account.UsedBytes, account.ReservedBytes, volume.TotalBytes,
             volume.FreeBytes, takesSlices ? Math.Max(0, available - account.MetadataBacklogBytes) : 0)
@@ -456,10 +459,12 @@ internal sealed class DonationLedger
 
     private TimeSpan Elapsed => _time.GetElapsedTime(_started);
 
-    private static DonationStatus CreateAwayStatus(DonationAccount account, Donation donation, DonationFault fault)
+    private static DonatedFolderStatus CreateAwayStatus(
+        DonatedFolderUsageTracker account, Donation donation, DonatedFolderFault fault)
     {
         account.Invalidate();
-        return new DonationStatus(
-            donation, DonationState.Away, fault, account.UsedBytes, account.ReservedBytes, 0, 0, AvailableBytes: 0);
+        return new DonatedFolderStatus(
+            donation, DonatedFolderState.Away, fault, account.UsedBytes, account.ReservedBytes, 0, 0,
+            AvailableBytes: 0);
     }
 }

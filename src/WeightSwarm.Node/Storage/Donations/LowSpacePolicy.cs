@@ -32,10 +32,10 @@ internal sealed class LowSpacePolicy(FreeSpaceShortageStore store, Clock clock)
     /// Applies the grace period and deadline to a request to free space on a nearly full volume. Returns null during
     /// the grace period. Requests made for other reasons are returned unchanged. Must be called periodically.
     /// </summary>
-    public SpaceReleaseRequest? Apply(Guid donation, SpaceReleaseRequest? demand, Timings timings)
+    public FreeUpSpaceRequest? Apply(Guid donation, FreeUpSpaceRequest? demand, Timings timings)
     {
         var now = clock.Now;
-        if (demand is not { Reason: SliceReleaseReason.LowSpace })
+        if (demand is not { Reason: SliceDeletionReason.LowSpace })
         {
             // A shortage from an earlier run is recorded only in the store.
             if (_shortages.Remove(donation) || _known.Add(donation)) store.Save(donation, 0);

@@ -5,12 +5,12 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// </summary>
 internal sealed class SpaceReservation : IDisposable
 {
-    private readonly DonationAccount _account;
+    private readonly DonatedFolderUsageTracker _account;
     private readonly Lock _lock = new();
     private long _written;
     private bool _disposed;
 
-    internal SpaceReservation(DonationAccount account, long bytes)
+    internal SpaceReservation(DonatedFolderUsageTracker account, long bytes)
     {
         _account = account;
         Bytes = bytes;

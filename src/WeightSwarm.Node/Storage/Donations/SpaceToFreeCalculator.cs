@@ -16,34 +16,35 @@ internal static class SpaceToFreeCalculator
     /// unavailable. Expendable data, such as trash, is deleted first and so counts as free. The list of stored slices
     /// is requested only if space must be freed.
     /// </summary>
-    public static SpaceReleaseRequest? Compute(
-        DonationStatus status, long spareBytes, NodeDrainRequest? drain,
+    public static FreeUpSpaceRequest? Compute(
+        DonatedFolderStatus status, long spareBytes, NodeDrainRequest? drain,
         Func<Guid, ImmutableSortedDictionary<Hash256, SliceSet>> getHeldSlices)
     {
-        if (status.State == DonationState.Away || GetRequiredRelease(status, spareBytes, drain) is not { } wanted)
+        if (status.State == DonatedFolderState.Away || GetRequiredRelease(status, spareBytes, drain) is not { } wanted)
             return null;
         var held = getHeldSlices(status.Donation.Id);
         return held.IsEmpty ? null
-            : new SpaceReleaseRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, wanted.DeadlineMs, held);
+            : new FreeUpSpaceRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, wanted.DeadlineMs, held);
     }
 
     /// <summary>Returns a donated folder's excess bytes, including trash; zero or negative if none.</summary>
-    public static long GetExcessBytes(DonationStatus status) => status.State == DonationState.Away ? 0 : Math.Max(
+    public static long GetExcessBytes(DonatedFolderStatus status) =>
+        status.State == DonatedFolderState.Away ? 0 : Math.Max(
         status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
         status.Donation.ReserveBytes - status.VolumeFreeBytes);
 
-    private static (SliceReleaseReason Reason, long Bytes, long? DeadlineMs)? GetRequiredRelease(
-        DonationStatus status, long spareBytes, NodeDrainRequest? drain)
+    private static (SliceDeletionReason Reason, long Bytes, long? DeadlineMs)? GetRequiredRelease(
+        DonatedFolderStatus status, long spareBytes, NodeDrainRequest? drain)
     {
         var donation = status.Donation;
         if (donation.Returning || drain is not null)
-            return (SliceReleaseReason.Drain, long.MaxValue,
+            return (SliceDeletionReason.Drain, long.MaxValue,
                 GetEarlier(donation.Returning ? donation.DeadlineMs : null, drain?.DeadlineMs));
-        if (donation.Drain is not null) return (SliceReleaseReason.DiskFault, long.MaxValue, null);
+        if (donation.Drain is not null) return (SliceDeletionReason.DiskFault, long.MaxValue, null);
         var over = status.UsedBytes - spareBytes - donation.QuotaBytes;
-        if (over > 0) return (SliceReleaseReason.Shrink, over, donation.DeadlineMs);
+        if (over > 0) return (SliceDeletionReason.Shrink, over, donation.DeadlineMs);
         var low = donation.ReserveBytes - status.VolumeFreeBytes - spareBytes;
-        return low > 0 ? (SliceReleaseReason.LowSpace, low, null) : null;
+        return low > 0 ? (SliceDeletionReason.LowSpace, low, null) : null;
     }
 
     private static long? GetEarlier(long? a, long? b) => a is null ? b : b is null ? a : Math.Min(a.Value, b.Value);

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Chooses the catalogue entry, manifest and .torrent to use for a locally stored model.</summary>
 internal sealed partial class LocalModelContentResolver(
-    NodeStore store, ReplicaTable table, SwarmInbox inbox, FetchQueue queue, ModelMetadataProvider contents,
+    NodeStore store, ReplicaTable table, SwarmInbox inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents,
     ILogger<LocalModelContentResolver> log)
 {
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
@@ -19,7 +19,7 @@ internal sealed partial class LocalModelContentResolver(
     /// locally stored entry. Missing metadata is fetched in the background; the result is then provisional or null.
     /// </summary>
     public (ModelContent? Content, bool IsFinal) Resolve(
-        Hash256 model, ModelListing listing, CancellationToken stopping)
+        Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)
     {
         var stored = store.Entries.Get(model);
         if ((listing.IsSeeded ? listing.Entry : stored ?? listing.Entry) is not { } wanted)
@@ -50,7 +50,7 @@ internal sealed partial class LocalModelContentResolver(
             ? (LocalCatalogueEntryStore.AreEqual(loaded.Entry, entry) ? loaded : loaded with { Entry = entry }, "")
             : ModelMetadataProvider.Read(store.Content, entry);
 
-    private async Task<FetchQueue.Work?> FetchAsync(Entry entry, CancellationToken stopping)
+    private async Task<ReplicaWorkQueue.Work?> FetchAsync(Entry entry, CancellationToken stopping)
     {
         try
         {

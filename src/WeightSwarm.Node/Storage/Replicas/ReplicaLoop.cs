@@ -22,11 +22,12 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// queue their results.
 /// </summary>
 internal sealed class ReplicaLoop(
-    FetchQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,
-    HoldingTracker holdings,
-    InPlaceFileServer inPlace, DonationVolumeMonitor volumes, SliceRepair repair, ModelTorrentManager torrents,
+    ReplicaWorkQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,
+    StoredSliceTracker holdings,
+    InPlaceFileServer inPlace, DonatedVolumeMonitor volumes, SliceRepair repair, ModelTorrentManager torrents,
     TorrentEngineEventHandler events,
-    ModelUnsharing unsharing, ModelIngester arrivals, FileDeduplicator merger, ReplicaStatePoller update,
+    StopSharingModelOperation unsharing, DownloadedModelImporter arrivals, FileDeduplicator merger,
+    ReplicaStatePoller update,
     ReplicaReconciler reconciler, SliceImporter importer, BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1);
@@ -54,7 +55,7 @@ internal sealed class ReplicaLoop(
             {
                 // Later pieces must not overtake this event.
                 run = null;
-                queue.Post(new FetchQueue.EngineEvent(engineEvent));
+                queue.Post(new ReplicaWorkQueue.EngineEvent(engineEvent));
             }
             else if (run?.TryAppend(piece) != true) queue.Post(run = new VerifiedPieceBatch(piece));
         }
@@ -63,7 +64,7 @@ internal sealed class ReplicaLoop(
     private async Task PumpRefreshesAsync(CancellationToken stopping)
     {
         using var timer = new PeriodicTimer(_refreshInterval, clock.Time);
-        while (await timer.WaitForNextTickAsync(stopping)) queue.Post(new FetchQueue.Refresh());
+        while (await timer.WaitForNextTickAsync(stopping)) queue.Post(new ReplicaWorkQueue.Refresh());
     }
 
     private async Task ProcessQueueAsync(CancellationToken stopping)
@@ -71,31 +72,32 @@ internal sealed class ReplicaLoop(
         await foreach (var work in queue.Reader.ReadAllAsync(stopping)) await DispatchAsync(work, stopping);
     }
 
-    private Task DispatchAsync(FetchQueue.Work work, CancellationToken stopping) => work switch
+    private Task DispatchAsync(ReplicaWorkQueue.Work work, CancellationToken stopping) => work switch
     {
-        FetchQueue.StartFetch start => StartFetchAsync(start, stopping),
-        FetchQueue.StopFetch stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
-        FetchQueue.ContentPrepared prepared => fetcher.OnPreparedAsync(prepared, stopping),
-        FetchQueue.PiecesScanned scan => fetcher.OnExistingPiecesScannedAsync(scan, stopping),
-        FetchQueue.Imported imported => importer.OnImportedAsync(imported, stopping),
-        FetchQueue.StrayPiecesScanned strays => volumes.OnStraysScannedAsync(strays, stopping),
-        FetchQueue.EngineEvent engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
+        ReplicaWorkQueue.StartFetch start => StartFetchAsync(start, stopping),
+        ReplicaWorkQueue.StopFetch stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
+        ReplicaWorkQueue.ContentPrepared prepared => fetcher.OnPreparedAsync(prepared, stopping),
+        ReplicaWorkQueue.PiecesScanned scan => fetcher.OnExistingPiecesScannedAsync(scan, stopping),
+        ReplicaWorkQueue.Imported imported => importer.OnImportedAsync(imported, stopping),
+        ReplicaWorkQueue.StrayPiecesScanned strays => volumes.OnStraysScannedAsync(strays, stopping),
+        ReplicaWorkQueue.EngineEvent engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
         VerifiedPieceBatch run => events.OnVerifiedAsync(run, stopping),
-        FetchQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
-        FetchQueue.FilesCompared compared => merger.OnComparedAsync(compared, stopping),
-        FetchQueue.TrashSlices request => MoveToTrashAsync(request, stopping),
-        FetchQueue.SliceChecked found => CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
-        FetchQueue.Adopt adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
-        FetchQueue.Ingest ingest => CompleteAsync(ingest.Done, arrivals.IngestAsync(ingest, stopping)),
-        FetchQueue.Reconcile reconcile => CompleteAsync(reconcile.Done, update.ReconcileAsync(stopping)),
-        FetchQueue.ReplaceNetwork replace => reconciler.ReplaceNetworkAsync(replace, stopping),
-        FetchQueue.Rebuild rebuild => reconciler.RebuildAsync(rebuild, stopping),
-        FetchQueue.Unshare unshare =>
+        ReplicaWorkQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
+        ReplicaWorkQueue.FilesCompared compared => merger.OnComparedAsync(compared, stopping),
+        ReplicaWorkQueue.TrashSlices request => MoveToTrashAsync(request, stopping),
+        ReplicaWorkQueue.SliceChecked found =>
+            CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
+        ReplicaWorkQueue.Adopt adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
+        ReplicaWorkQueue.Ingest ingest => CompleteAsync(ingest.Done, arrivals.IngestAsync(ingest, stopping)),
+        ReplicaWorkQueue.Reconcile reconcile => CompleteAsync(reconcile.Done, update.ReconcileAsync(stopping)),
+        ReplicaWorkQueue.ReplaceNetwork replace => reconciler.ReplaceNetworkAsync(replace, stopping),
+        ReplicaWorkQueue.Rebuild rebuild => reconciler.RebuildAsync(rebuild, stopping),
+        ReplicaWorkQueue.Unshare unshare =>
             CompleteAsync(unshare.Done, unsharing.UnshareAsync(unshare.Model, unshare.DeleteFiles, stopping)),
-        FetchQueue.EndDrain end => EndDrain(end),
-        FetchQueue.CheckInPlace check => inPlace.CheckAsync(check.Key, stopping),
-        FetchQueue.PeerCalled called => torrents.ConnectAsync(called.Model, called.Address, stopping),
-        FetchQueue.Refresh => update.RunAsync(stopping),
+        ReplicaWorkQueue.EndDrain end => EndDrain(end),
+        ReplicaWorkQueue.CheckInPlace check => inPlace.CheckAsync(check.Key, stopping),
+        ReplicaWorkQueue.PeerCalled called => torrents.ConnectAsync(called.Model, called.Address, stopping),
+        ReplicaWorkQueue.Refresh => update.RunAsync(stopping),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of replica work"),
     };
 
@@ -115,20 +117,20 @@ internal sealed class ReplicaLoop(
 
     // The core may act on a new entry before the next pass sees it, so fetches and releases reconcile their model
     // first.
-    private async Task StartFetchAsync(FetchQueue.StartFetch start, CancellationToken stopping)
+    private async Task StartFetchAsync(ReplicaWorkQueue.StartFetch start, CancellationToken stopping)
     {
         await reconciler.RunAsync(start.Model, stopping);
         if (queue.IsStale(start.Model, start.Sequence)) holdings.PublishFailed(start.Model, start.Slice);
         else await fetcher.StartFetchAsync(start.Model, start.Slice, stopping);
     }
 
-    private async Task MoveToTrashAsync(FetchQueue.TrashSlices request, CancellationToken stopping)
+    private async Task MoveToTrashAsync(ReplicaWorkQueue.TrashSlices request, CancellationToken stopping)
     {
         await reconciler.RunAsync(request.Release.Model, stopping);
         if (!queue.IsStale(request.Release.Model, request.Sequence)) trash.Put(request.Release);
     }
 
-    private Task EndDrain(FetchQueue.EndDrain end)
+    private Task EndDrain(ReplicaWorkQueue.EndDrain end)
     {
         end.Done.SetResult(update.EndDrain());
         return Task.CompletedTask;

@@ -10,12 +10,13 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
 /// Keeps local replicas consistent with the database and the current network: every local model with a known catalogue
-/// entry is loaded, and is shared only while its catalogue status (<see cref="ModelListing"/>) allows. A pass that
-/// finds no change reads no files.
+/// entry is loaded, and is shared only while its catalogue status (<see cref="ModelCatalogueStatus"/>) allows. A pass
+/// that finds no change reads no files.
 /// </summary>
 internal sealed partial class ReplicaReconciler(
-    NodeStore store, DonationLedger ledger, ModelListingLookup listings, ReplicaTable table, HoldingTracker holdings,
-    LocalModelContentResolver resolver, ModelLoader loader, OriginFallbackManager origins, Clock clock,
+    NodeStore store, DonationLedger ledger, ModelCatalogueStatusLookup listings, ReplicaTable table,
+    StoredSliceTracker holdings,
+    LocalModelContentResolver resolver, LocalReplicaLoader loader, OriginFallbackManager origins, Clock clock,
     ILogger<ReplicaReconciler> log)
 {
     private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
@@ -24,7 +25,7 @@ internal sealed partial class ReplicaReconciler(
 
     /// <summary>The inputs that a model was last reconciled with, and when (monotonic) to retry a failure.</summary>
     private readonly record struct LastReconciledState(
-        ModelListing Listing, Entry? Stored, long RetryAtMs, long BackoffMs);
+        ModelCatalogueStatus Listing, Entry? Stored, long RetryAtMs, long BackoffMs);
 
     /// <summary>Loads, shares or unloads every local model to match the database and the current network.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -49,26 +50,28 @@ internal sealed partial class ReplicaReconciler(
     }
 
     /// <summary>Records a model folder that is missing from the database, and starts verifying its files.</summary>
-    public async Task RebuildAsync(FetchQueue.Rebuild rebuild, CancellationToken stopping)
+    public async Task RebuildAsync(ReplicaWorkQueue.Rebuild rebuild, CancellationToken stopping)
     {
         var (key, donation, _, files) = rebuild.Local;
         if (table.Models.TryGetValue(key.Model, out var loaded))
         {
             if (!loaded.InPlace && loaded.LocalKey != key && donation is { } other)
-                loaded.Imports.TryAdd(new SecondaryModelFolder(other, key.Folder), 0);
+                loaded.Imports.TryAdd(new SliceImportSourceFolder(other, key.Folder), 0);
             return;
         }
         if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
             || donation is { } id && ledger.GetStatus(id) is null) return;
         if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
-        store.Models.Marks.Set(key, ModelFolderMark.Scan);
+        store.Models.Marks.Set(key, ModelFolderFlag.Scan);
         store.Models.Add(key, donation, files);
         LogRebuilding(rebuild.Entry.Model, key.Folder);
         await RefreshAsync(key.Model, stopping);
     }
 
-    /// <summary>Moves local replicas to a new network; see <see cref="FetchQueue.ReplaceNetworkAsync"/>.</summary>
-    public async Task ReplaceNetworkAsync(FetchQueue.ReplaceNetwork work, CancellationToken stopping)
+    /// <summary>
+    /// Moves local replicas to a new network; see <see cref="ReplicaWorkQueue.ReplaceNetworkAsync"/>.
+    /// </summary>
+    public async Task ReplaceNetworkAsync(ReplicaWorkQueue.ReplaceNetwork work, CancellationToken stopping)
     {
         foreach (var model in store.Models.ListIds())
             if (table.Models.GetValueOrDefault(model) is not { IsShared: false })
@@ -83,7 +86,7 @@ internal sealed partial class ReplicaReconciler(
         work.Done.SetFromTask(replaced);
     }
 
-    private async Task ReconcileAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
+    private async Task ReconcileAsync(Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)
     {
         var stored = store.Entries.Get(model);
         var isSame = _applied.TryGetValue(model, out var last) && ReferenceEquals(last.Stored, stored)
@@ -103,7 +106,7 @@ internal sealed partial class ReplicaReconciler(
     }
 
     /// <summary>Loads a replica and shares it if its catalogue status allows. False means retry later.</summary>
-    private async Task<bool> ApplyAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
+    private async Task<bool> ApplyAsync(Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)
     {
         var replica = table.Models.GetValueOrDefault(model);
         var (content, isFinal) = resolver.Resolve(model, listing, stopping);
@@ -136,5 +139,5 @@ internal sealed partial class ReplicaReconciler(
     private partial void LogRebuilding(string model, string folder);
 
     [LoggerMessage(2034, LogLevel.Information, "{Model} is no longer seeded ({State}); its files are kept")]
-    private partial void LogNotShared(string model, ModelListingState state);
+    private partial void LogNotShared(string model, ModelCatalogueState state);
 }

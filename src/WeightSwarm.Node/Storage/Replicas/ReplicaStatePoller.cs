@@ -15,10 +15,11 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// fetch progress, duplicate files and space to be freed.
 /// </summary>
 internal sealed class ReplicaStatePoller(
-    SwarmInbox inbox, DonationLedger ledger, ReplicaTable table, HoldingTracker holdings, ModelTorrentManager torrents,
-    V1TorrentSeeder v1Torrents, DonationVolumeMonitor volumes, OriginFallbackManager origins, SliceTrashBin trash,
-    DonationReturnManager returns,
-    FileDeduplicator merger, ReplicaReconciler reconciler, ModelDeletion deletion, StraySliceScanner strays,
+    SwarmInbox inbox, DonationLedger ledger, ReplicaTable table, StoredSliceTracker holdings,
+    ModelTorrentManager torrents,
+    V1TorrentSeeder v1Torrents, DonatedVolumeMonitor volumes, OriginFallbackManager origins, SliceTrashBin trash,
+    DonatedSpaceReturnManager returns,
+    FileDeduplicator merger, ReplicaReconciler reconciler, DeleteModelOperation deletion, UnrecordedSliceScanner strays,
     SliceImporter importer)
 {
     // The network's timings as of the last release demand.

@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// recorded by a scan. The source folder is only read.
 /// </summary>
 internal sealed class SliceImporter(
-    NodeStore store, DonationLedger ledger, FetchQueue queue, ReplicaTable table, ReplicaWarnings warnings,
-    StraySliceScanner strays)
+    NodeStore store, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    UnrecordedSliceScanner strays)
 {
     private const long Never = long.MaxValue;
 
@@ -29,18 +29,19 @@ internal sealed class SliceImporter(
         foreach (var (source, neededBytes) in replica.Imports)
         {
             if (neededBytes == Never
-                || ledger.GetStatus(replica.Donation!.Value) is not { State: DonationState.Present } status
+                || ledger.GetStatus(replica.Donation!.Value) is not { State: DonatedFolderState.Present } status
                 || status.AvailableBytes < neededBytes || store.Unshared.List().Contains(replica.Entry.ModelId))
                 continue;
-            store.Models.Marks.Set(replica.LocalKey, ModelFolderMark.Scan);
+            store.Models.Marks.Set(replica.LocalKey, ModelFolderFlag.Scan);
             _isCopying = replica.NeedsScan = replica.IsScanningForStrays = true;
-            queue.RunInBackground(() => Task.Run<FetchQueue.Work?>(
-                () => new FetchQueue.Imported(replica, source, Copy(replica, source, status.Donation, stopping))));
+            queue.RunInBackground(() => Task.Run<ReplicaWorkQueue.Work?>(
+                () => new ReplicaWorkQueue.Imported(
+                    replica, source, Copy(replica, source, status.Donation, stopping))));
             return;
         }
     }
 
-    public async Task OnImportedAsync(FetchQueue.Imported imported, CancellationToken stopping)
+    public async Task OnImportedAsync(ReplicaWorkQueue.Imported imported, CancellationToken stopping)
     {
         var replica = imported.Replica;
         _isCopying = replica.IsScanningForStrays = false;
@@ -54,7 +55,7 @@ internal sealed class SliceImporter(
     public void WaitForWrite() => _writing.EnterScope().Dispose();
 
     /// <summary>Copies the missing slices, and returns the free bytes needed before a retry is worthwhile.</summary>
-    private long Copy(LocalReplica replica, SecondaryModelFolder source, Donation target, CancellationToken stopping)
+    private long Copy(LocalReplica replica, SliceImportSourceFolder source, Donation target, CancellationToken stopping)
     {
         var (entry, subject) = (replica.Entry, new ReplicaWarnings.ModelFilesSubject(source.Folder));
         var problem = $"{entry.Model}: parts in {source.Folder} are not shared, because they cannot be copied to the "
@@ -76,7 +77,7 @@ internal sealed class SliceImporter(
         }
     }
 
-    private long CopySlices(LocalReplica replica, SecondaryModelFolder source, CancellationToken stopping)
+    private long CopySlices(LocalReplica replica, SliceImportSourceFolder source, CancellationToken stopping)
     {
         var (entry, metainfo) = (replica.Entry, replica.Content.Metainfo);
         var folder = new PieceSourceFolder(

@@ -9,9 +9,9 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Handles torrent engine events: verified pieces, failed pieces and file errors.</summary>
 internal sealed class TorrentEngineEventHandler(
-    ReplicaTable table, HoldingTracker holdings, ModelTorrentManager torrents, SliceFlusher flusher,
+    ReplicaTable table, StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFlusher flusher,
     InPlaceFileServer inPlace, DiskErrorHandler diskErrors, SharedFileDamagePropagator shared,
-    ExportedFileProtector exported)
+    ExportedFileWriteProtector exported)
 {
     /// <summary>Handles a torrent event. Late events from a torrent that has since been removed are ignored.</summary>
     public async Task OnEventAsync(TorrentEvent engineEvent, CancellationToken stopping)
@@ -39,7 +39,7 @@ internal sealed class TorrentEngineEventHandler(
     }
 
     /// <summary>Handles the outcome of a slice's flush, unless the slice has since been cancelled.</summary>
-    public async Task OnFlushedAsync(FetchQueue.SliceFlushed flushed, CancellationToken stopping)
+    public async Task OnFlushedAsync(ReplicaWorkQueue.SliceFlushed flushed, CancellationToken stopping)
     {
         var (replica, slice) = (flushed.Replica, flushed.Slice);
         if (!table.IsCurrent(replica) || replica[slice] != SliceState.Flushing) return;

@@ -14,11 +14,11 @@ internal sealed partial class CorruptPieceQuarantine(
     private const long MaxBytes = 256L << 20;
 
     /// <summary>Copies corrupt bytes to quarantine. Anything that is not a regular file is moved there.</summary>
-    public void Add(HeldModel model, IEnumerable<BadPiece> bad)
+    public void Add(StoredModelSnapshot model, IEnumerable<BadPiece> bad)
     {
-        if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)
+        if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonatedFolderState.Away } status)
             return;
-        var folder = DonationFolder.GetQuarantineFolder(status.Donation.Path);
+        var folder = DonatedFolderStructure.GetQuarantineFolder(status.Donation.Path);
         foreach (var piece in bad)
             try
             {
@@ -30,7 +30,7 @@ internal sealed partial class CorruptPieceQuarantine(
             }
     }
 
-    private void Add(HeldModel model, BadPiece bad, DonationStatus status, string folder)
+    private void Add(StoredModelSnapshot model, BadPiece bad, DonatedFolderStatus status, string folder)
     {
         var path = Path.Combine(model.Root, bad.Path);
         var stamp = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -60,7 +60,7 @@ internal sealed partial class CorruptPieceQuarantine(
         ledger.AddUsed(status.Donation.Id, bytes);
     }
 
-    private bool FreeSpace(string folder, long bytes, DonationStatus status)
+    private bool FreeSpace(string folder, long bytes, DonatedFolderStatus status)
     {
         var max = Math.Min(MaxBytes, status.Donation.QuotaBytes / 10);
         var kept = new Queue<FileInfo>(new DirectoryInfo(folder).EnumerateFiles()

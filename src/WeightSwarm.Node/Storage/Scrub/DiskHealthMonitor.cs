@@ -22,7 +22,7 @@ internal sealed partial class DiskHealthMonitor(
     /// The pieces count only once the whole slice has been read, since until then a replaced file looks like
     /// corruption.
     /// </summary>
-    public bool RecordFinding(HeldModel model, SliceVerificationResult finding, Timings timings)
+    public bool RecordFinding(StoredModelSnapshot model, SliceVerificationResult finding, Timings timings)
     {
         var folder = model.Donation is { } id ? ledger.GetStatus(id)?.Donation.Path ?? model.Root : model.Root;
         var today = store.GetFaultsSince(clock.Now.UnixMs - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))
@@ -52,7 +52,7 @@ internal sealed partial class DiskHealthMonitor(
         foreach (var drained in ledger.DrainVolume(donation, reason)) LogDrained(drained.Path, reason);
     }
 
-    private static int CountBadPieces(HeldModel model, SliceVerificationResult finding, List<DiskFault> today)
+    private static int CountBadPieces(StoredModelSnapshot model, SliceVerificationResult finding, List<DiskFault> today)
     {
         var count = 0;
         foreach (var pieces in finding.Bad.Where(bad => bad.Fault == PieceFault.HashMismatch).GroupBy(bad => bad.Path))
@@ -68,7 +68,7 @@ internal sealed partial class DiskHealthMonitor(
         return count;
     }
 
-    private static int CountPiecesInSlice(HeldModel model, ModelDiskFile file, int piece)
+    private static int CountPiecesInSlice(StoredModelSnapshot model, ModelDiskFile file, int piece)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(model.Content.Entry.GetSliceIndex(piece));
         return Math.Min(first + count, file.FirstPiece + file.Pieces) - Math.Max(first, file.FirstPiece);

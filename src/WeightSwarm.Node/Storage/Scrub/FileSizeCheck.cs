@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal static class FileSizeCheck
 {
     /// <summary>Returns a result for each slice that overlaps a missing or truncated file, in slice order.</summary>
-    public static IReadOnlyList<SliceVerificationResult> FindAbsent(HeldModel model, IScrubReader reader)
+    public static IReadOnlyList<SliceVerificationResult> FindAbsent(StoredModelSnapshot model, IScrubReader reader)
     {
         var entry = model.Content.Entry;
         return
@@ -22,7 +22,7 @@ internal static class FileSizeCheck
         ];
     }
 
-    private static IEnumerable<BadPiece> FindAbsent(HeldModel model, ModelDiskFile file, IScrubReader reader)
+    private static IEnumerable<BadPiece> FindAbsent(StoredModelSnapshot model, ModelDiskFile file, IScrubReader reader)
     {
         var (entry, pieceLength) = (model.Content.Entry, model.Content.Metainfo.PieceLength);
         var first = entry.GetSliceIndex(file.FirstPiece);

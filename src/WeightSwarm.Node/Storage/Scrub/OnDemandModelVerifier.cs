@@ -4,7 +4,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>The result of verifying a model: its state at the start, the bytes read and every bad piece.</summary>
-internal sealed record ModelVerificationResult(HeldModel Model, long Bytes, IReadOnlyList<BadPiece> Bad);
+internal sealed record ModelVerificationResult(StoredModelSnapshot Model, long Bytes, IReadOnlyList<BadPiece> Bad);
 
 /// <summary>Progress of a verification: the current model's name, the bytes read and the total to read.</summary>
 internal sealed record VerificationProgress(string Model, long Bytes, long TotalBytes);
@@ -14,7 +14,7 @@ internal sealed record VerificationProgress(string Model, long Bytes, long Total
 /// in the same way as in a scrub.
 /// </summary>
 internal sealed class OnDemandModelVerifier(
-    IHeldModelSource held, Func<IScrubReader> readers, ScrubProgressTracker progress, DiskReadSpeedTracker speed,
+    IStoredModelSource held, Func<IScrubReader> readers, ScrubProgressTracker progress, DiskReadSpeedTracker speed,
     DonationLedger ledger, Clock clock)
 {
     // Corruption often continues into the next slice, and dropping more bad pieces also makes the engine discard
@@ -71,8 +71,8 @@ internal sealed class OnDemandModelVerifier(
         while (damaged.TryDequeue(out var finding)) await held.ReportFindingAsync(finding);
     }
 
-    private bool IsAvailable(HeldModel model) =>
-        model.Donation is not { } id || ledger.GetStatus(id) is { State: not DonationState.Away };
+    private bool IsAvailable(StoredModelSnapshot model) =>
+        model.Donation is not { } id || ledger.GetStatus(id) is { State: not DonatedFolderState.Away };
 
     private async Task<long> ReadNextPieceAsync(DiskReaderThread thread, SliceVerifier reading)
     {

@@ -14,7 +14,7 @@ internal delegate Task<Timings?> ScrubTimingsProvider(CancellationToken cancella
 /// at idle I/O priority, and volumes take turns.
 /// </summary>
 internal sealed partial class ScrubLoop(
-    IHeldModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
+    IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
     DiskReadSpeedTracker speed,
     ScrubStateStore store, DonationLedger ledger, ScrubTimingsProvider getTimings, Clock clock,
     BackgroundFailureHandler failure, ILogger<ScrubLoop> log)
@@ -80,11 +80,11 @@ internal sealed partial class ScrubLoop(
         RebuildLanes(models, timings);
     }
 
-    private List<(HeldModel Model, string Folder, string Volume)> ListAvailableModels()
+    private List<(StoredModelSnapshot Model, string Folder, string Volume)> ListAvailableModels()
     {
-        var donations = ledger.GetStatus().Where(d => d.State != DonationState.Away)
+        var donations = ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
-        var models = new List<(HeldModel, string, string)>();
+        var models = new List<(StoredModelSnapshot, string, string)>();
         foreach (var model in held.List())
         {
             var folder = model.Root;
@@ -95,7 +95,7 @@ internal sealed partial class ScrubLoop(
         return models;
     }
 
-    private void RebuildLanes(List<(HeldModel Model, string Folder, string Volume)> models, Timings timings)
+    private void RebuildLanes(List<(StoredModelSnapshot Model, string Folder, string Volume)> models, Timings timings)
     {
         foreach (var lane in _lanes.Values) lane.Clear();
         var reads = progress.GetReadTimes().ToDictionary(read => (read.Key, read.Slice));

@@ -11,14 +11,14 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// </summary>
 internal sealed class SliceVerifier
 {
-    private readonly HeldModel _model;
+    private readonly StoredModelSnapshot _model;
     private readonly IScrubReader _reader;
     private readonly int _end;
     private readonly List<BadPiece> _bad = [];
     private readonly byte[] _leaves;
 
     /// <summary>Starts at <paramref name="firstPiece"/>, which must be in the slice.</summary>
-    public SliceVerifier(HeldModel model, int slice, int firstPiece, IScrubReader reader, long startedMs)
+    public SliceVerifier(StoredModelSnapshot model, int slice, int firstPiece, IScrubReader reader, long startedMs)
     {
         (_model, Slice, Piece, _reader, StartedMs) = (model, slice, firstPiece, reader, startedMs);
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
@@ -30,7 +30,7 @@ internal sealed class SliceVerifier
 
     /// <summary>Resumes at the cursor of an earlier read, or starts at the beginning of the slice.</summary>
     public static SliceVerifier Resume(
-        HeldModel model, int slice, ScrubCursor? cursor, IScrubReader reader, long nowMs)
+        StoredModelSnapshot model, int slice, ScrubCursor? cursor, IScrubReader reader, long nowMs)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
         return cursor is not null && cursor.Piece > first && cursor.Piece < first + count
@@ -38,7 +38,7 @@ internal sealed class SliceVerifier
             : new SliceVerifier(model, slice, first, reader, nowMs);
     }
 
-    public HeldModel Model => _model;
+    public StoredModelSnapshot Model => _model;
     public int Slice { get; }
     public int Piece { get; private set; }
     /// <summary>The time of the first read, in Unix milliseconds.</summary>

@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <summary>The scrub state of one volume: its slices, the current read, and when the next read may start.</summary>
 internal sealed class VolumeScrubState
 {
-    public Dictionary<(LocalModelKey Key, int Slice), HeldModel> Models { get; } = [];
+    public Dictionary<(LocalModelKey Key, int Slice), StoredModelSnapshot> Models { get; } = [];
     public List<ScrubItem> Items { get; } = [];
 
     public long Bytes => Items.Sum(item => item.Bytes);
@@ -20,7 +20,7 @@ internal sealed class VolumeScrubState
     /// <summary>The earliest time for the next read, in monotonic milliseconds.</summary>
     public long NotBeforeMs { get; set; }
 
-    public void Add(HeldModel model, int slice, SliceScrubTime? read)
+    public void Add(StoredModelSnapshot model, int slice, SliceScrubTime? read)
     {
         Models[(model.Key, slice)] = model;
         Items.Add(new ScrubItem(

@@ -117,7 +117,8 @@ internal sealed class CrashRound : IAsyncDisposable
         var model = _models[slice.Model];
         _corrupted.Add(slice);
         model.Flip(
-            Node.Storage.Donations.DonationFolder.GetModelFolder(Swarm.GetDonation(1), model.Id), slice.Slice, _random);
+            Node.Storage.Donations.DonatedFolderStructure.GetModelFolder(Swarm.GetDonation(1), model.Id), slice.Slice,
+            _random);
     }
 
     /// <summary>Cancels any drain and restores the victim's donation, so that it accepts slices again.</summary>

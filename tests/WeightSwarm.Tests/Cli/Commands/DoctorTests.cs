@@ -16,7 +16,7 @@ public sealed class DoctorTests
         Gravity = "attention",
         About = "/mnt/disk2",
         Text = "The donation /mnt/disk2 is away: the folder /mnt/disk2 is not there",
-        Remedy = "Mount its volume, or give it back with `weightswarm donate 0 /mnt/disk2`",
+        Remedy = "Mount its volume, or take it back with `weightswarm donate 0 /mnt/disk2`",
         Command = "weightswarm donate 0 /mnt/disk2",
         SinceMs = Samples.SomeTimeMs,
     };

@@ -135,7 +135,7 @@ public class ServiceFolderAccessTests
     }
 
     private static string[] ReadGrants(FakeMachine machine) =>
-        File.ReadAllLines(machine.Root + ServiceFolderGrants.Path);
+        File.ReadAllLines(machine.Root + SystemdFolderAccessDropIn.Path);
 
     private static Task<CliResult> Install(FakeMachine machine, params string[] args) =>
         new CliRun { Machine = machine.Machine }.RunAsync(["service", "install", .. args]);

@@ -34,7 +34,7 @@ public class ServiceTests
             "ExecStart=/usr/local/bin/weightswarm --state /var/lib/weightswarm daemon $WEIGHTSWARM_OPTIONS", unit);
         Assert.Contains("ExecReload=/usr/local/bin/weightswarm --state /var/lib/weightswarm config reload", unit);
         Assert.Contains(
-            "ReadWritePaths=\"-/mnt/disk one\"", File.ReadAllLines(machine.Root + ServiceFolderGrants.Path));
+            "ReadWritePaths=\"-/mnt/disk one\"", File.ReadAllLines(machine.Root + SystemdFolderAccessDropIn.Path));
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public class ServiceTests
         var result = await Run(machine, "install");
         Assert.True(result.Code == 0, result.Error);
         Assert.False(File.Exists(machine.Root + UnitPath));
-        Assert.Contains("ReadWritePaths=-/mnt/disk2", File.ReadAllLines(machine.Root + ServiceFolderGrants.Path));
+        Assert.Contains("ReadWritePaths=-/mnt/disk2", File.ReadAllLines(machine.Root + SystemdFolderAccessDropIn.Path));
         Assert.Contains("/usr/lib/systemd/system/weightswarm.service", result.Out, StringComparison.Ordinal);
     }
 

@@ -19,7 +19,7 @@ internal sealed class CoreBench
         bool drill = true, CatalogueShardingRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0)
     {
         Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffsetMs };
-        Core = new SwarmCore(new CoreDependencies(
+        Core = new SwarmCore(new SwarmCoreDependencies(
             TestRecords.Network, TestRecords.Alice, TestRecords.Alice, disk ?? new SimDisk(1L << 40), 1,
             new byte[32])
         {

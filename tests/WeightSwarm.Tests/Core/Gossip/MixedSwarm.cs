@@ -40,7 +40,8 @@ internal sealed class MixedSwarm
         var (key, secret) = (new SimKey(7, number), new byte[32]);
         secret[0] = (byte)number;
         var core = new SwarmCore(
-            new CoreDependencies(TestRecords.Network, key, key, new SimDisk(1L << 40), (ulong)number, secret), _now);
+            new SwarmCoreDependencies(TestRecords.Network, key, key, new SimDisk(1L << 40), (ulong)number, secret),
+            _now);
         _nodes.Add(new Node(core, number, isNextVersion));
         return _nodes[^1];
     }

@@ -31,7 +31,7 @@ public sealed class WallClockErrorRecoveryTests
         if (session is { } open) Confirm(node, open);
         node.Ticks(1000);
 
-        Assert.Equal(RecordAcceptance.Accepted, peer.Offer(OwnRecord(node), node.Now));
+        Assert.Equal(AddRecordResult.Accepted, peer.Offer(OwnRecord(node), node.Now));
         Assert.InRange((long)RecordBodies.ReadNode(OwnRecord(node)).StartedMs, 1, node.Now.UnixMs);
     }
 
@@ -53,7 +53,7 @@ public sealed class WallClockErrorRecoveryTests
     public void Restart_AfterARunWithTheClockAhead_PublishesValidRecords()
     {
         var node = Start(0, OwnRecord(Start(365 * Day)));
-        Assert.Equal(RecordAcceptance.Accepted, new RecordSet(Network, Bob).Offer(OwnRecord(node), node.Now));
+        Assert.Equal(AddRecordResult.Accepted, new RecordSet(Network, Bob).Offer(OwnRecord(node), node.Now));
         Assert.Empty(NodeSelfCheckDiagnostics.CheckCore(node.Core));
     }
 

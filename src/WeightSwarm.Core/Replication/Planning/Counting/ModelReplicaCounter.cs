@@ -41,7 +41,7 @@ internal sealed class ModelReplicaCounter
 {
     private readonly PlannerNodeTable _nodes;
     private readonly int _target;
-    private readonly ProbationReplicaLimit _probation;
+    private readonly UntrustedNodeReplicaLimit _probation;
     private readonly int[] _nodeIndexes;
     private readonly ReplicaCountStatus[] _statuses;
     private readonly int[] _order;
@@ -57,7 +57,7 @@ internal sealed class ModelReplicaCounter
         _isOnProbation = claim => _nodes.OnProbation[claim.Node];
         Model = model;
         _target = model.GetTarget(nodes.View.Policy);
-        _probation = new ProbationReplicaLimit(nodes, model, _target);
+        _probation = new UntrustedNodeReplicaLimit(nodes, model, _target);
         _nodeIndexes = new int[model.Holders.Length];
         _statuses = new ReplicaCountStatus[model.Holders.Length];
         _order = new int[model.Holders.Length];

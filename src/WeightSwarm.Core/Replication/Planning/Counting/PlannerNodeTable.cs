@@ -100,11 +100,13 @@ internal sealed class PlannerNodeTable
     public bool IsSharded { get; private set; }
 
     /// <summary>Returns the catalogue shard (bucket) of a model, or none if the catalogue is not sharded.</summary>
-    public int GetBucket(Entry model) => IsSharded ? Bucket.Compute(model.ModelId, View.BucketBits) : Bucket.None;
+    public int GetBucket(Entry model) =>
+        IsSharded ? CatalogueShard.Compute(model.ModelId, View.BucketBits) : CatalogueShard.None;
 
     /// <summary>Whether a node subscribes to a catalogue shard. It stores no models from other shards.</summary>
     public bool FollowsBucket(int node, int bucket) =>
-        bucket == Bucket.None || Nodes[node].Buckets.IsEmpty || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
+        bucket == CatalogueShard.None || Nodes[node].Buckets.IsEmpty
+        || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
 
     /// <summary>Returns a node's index, or -1.</summary>
     public int Find(NodeId id) => Math.Max(-1, Array.BinarySearch(Ids, id));
@@ -194,7 +196,7 @@ internal sealed class PlannerNodeTable
     private void Fill(SwarmView view, Instant now)
     {
         var numbers = new SortedDictionary<string, int>(StringComparer.Ordinal);
-        var discredited = DiscreditedNodes.Find(view.FailedAudits);
+        var discredited = AuditFailingNodeFinder.Find(view.FailedAudits);
         var at = 0;
         foreach (var (id, node) in view.Nodes)
         {
@@ -204,8 +206,8 @@ internal sealed class PlannerNodeTable
             Presences[at] = GetPresence(AbsentMs[at], view.Policy.Timings);
             Domains[at] = view.Policy.Domains == FailureDomainRule.Subnet
                 ? GetDomainNumbers(node, numbers) : _noDomains;
-            Digests[at] = Rendezvous.ComputeNodeDigest(id);
-            Weights[at] = Rendezvous.GetWeight(node.FreeBytes);
+            Digests[at] = RendezvousHashing.ComputeNodeDigest(id);
+            Weights[at] = RendezvousHashing.GetWeight(node.FreeBytes);
             var takes = AbsentMs[at] == 0 && !node.Draining && !node.AcceptsNothingNew;
             FreeBytes[at] = takes ? node.FreeBytes : -1;
             Young[at] = node.IsOnProbation(now);

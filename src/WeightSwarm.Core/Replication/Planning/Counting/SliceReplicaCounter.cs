@@ -31,7 +31,7 @@ public sealed class SliceReplicaCounter
     {
         var tally = GetModelTally(model);
         var count = tally.Count(slice, withOwnClaim: true);
-        return ToCount(count, new ReplicaVerdictFormatter(_nodes, tally, slice, count).Write());
+        return ToCount(count, new ReplicaCountExplainer(_nodes, tally, slice, count).Write());
     }
 
     /// <summary>Counts the replicas of a single slice. To count many slices, reuse one instance instead.</summary>

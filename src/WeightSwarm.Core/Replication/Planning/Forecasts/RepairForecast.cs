@@ -15,7 +15,7 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// <param name="Risk">The risk level before repair.</param>
 /// <param name="BytesToCopy">Bytes that will be copied.</param>
 /// <param name="BytesUnplaced">Bytes of needed replicas that no node can take.</param>
-public sealed record ModelForecast(
+public sealed record ModelRepairForecast(
     Entry Entry, int Target, int Copies, int Repaired, Risk Risk, long BytesToCopy, long BytesUnplaced);
 
 /// <summary>
@@ -37,7 +37,7 @@ internal sealed class RepairForecast
     }
 
     /// <summary>Returns the predicted state of every model after repair, in the order of the view's models.</summary>
-    public static ImmutableArray<ModelForecast> Compute(SwarmView view, Instant now) =>
+    public static ImmutableArray<ModelRepairForecast> Compute(SwarmView view, Instant now) =>
         // Treat the local node like any other: it may be absent, and it may be a source.
         new RepairForecast(view with { Self = default }, now).Run();
 
@@ -63,7 +63,7 @@ internal sealed class RepairForecast
         public long Unplaced { get; set; }
     }
 
-    private ImmutableArray<ModelForecast> Run()
+    private ImmutableArray<ModelRepairForecast> Run()
     {
         var allTotals = new List<ModelTotals>();
         var needs = new List<(SliceNeed Want, ModelTotals Sum)>();
@@ -120,11 +120,11 @@ internal sealed class RepairForecast
         totals.Copied += need.Bytes;
     }
 
-    private ModelForecast ToForecast(ModelTotals totals)
+    private ModelRepairForecast ToForecast(ModelTotals totals)
     {
         var (entry, target) = (totals.Model.Entry, totals.Model.GetTarget(_view.Policy));
         var before = totals.Before.DefaultIfEmpty().Min();
-        return new ModelForecast(
+        return new ModelRepairForecast(
             entry, target, before, totals.After.DefaultIfEmpty().Min(), HealthReport.GetRisk(before, target),
             totals.Copied, totals.Unplaced);
     }

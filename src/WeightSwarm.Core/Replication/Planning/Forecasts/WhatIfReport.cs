@@ -9,22 +9,22 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// The effect of a scenario on one model: the current number of durable replicas of its worst slice, and the median and
 /// worst forecasts over all trials.
 /// </summary>
-public sealed record ModelWhatIfResult(int Now, ModelForecast Median, ModelForecast Worst);
+public sealed record ModelWhatIfResult(int Now, ModelRepairForecast Median, ModelRepairForecast Worst);
 
 /// <summary>
 /// Totals for one trial of a what-if scenario: the number of models at each risk level before repair, the bytes that
 /// will be copied, and the bytes of needed replicas that no node can take.
 /// </summary>
-public sealed record WhatIfTrialTotals(
+public sealed record WhatIfSimulationTotals(
     int Thin, int Endangered, int Critical, int Lost, long BytesToCopy, long BytesUnplaced)
-    : IComparable<WhatIfTrialTotals>
+    : IComparable<WhatIfSimulationTotals>
 {
     /// <summary>Orders worse trials last: by lost models, then by the lower risk levels, then by bytes.</summary>
-    public int CompareTo(WhatIfTrialTotals? other) => other is null ? 1
+    public int CompareTo(WhatIfSimulationTotals? other) => other is null ? 1
         : (Lost, Critical, Endangered, Thin, BytesUnplaced, BytesToCopy).CompareTo(
             (other.Lost, other.Critical, other.Endangered, other.Thin, other.BytesUnplaced, other.BytesToCopy));
 
-    internal static WhatIfTrialTotals FromForecasts(ImmutableArray<ModelForecast> models) => new(
+    internal static WhatIfSimulationTotals FromForecasts(ImmutableArray<ModelRepairForecast> models) => new(
         models.Count(m => m.Risk == Risk.Thin), models.Count(m => m.Risk == Risk.Endangered),
         models.Count(m => m.Risk == Risk.Critical), models.Count(m => m.Risk == Risk.Lost),
         models.Sum(m => m.BytesToCopy), models.Sum(m => m.BytesUnplaced));
@@ -35,8 +35,8 @@ public sealed record WhatIfTrialTotals(
 /// the scenario involves no randomness), each of which removes <c>NodesGone</c> nodes.
 /// </summary>
 public sealed record WhatIfReport(
-    ImmutableArray<ModelWhatIfResult> Models, int Draws, int NodesGone, WhatIfTrialTotals Median,
-    WhatIfTrialTotals Worst)
+    ImmutableArray<ModelWhatIfResult> Models, int Draws, int NodesGone, WhatIfSimulationTotals Median,
+    WhatIfSimulationTotals Worst)
 {
     /// <summary>Maximum number of random trials of a what-if scenario. Large networks get fewer.</summary>
     public const int MaxDraws = 100;
@@ -76,7 +76,7 @@ public sealed record WhatIfReport(
                 .ThenBy(o => o.Copies).ThenBy(o => o.Repaired).ThenByDescending(o => o.BytesToCopy).ToList();
             return new ModelWhatIfResult(model.Counted, draws[draws.Count / 2], draws[0]);
         });
-        var totals = forecasts.Select(WhatIfTrialTotals.FromForecasts).Order().ToList();
+        var totals = forecasts.Select(WhatIfSimulationTotals.FromForecasts).Order().ToList();
         return new WhatIfReport([.. models], views.Count, gone, totals[(totals.Count - 1) / 2], totals[^1]);
     }
 }

@@ -65,10 +65,11 @@ public abstract record WhatIfScenario
         Span<byte> name = stackalloc byte[12];
         System.Buffers.Binary.BinaryPrimitives.WriteUInt64BigEndian(name, seed);
         System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(name[8..], draw);
-        var order = Rendezvous.ComputeOrderDigest(view.EpochSalt, Hash256.Compute(name));
+        var order = RendezvousHashing.ComputeOrderDigest(view.EpochSalt, Hash256.Compute(name));
         return
         [
-            .. counted.OrderBy(n => Rendezvous.Draw(order, Rendezvous.ComputeNodeDigest(n.Id))).ThenBy(n => n.Id)
+            .. counted.OrderBy(n => RendezvousHashing.Draw(order, RendezvousHashing.ComputeNodeDigest(n.Id)))
+                .ThenBy(n => n.Id)
                 .Take(((counted.Count * percent) + 99) / 100).Select(n => n.Id),
         ];
     }

@@ -10,7 +10,7 @@ internal readonly record struct FetchCandidateRank(int Rank, int Others, int Ful
     public const int PassesToBeSeen = 2;
 
     /// <summary>The per-provider or per-country replica limit that moves this node back in line, or null.</summary>
-    public LocationReplicaShare? Share { get; init; }
+    public LocationAtReplicaLimit? Share { get; init; }
 
     /// <summary>
     /// Number of extra planner passes that this node waits before fetching. Non-zero if higher-ranked nodes would

@@ -40,7 +40,7 @@ internal sealed class LocationAwareRanking(
     {
         var waiting = CollectEligible();
         int ahead = 0, lessCrowded = 0;
-        var crowding = LocationCrowding.None;
+        var crowding = ExceededLocationLimits.None;
         while (!RankUpTo(crowding, ref waiting, ref ahead))
         {
             crowding++;
@@ -71,7 +71,7 @@ internal sealed class LocationAwareRanking(
     /// Ranks the remaining candidates whose location's replica crowding is at most <paramref name="maxCrowding"/>.
     /// Returns true on reaching this node.
     /// </summary>
-    private bool RankUpTo(LocationCrowding maxCrowding, ref int waiting, ref int ahead)
+    private bool RankUpTo(ExceededLocationLimits maxCrowding, ref int waiting, ref int ahead)
     {
         var left = 0;
         for (var i = 0; i < waiting; i++)

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Cluster.Views;
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>The location limits that a new replica on a node would exceed. Lower values are preferred.</summary>
-internal enum LocationCrowding : byte
+internal enum ExceededLocationLimits : byte
 {
     /// <summary>No limit would be exceeded, or the node's location is unknown.</summary>
     None,
@@ -21,7 +21,7 @@ internal enum LocationCrowding : byte
 /// <param name="Copies">Counted replicas and claims at the location.</param>
 /// <param name="Limit">The location's limit.</param>
 /// <param name="Target">Target number of replicas.</param>
-internal sealed record LocationReplicaShare(string Name, string Kind, int Copies, int Limit, int Target)
+internal sealed record LocationAtReplicaLimit(string Name, string Kind, int Copies, int Limit, int Target)
 {
     /// <summary>Describes for users how many replicas the location has and how many it may have.</summary>
     public string Describe() => $"{Name} holds or is fetching {Copies} of {Target} copies (limit per {Kind}: {Limit})"
@@ -37,7 +37,7 @@ internal sealed record LocationReplicaShare(string Name, string Kind, int Copies
 /// exceeding the AS limit. </para> <para> Locations are self-reported, which is sufficient. A node without a location
 /// is never limited, so lying gains nothing over silence. Liars can use up another AS's share and delay its nodes, but
 /// cannot exclude them. The ranking is public, so a high rank can be obtained by other means anyway
-/// (<see cref="Rendezvous"/>). </para>
+/// (<see cref="RendezvousHashing"/>). </para>
 /// </summary>
 internal sealed class LocationReplicaCounts
 {
@@ -82,22 +82,22 @@ internal sealed class LocationReplicaCounts
     public void Remove(int node) => Change(node, -1);
 
     /// <summary>Returns the location limits that one more replica on a node (-1 if unknown) would exceed.</summary>
-    public LocationCrowding GetCrowding(int node)
+    public ExceededLocationLimits GetCrowding(int node)
     {
-        if (node < 0) return LocationCrowding.None;
+        if (node < 0) return ExceededLocationLimits.None;
         var country = GetCount(_countries[node]) >= _maxInCountry;
         var system = GetCount(_systems[node]) >= _maxInSystem;
-        return system ? country ? LocationCrowding.Both : LocationCrowding.AutonomousSystem : country
-            ? LocationCrowding.Country : LocationCrowding.None;
+        return system ? country ? ExceededLocationLimits.Both : ExceededLocationLimits.AutonomousSystem : country
+            ? ExceededLocationLimits.Country : ExceededLocationLimits.None;
     }
 
     /// <summary>Returns the country or autonomous system whose replica limit the node would exceed, or null.</summary>
-    public LocationReplicaShare? Explain(int node, LocationCrowding crowding) => crowding switch
+    public LocationAtReplicaLimit? Explain(int node, ExceededLocationLimits crowding) => crowding switch
     {
-        LocationCrowding.None => null,
-        LocationCrowding.Country => new LocationReplicaShare(
+        ExceededLocationLimits.None => null,
+        ExceededLocationLimits.Country => new LocationAtReplicaLimit(
             _names[_countries[node]], "country", GetCount(_countries[node]), _maxInCountry, _target),
-        _ => new LocationReplicaShare(
+        _ => new LocationAtReplicaLimit(
             _names[_systems[node]], "AS", GetCount(_systems[node]), _maxInSystem, _target),
     };
 

@@ -26,7 +26,7 @@ internal static class FetchCancellationRule
         if (own.Draining) return "draining: not accepting new parts";
         if (own.IsPaused) return "paused: not accepting new parts";
         // A node that distrusts its own view does not cancel anything because of it.
-        if (own.InStartupQuiet || own.Health >= LocalHealth.DegradedScore) return null;
+        if (own.InStartupQuiet || own.Health >= LocalNodeHealthScore.DegradedScore) return null;
         if (count.NeedBeforeClaims == 0) return "no longer needed: there are enough copies";
         var better = tally.ValidClaims.Count(c => c.Claim.IsBetterThan(claim));
         if (better >= count.NeedBeforeClaims)

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <see cref="Challengers"/> nodes in line to take over a fetch ask for proof, so the cost does not grow with the
 /// network. Other nodes trust the announcement. New fetches are not checked, since most finish quickly.
 /// </summary>
-internal sealed class FetchClaimCheckSelector(PlannerNodeTable nodes, FetchCandidateRanker candidates)
+internal sealed class FetchClaimCheckSelector(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
 {
     /// <summary>Number of nodes that ask a fetching node to prove its progress.</summary>
     public const int Challengers = 3;

@@ -17,7 +17,7 @@ internal sealed class ReplicaPlacementPredictor
     private readonly int[] _candidates;
     private readonly ulong[] _scores;
     private (Hash256 Model, int Group) _group = (default, -1);
-    private int _bucket = Bucket.None;
+    private int _bucket = CatalogueShard.None;
 
     public ReplicaPlacementPredictor(PlannerNodeTable nodes)
     {
@@ -44,23 +44,25 @@ internal sealed class ReplicaPlacementPredictor
 
     private bool IsBefore(int one, int other) => GetSortKey(one).CompareTo(GetSortKey(other)) < 0;
 
-    private (bool, bool, LocationCrowding, ulong) GetSortKey(int candidate)
+    private (bool, bool, ExceededLocationLimits, ulong) GetSortKey(int candidate)
     {
         var node = _candidates[candidate];
         return (
             _nodes.OnProbation[node], !_nodes.FollowsBucket(node, _bucket), _nodes.Locations?.GetCrowding(node)
-            ?? LocationCrowding.None,
+            ?? ExceededLocationLimits.None,
             _scores[candidate]);
     }
 
     private void SelectGroup(Entry model, int slice)
     {
-        var group = (model.ModelId, slice / Rendezvous.GetGroupSize(model));
+        var group = (model.ModelId, slice / RendezvousHashing.GetGroupSize(model));
         if (group == _group) return;
         _group = group;
         _bucket = _nodes.GetBucket(model);
-        var order = Rendezvous.ComputeOrderDigest(_nodes.View.EpochSalt, Rendezvous.GetGroupKey(model, slice));
+        var order = RendezvousHashing.ComputeOrderDigest(
+            _nodes.View.EpochSalt, RendezvousHashing.GetGroupKey(model, slice));
         for (var i = 0; i < _candidates.Length; i++)
-            _scores[i] = Rendezvous.ComputeScore(order, _nodes.Digests[_candidates[i]], _nodes.Weights[_candidates[i]]);
+            _scores[i] = RendezvousHashing.ComputeScore(
+                order, _nodes.Digests[_candidates[i]], _nodes.Weights[_candidates[i]]);
     }
 }

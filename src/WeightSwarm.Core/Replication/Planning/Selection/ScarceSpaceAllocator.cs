@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// node therefore computes the whole allocation: slices with the fewest replicas first, each to the highest-ranked node
 /// that still has space. Free space is read from the published node records, so all nodes get the same result. </para>
 /// </summary>
-internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, FetchCandidateRanker candidates)
+internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
 {
     private readonly List<SliceNeed> _needs = [];
 

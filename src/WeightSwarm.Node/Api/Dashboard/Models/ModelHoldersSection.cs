@@ -9,11 +9,12 @@ internal static class ModelHoldersSection
 {
     private const int MaxSeparateParts = 60, MaxNodes = 60;
 
-    public static Html Render(WhyReply why, ShowReply show, IReadOnlyList<NodeLocationGroup> places, string self) =>
+    public static Html Render(
+        WhyReply why, ShowReply show, IReadOnlyList<FailureDomainNodeGroup> places, string self) =>
         Html.Of($"""
         <section class="card holders" aria-labelledby="holders">
         <h2 id="holders">Who holds which part</h2>
-        {(why.NotWatched.Length > 0 ? Html.Of($"<p>{SentenceText.Capitalise(why.NotWatched)}.</p>") : Html.Of($"""
+        {(why.NotWatched.Length > 0 ? Html.Of($"<p>{SentenceFormatter.Capitalise(why.NotWatched)}.</p>") : Html.Of($"""
             <p class="small">{DescribeParts(why)} Copies at one location count as one.</p>
             <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self))}</ul>
             {RenderTotal(why)}
@@ -25,7 +26,7 @@ internal static class ModelHoldersSection
     private static string DescribeParts(WhyReply why) => why.Slices.Count == 1 ? "The model is stored as a single part."
         : $"The model is stored in {Plural.Format(why.Slices.Count, "part")}, shown from left to right.";
 
-    private static IEnumerable<NodeLocationGroup> LimitNodes(IReadOnlyList<NodeLocationGroup> places)
+    private static IEnumerable<FailureDomainNodeGroup> LimitNodes(IReadOnlyList<FailureDomainNodeGroup> places)
     {
         var left = MaxNodes;
         foreach (var place in places)
@@ -36,7 +37,7 @@ internal static class ModelHoldersSection
         }
     }
 
-    private static Html Render(NodeLocationGroup place, WhyReply why, ShowReply show, string self) => Html.Of($"""
+    private static Html Render(FailureDomainNodeGroup place, WhyReply why, ShowReply show, string self) => Html.Of($"""
         <li data-key="{place.Nodes[0].ToString()}"><h3><bdi>{place.Name}</bdi></h3><ul>{Html.Each(place.Nodes, node =>
         {
             var id = node.ToString();

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
-    ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, CommitProofCache proofs,
+    ModelCommandHandler models, PlanCommandHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
     NodeStore store, SwarmInbox inbox, DashboardAuthenticator pass, Clock clock) : IHttpRouteProvider
 {
     /// <summary>
@@ -20,7 +20,7 @@ internal sealed class ModelPage(
     /// nodes that hold or are fetching the model.
     /// </summary>
     private sealed record ModelPageSnapshot(
-        Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<NodeLocationGroup> Places);
+        Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<FailureDomainNodeGroup> Places);
 
     public void Map(WebApplication app) => app.MapGet("/models/{model}", context => DashboardPageSender.SendAsync(
         context, async cancellation => await ReadAsync($"{context.Request.RouteValues["model"]}", cancellation) with
@@ -37,7 +37,7 @@ internal sealed class ModelPage(
             var isUnique = ModelLookup.GetModels(core).Count(other => other.Entry.Model == name) == 1;
             return new ModelPageSnapshot(
                 id, name, isUnique ? name : id.ToString()[..12], core.Self.ToString(),
-                NodeLocationGroup.GroupNodes(
+                FailureDomainNodeGroup.GroupNodes(
                     core.View!, view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node))));
         }, cancellation);
         var id = found.Id.ToString();
@@ -47,11 +47,11 @@ internal sealed class ModelPage(
         var now = clock.Time.GetLocalNow();
         return new DashboardPage(found.Name, Html.Of($"""
             <link rel="stylesheet" href="{PageAssets.GetUrl("model.css")}">
-            {ModelHeadline.Render(show, copies)}
+            {ModelStatusHeadline.Render(show, copies)}
             {ModelHoldersSection.Render(why, show, found.Places, found.Self)}
             <div class="cards">
             {RestoreInstructionsSection.Render(show, found.Handle)}
-            {(copies is null ? Html.None : CopyHistorySection.Render(
+            {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
                 [.. store.CopyHistory.GetHistory(found.Id).Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
             {ModelOriginSection.Render(show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}

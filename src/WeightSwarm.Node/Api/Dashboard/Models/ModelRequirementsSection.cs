@@ -50,7 +50,7 @@ internal static class ModelRequirementsSection
         {ModelOriginSection.RenderFact("Missing", facts.ShardsPresent == facts.ShardsExpected ? Html.None
             : Html.Of($"""
                 {Plural.Format(facts.ShardsExpected - facts.ShardsPresent, "weight file")} never added:
-                <bdi>{SentenceText.JoinFirst(facts.MissingShards)}</bdi>
+                <bdi>{SentenceFormatter.JoinFirst(facts.MissingShards)}</bdi>
                 """))}
         {ModelOriginSection.RenderFact("Warning", DescribeHazards(facts))}
         </dl>

@@ -51,7 +51,8 @@ internal static class OverviewHeadlineSection
     {
         var briefs = needs.Select(need => need[0].Brief).Where(brief => brief.Length > 0).ToList();
         return briefs.Count == 0
-            ? Html.None : Html.Of($" <small>{SentenceText.Capitalise(SentenceText.JoinFirst(briefs))}</small>");
+            ? Html.None : Html.Of(
+                $" <small>{SentenceFormatter.Capitalise(SentenceFormatter.JoinFirst(briefs))}</small>");
     }
 
     private static string DescribeContribution(StatusReply node)

@@ -22,8 +22,8 @@ internal static class UncataloguedModelsSection
     private static Html RenderModel(ModelInfo model) => Html.Of($"""
         <li class="model" data-key="{model.InfoHashV2}"><div class="name"><bdi>{model.Name}</bdi>
         <p class="small">{ByteSize.Format(model.BytesHeld)} here;
-        {ShellCommandMarkup.Inline(UnlistedModelText.Explain(model))}</p>
-        <p class="small">{ShellCommandMarkup.Inline(UnlistedModelText.FormatWarning(model))}</p>
+        {ShellCommandMarkup.Inline(UncataloguedModelMessages.Explain(model))}</p>
+        <p class="small">{ShellCommandMarkup.Inline(UncataloguedModelMessages.FormatWarning(model))}</p>
         </div></li>
         """);
 }

@@ -18,19 +18,21 @@ internal sealed class CompressedFileInspector(string path, FileRangeReader bytes
         var compression = FileTypeSniffer.DetectCompression(head);
         var inner = new LeadingBytesParser(path);
         if (compression == CompressionFormat.Other || !Run(compression, inner))
-            return CreateFinding(isPickled, [UnknownContentHazard.Create(path, "is compressed and was not inspected")]);
+            return CreateFinding(
+                isPickled, [UnknownContentWarning.Create(path, "is compressed and was not inspected")]);
         if (FileTypeSniffer.IsPickle(inner.Bytes) || isPickled)
         {
             var pickle = new PickleParser(path);
             var isComplete = Run(compression, pickle);
-            if (pickle.IsLikelyPickle && isComplete) return CreateFinding(false, PickleHazards.List(path, pickle));
+            if (pickle.IsLikelyPickle && isComplete)
+                return CreateFinding(false, PickleSafetyWarnings.List(path, pickle));
             return CreateFinding(
-                true, [UnknownContentHazard.Create(path, "is a compressed pickle that could not be read in full")]);
+                true, [UnknownContentWarning.Create(path, "is a compressed pickle that could not be read in full")]);
         }
         return ModelFileClassifier.Classify("", inner.Bytes) == ModelFileKind.Other
             ? CreateFinding(isPickled, [])
             : CreateFinding(
-                isPickled, [UnknownContentHazard.Create(path, "is compressed, and its content was not inspected")]);
+                isPickled, [UnknownContentWarning.Create(path, "is compressed, and its content was not inspected")]);
     }
 
     private bool Run(CompressionFormat compression, StreamingFileParser parser)

@@ -54,7 +54,7 @@ internal sealed class ModelFileInspector(
             case ModelFileKind.Numpy: return InspectNumpy(head);
             case ModelFileKind.Unknown or ModelFileKind.Tar:
                 return CreateFinding(
-                UnknownContentHazard.Create(path, "has an unrecognised format"));
+                UnknownContentWarning.Create(path, "has an unrecognised format"));
             default: return ModelFileClassifier.IsTextInWeightsFile(path, head) ? CreateTextFinding() : CreateFinding();
         }
     }
@@ -92,9 +92,9 @@ internal sealed class ModelFileInspector(
 
     private FileInspectionResult InspectShardIndex()
     {
-        if (bytes.Length > ShardIndexParser.MaxFileBytes)
+        if (bytes.Length > WeightShardIndexParser.MaxFileBytes)
             return CreateFinding() with { Note = $"is an index of {bytes.Length} bytes, too large to be read" };
-        var parser = new ShardIndexParser(path);
+        var parser = new WeightShardIndexParser(path);
         Run(parser);
         return CreateFaultFinding(
             parser.Error) with
@@ -128,7 +128,7 @@ internal sealed class ModelFileInspector(
                 path, bytes.Length, $"the file is truncated: it ends here, but its header says it ends at {end}"));
         var parser = new KerasUnsafeLayerScanner(path, KerasSearchBytes);
         Run(parser);
-        return CreateFinding([.. KerasHazards.List(path, parser)]);
+        return CreateFinding([.. KerasSafetyWarnings.List(path, parser)]);
     }
 
     private FileInspectionResult InspectArchive()
@@ -137,7 +137,7 @@ internal sealed class ModelFileInspector(
         // Some programs write non-standard archives, for example with trailing bytes.
         return finding.Error is not { } fault || !ModelFileClassifier.IsForeignArchive(path) ? finding
             : CreateFinding(
-                UnknownContentHazard.Create(path, "is an archive that cannot be read")) with
+                UnknownContentWarning.Create(path, "is an archive that cannot be read")) with
             { Note = fault.Message };
     }
 
@@ -146,7 +146,7 @@ internal sealed class ModelFileInspector(
         if (NumpyHeader.Read(head) is not { HasObjects: true } header) return CreateFinding();
         var parser = new PickleParser(path, bytes.Length, header.DataOffset);
         Run(parser);
-        return CreateFinding([.. PickleHazards.List(path, parser)]) with { Error = parser.Error };
+        return CreateFinding([.. PickleSafetyWarnings.List(path, parser)]) with { Error = parser.Error };
     }
 
     private FileInspectionResult InspectPickle(ModelFileKind form, ReadOnlySpan<byte> head)
@@ -159,14 +159,14 @@ internal sealed class ModelFileInspector(
         var isPickle = form == ModelFileKind.Pickle ? parser.Error is null || parser.IsLikelyPickle
             : parser.HasImport || parser.Offset >= MaxGuessedBytes;
         if (isPickle)
-            return CreateFinding([.. PickleHazards.List(path, parser)]) with
+            return CreateFinding([.. PickleSafetyWarnings.List(path, parser)]) with
             {
                 Error = form == ModelFileKind.Pickle ? parser.Error : null,
             };
         if (ModelFileClassifier.IsTextInWeightsFile(path, head)) return CreateTextFinding();
         return FileTypeSniffer.IsHarmless(path, head)
             ? CreateFinding()
-            : CreateFinding(UnknownContentHazard.Create(path, "contains binary data in an unrecognised format"));
+            : CreateFinding(UnknownContentWarning.Create(path, "contains binary data in an unrecognised format"));
     }
 
     private void DetectCode(ReadOnlySpan<byte> head)

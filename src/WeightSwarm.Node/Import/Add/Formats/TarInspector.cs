@@ -29,7 +29,7 @@ internal sealed class TarInspector(string path, FileRangeReader bytes, int depth
             if (members == MaxMembers)
             {
                 _hazards.Add(
-                    UnknownContentHazard.Create(
+                    UnknownContentWarning.Create(
                         path, $"has more than {MaxMembers} members, and not all were inspected"));
                 break;
             }

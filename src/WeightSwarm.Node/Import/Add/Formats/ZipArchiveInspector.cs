@@ -34,7 +34,7 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
         FormatError? fault = null;
         foreach (var member in directory.Members) fault ??= InspectMember(member);
         if (directory.Members.IsEmpty)
-            _hazards.Add(UnknownContentHazard.Create(path, "is an archive of unrecognised files"));
+            _hazards.Add(UnknownContentWarning.Create(path, "is an archive of unrecognised files"));
         return CreateFinding(fault);
     }
 
@@ -58,7 +58,7 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
     {
         var parser = new KerasUnsafeLayerScanner(path, MaxInflated);
         Read(member, start, parser, out _);
-        _hazards.AddRange(KerasHazards.List(path, parser));
+        _hazards.AddRange(KerasSafetyWarnings.List(path, parser));
         return null;
     }
 

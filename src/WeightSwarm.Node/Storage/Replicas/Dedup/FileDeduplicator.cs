@@ -14,13 +14,13 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// </summary>
 internal sealed partial class FileDeduplicator(
     ReplicaTable table, IdenticalFileFinder identical, ModelTorrentManager torrents, DonationLedger ledger,
-    FetchQueue queue, WorkPauseGate gate, Func<IScrubReader> readers, ILogger<FileDeduplicator> log)
+    ReplicaWorkQueue queue, WorkPauseGate gate, Func<IScrubReader> readers, ILogger<FileDeduplicator> log)
 {
     private bool _isComparing;
 
     /// <summary>
     /// Starts comparing the files of one model that has gained slices since its last check. The duplicates are queued
-    /// as <see cref="FetchQueue.FilesCompared"/>.
+    /// as <see cref="ReplicaWorkQueue.FilesCompared"/>.
     /// </summary>
     public void Update(CancellationToken stopping)
     {
@@ -28,7 +28,7 @@ internal sealed partial class FileDeduplicator(
         var replica = table.Models.Values.FirstOrDefault(c => !c.InPlace && !c.IsBusy && !c.IsDeduplicated);
         if (replica is null) return;
         replica.IsDeduplicated = true;
-        var files = identical.FindIdentical(DonatedFile.List(replica).Where(file => file.IsHeld))
+        var files = identical.FindIdentical(DeduplicationCandidateFile.List(replica).Where(file => file.IsHeld))
             .Where(file => file.Alike.Count > 1).ToList();
         if (files.Count == 0) return;
         _isComparing = true;
@@ -40,12 +40,13 @@ internal sealed partial class FileDeduplicator(
                 () => files.Select(file => Compare(file.File, file.Alike, cancellation.Token))
                     .OfType<DuplicateFilePair>()
                     .ToList());
-            return new FetchQueue.FilesCompared(replica, found, IsComplete: !cancellation.IsCancellationRequested);
+            return new ReplicaWorkQueue.FilesCompared(
+                replica, found, IsComplete: !cancellation.IsCancellationRequested);
         });
     }
 
     /// <summary>Links the duplicates that are unchanged since they were compared.</summary>
-    public async Task OnComparedAsync(FetchQueue.FilesCompared compared, CancellationToken stopping)
+    public async Task OnComparedAsync(ReplicaWorkQueue.FilesCompared compared, CancellationToken stopping)
     {
         _isComparing = false;
         var replica = compared.Replica;
@@ -60,7 +61,8 @@ internal sealed partial class FileDeduplicator(
     }
 
     private DuplicateFilePair? Compare(
-        DonatedFile file, IReadOnlyList<DonatedFile> identicalFiles, CancellationToken cancellation)
+        DeduplicationCandidateFile file, IReadOnlyList<DeduplicationCandidateFile> identicalFiles,
+        CancellationToken cancellation)
     {
         // Keep the file with the most links, which would not be freed anyway.
         var (kept, keptBefore) = identicalFiles.Where(other => other.IsHeld)
@@ -84,7 +86,8 @@ internal sealed partial class FileDeduplicator(
         return null;
     }
 
-    private bool HaveSameBytes(DonatedFile one, DonatedFile other, CancellationToken cancellation)
+    private bool HaveSameBytes(
+        DeduplicationCandidateFile one, DeduplicationCandidateFile other, CancellationToken cancellation)
     {
         using var left = readers().Open(one.Path, followLinks: false);
         using var right = readers().Open(other.Path, followLinks: false);

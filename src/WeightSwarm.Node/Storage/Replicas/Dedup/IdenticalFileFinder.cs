@@ -27,7 +27,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
         return
         [
-            .. table.Models.Values.SelectMany(DonatedFile.List)
+            .. table.Models.Values.SelectMany(DeduplicationCandidateFile.List)
                 .Where(file => roots.Contains(file.Layout.PiecesRoot) && file.IsHeld)
                 .GroupBy(file => file.Replica.Donation!.Value, file => GetKey(file))
                 .Where(files => 2 * files.Distinct().Sum(file => file.Bytes) >= content.Entry.Bytes)
@@ -36,18 +36,20 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     }
 
     /// <summary>For each given file, returns the identical files in its donated folder, itself included.</summary>
-    internal IReadOnlyList<(DonatedFile File, IReadOnlyList<DonatedFile> Alike)> FindIdentical(
-        IEnumerable<DonatedFile> files)
+    internal IReadOnlyList<(DeduplicationCandidateFile File,
+        IReadOnlyList<DeduplicationCandidateFile> Alike)> FindIdentical(
+        IEnumerable<DeduplicationCandidateFile> files)
     {
         var own = files.ToList();
         if (own.Count == 0) return [];
         var keys = own.Select(GetKey).ToHashSet();
         var identical = ListFiles(own[0].Replica.Donation).Where(file => keys.Contains(GetKey(file))).ToLookup(GetKey);
-        return [.. own.Select(file => (file, (IReadOnlyList<DonatedFile>)[.. identical[GetKey(file)]]))];
+        return [.. own.Select(file => (file, (IReadOnlyList<DeduplicationCandidateFile>)[.. identical[GetKey(file)]]))];
     }
 
     /// <summary>Returns a file's other hard links among the models in its donated folder.</summary>
-    internal IReadOnlyList<DonatedFile> FindHardLinks(DonatedFile file) => file.Stat() is not { Links: > 1 } own ? []
+    internal IReadOnlyList<DeduplicationCandidateFile> FindHardLinks(DeduplicationCandidateFile file) =>
+        file.Stat() is not { Links: > 1 } own ? []
         : [.. FindIdentical([file])[0].Alike.Where(other => other != file && other.Stat()?.Inode == own.Inode)];
 
     /// <summary>
@@ -58,27 +60,28 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     internal bool Link(LocalReplica replica, int slice)
     {
         // A running or just-finished fetch may still write unverified bytes.
-        var untouched = DonatedFile.ListForSlice(replica, slice).Where(file => file.Stat() is null
+        var untouched = DeduplicationCandidateFile.ListForSlice(replica, slice).Where(file => file.Stat() is null
             && file.Slices.All(s => replica[s] == SliceState.Missing && !replica.PartlyCounted.Contains(s)));
         foreach (var (file, identical) in FindIdentical(untouched))
             if (identical.Where(other => other.IsHeld).Select(other => other.Path).FirstOrDefault() is { } held)
                 HardLink.TryCreate(held, file.Path, file.Layout.Bytes);
-        return DonatedFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
+        return DeduplicationCandidateFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
     }
 
     /// <summary>
     /// Called after a hard link to a shared file is deleted. If only one model still links to the file, the parts
     /// outside that model's stored slices can be freed.
     /// </summary>
-    internal static void OnUnlinked(IEnumerable<DonatedFile> others)
+    internal static void OnUnlinked(IEnumerable<DeduplicationCandidateFile> others)
     {
         foreach (var last in others.Where(other => other.Stat() is { Links: 1 }))
             last.Replica.LeftByOthers.UnionWith(last.Slices.Except(last.Replica.NotMissing.Slices));
     }
 
-    private IEnumerable<DonatedFile> ListFiles(Guid? donation) =>
-        table.Models.Values.Where(replica => replica.Donation == donation).SelectMany(DonatedFile.List);
+    private IEnumerable<DeduplicationCandidateFile> ListFiles(Guid? donation) =>
+        table.Models.Values.Where(replica => replica.Donation == donation).SelectMany(DeduplicationCandidateFile.List);
 
     // The root is verified with every piece, whereas the SHA-256 is only the curator's assertion.
-    private static (Hash256 Root, long Bytes) GetKey(DonatedFile file) => (file.Layout.PiecesRoot, file.Layout.Bytes);
+    private static (Hash256 Root, long Bytes) GetKey(DeduplicationCandidateFile file) =>
+        (file.Layout.PiecesRoot, file.Layout.Bytes);
 }

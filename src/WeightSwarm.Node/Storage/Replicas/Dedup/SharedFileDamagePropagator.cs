@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 
 /// <summary>Propagates corruption and repair of a hard-linked file to every model that shares it.</summary>
 internal sealed class SharedFileDamagePropagator(
-    IdenticalFileFinder identical, HoldingTracker holdings, ModelTorrentManager torrents)
+    IdenticalFileFinder identical, StoredSliceTracker holdings, ModelTorrentManager torrents)
 {
     /// <summary>
     /// Stops advertising other models' slices that share the corrupt bytes, and marks them for re-verification.
@@ -15,7 +15,7 @@ internal sealed class SharedFileDamagePropagator(
     {
         var metainfo = replica.Content.Metainfo;
         var byFile = finding.Bad.ToLookup(bad => bad.Path, StringComparer.Ordinal);
-        foreach (var file in DonatedFile.List(replica).Where(file => byFile.Contains(file.Layout.Path)))
+        foreach (var file in DeduplicationCandidateFile.List(replica).Where(file => byFile.Contains(file.Layout.Path)))
             foreach (var other in identical.FindHardLinks(file))
                 foreach (var bad in byFile[file.Layout.Path])
                 {
@@ -30,7 +30,8 @@ internal sealed class SharedFileDamagePropagator(
     /// </summary>
     public static bool IsKnown(LocalReplica replica, SliceVerificationResult finding) =>
         replica.SuspectViaSharedFile.Contains(finding.Slice) && finding.Bad.All(
-            bad => new DonatedFile(replica, replica.Content.Metainfo.GetFileIndex(bad.Piece)).Stat() is { Links: > 1 });
+            bad => new DeduplicationCandidateFile(replica, replica.Content.Metainfo.GetFileIndex(bad.Piece))
+                .Stat() is { Links: > 1 });
 
     /// <summary>
     /// Called when a slice has been stored. Other models that are still waiting for pieces of the same hard-linked
@@ -38,7 +39,8 @@ internal sealed class SharedFileDamagePropagator(
     /// </summary>
     public async Task OnRepairedAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
-        foreach (var other in DonatedFile.ListForSlice(replica, slice).SelectMany(identical.FindHardLinks))
+        foreach (var other in DeduplicationCandidateFile.ListForSlice(replica, slice)
+            .SelectMany(identical.FindHardLinks))
         {
             var waiting = other.Slices.Where(other.Replica.Mending.Contains).Where(other.Replica.Fetching.Contains)
                 .ToList();

@@ -10,11 +10,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// anywhere, so this keeps a restart from losing verified pieces.
 /// </summary>
 internal sealed partial class LeftoverPieceScanner(
-    Func<IScrubReader> readers, FetchQueue queue, Clock clock, ILogger<LeftoverPieceScanner> log)
+    Func<IScrubReader> readers, ReplicaWorkQueue queue, Clock clock, ILogger<LeftoverPieceScanner> log)
 {
     /// <summary>
     /// Starts scanning a model's waiting slices, on one thread per model. Slices requested meanwhile go in the next
-    /// scan. The findings are queued as <see cref="FetchQueue.PiecesScanned"/>.
+    /// scan. The findings are queued as <see cref="ReplicaWorkQueue.PiecesScanned"/>.
     /// </summary>
     public void ScanPending(LocalReplica replica, CancellationToken stopping)
     {
@@ -26,7 +26,7 @@ internal sealed partial class LeftoverPieceScanner(
     /// <summary>
     /// Marks the intact pieces of the scanned slices as present and returns their number. The rest will be fetched.
     /// </summary>
-    public int ApplyScan(FetchQueue.PiecesScanned scan)
+    public int ApplyScan(ReplicaWorkQueue.PiecesScanned scan)
     {
         // A slice cancelled during the scan may since have been deleted, even if it is wanted again.
         var (replica, read) = (scan.Replica, scan.Replica.BeingScanned ?? SliceSet.Empty);
@@ -43,14 +43,15 @@ internal sealed partial class LeftoverPieceScanner(
         return total;
     }
 
-    private async Task<FetchQueue.Work?> ScanAsync(LocalReplica replica, SliceSet slices, CancellationToken stopping)
+    private async Task<ReplicaWorkQueue.Work?> ScanAsync(
+        LocalReplica replica, SliceSet slices, CancellationToken stopping)
     {
         var model = replica.ToHeldModel();
         using var thread = new DiskReaderThread("look", idle: false);
         try
         {
             var findings = await thread.RunAsync(() => Scan(model, slices, stopping)).WaitAsync(stopping);
-            return new FetchQueue.PiecesScanned(replica, findings);
+            return new ReplicaWorkQueue.PiecesScanned(replica, findings);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -59,7 +60,8 @@ internal sealed partial class LeftoverPieceScanner(
         }
     }
 
-    private ImmutableArray<SliceVerificationResult> Scan(HeldModel model, SliceSet slices, CancellationToken stopping)
+    private ImmutableArray<SliceVerificationResult> Scan(
+        StoredModelSnapshot model, SliceSet slices, CancellationToken stopping)
     {
         var reader = readers();
         var findings = ImmutableArray.CreateBuilder<SliceVerificationResult>();

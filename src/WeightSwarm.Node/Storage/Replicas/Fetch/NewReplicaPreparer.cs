@@ -15,17 +15,17 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// then creates its folder in donated storage.
 /// </summary>
 internal sealed partial class NewReplicaPreparer(
-    SwarmInbox inbox, FetchQueue queue, ModelMetadataProvider contents, NodeStore store, DonationLedger ledger,
+    SwarmInbox inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents, NodeStore store, DonationLedger ledger,
     ReplicaTable table, ReplicaWarnings warnings, SliceTrashBin trash, ModelTorrentManager torrents,
     IdenticalFileFinder identical,
-    LocalModelServer locals, ModelListingLookup listings, ILogger<NewReplicaPreparer> log)
+    LocalModelSeeder locals, ModelCatalogueStatusLookup listings, ILogger<NewReplicaPreparer> log)
 {
     // Slices waiting for their model's metadata.
     private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
 
     /// <summary>
     /// Starts fetching the metadata that a slice needs. The result is queued as
-    /// <see cref="FetchQueue.ContentPrepared"/>.
+    /// <see cref="ReplicaWorkQueue.ContentPrepared"/>.
     /// </summary>
     public void Prepare(Hash256 model, int slice, CancellationToken stopping)
     {
@@ -50,7 +50,7 @@ internal sealed partial class NewReplicaPreparer(
     }
 
     /// <summary>Removes and returns the slices that were waiting for this finished metadata fetch.</summary>
-    public IReadOnlyCollection<int> DequeueWaiting(FetchQueue.ContentPrepared prepared)
+    public IReadOnlyCollection<int> DequeueWaiting(ReplicaWorkQueue.ContentPrepared prepared)
     {
         if (!_waiting.Remove(prepared.Model, out var slices)) return [];
         if (prepared.Content is null) LogNotPrepared(prepared.Model, prepared.Problem);
@@ -67,7 +67,7 @@ internal sealed partial class NewReplicaPreparer(
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
         if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
         if (await ChooseDonationAsync(content, sliceBytes, stopping) is not { } donation) return null;
-        var folder = DonationFolder.GetModelFolder(donation.Path, content.Entry.ModelId);
+        var folder = DonatedFolderStructure.GetModelFolder(donation.Path, content.Entry.ModelId);
         var key = new LocalModelKey(content.Entry.ModelId, folder);
         ModelDiskLayout files;
         try
@@ -102,12 +102,12 @@ internal sealed partial class NewReplicaPreparer(
     private async Task<Donation?> ChooseDonationAsync(ModelContent content, long bytes, CancellationToken stopping)
     {
         if (ledger.Choose(bytes, identical.FindDonationsWithSharedFiles(content)) is { } chosen) return chosen;
-        var best = ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsSuspended: false })
+        var best = ledger.GetStatus().Where(d => d is { State: DonatedFolderState.Present, IsSuspended: false })
             .MaxBy(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id))?.Donation;
         return best is not null && await trash.FreeSpaceAsync(best.Id, bytes, stopping) ? best : null;
     }
 
-    private async Task<FetchQueue.Work?> PrepareAsync(Hash256 model, CancellationToken stopping)
+    private async Task<ReplicaWorkQueue.Work?> PrepareAsync(Hash256 model, CancellationToken stopping)
     {
         try
         {
@@ -117,12 +117,12 @@ internal sealed partial class NewReplicaPreparer(
             var (content, problem) = entry is null
                 ? (null, "the entry is no longer in the catalogue")
                 : await contents.GetAsync(entry, holders, stopping);
-            return new FetchQueue.ContentPrepared(model, content, problem);
+            return new ReplicaWorkQueue.ContentPrepared(model, content, problem);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The state folder's volume is full or faulty. This is retried when the planner next wants the model.
-            return new FetchQueue.ContentPrepared(
+            return new ReplicaWorkQueue.ContentPrepared(
                 model, null, $"its manifest and .torrent cannot be saved: {e.Message}");
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

@@ -18,7 +18,7 @@ internal sealed class OriginFallbackManager(
 {
     private ImmutableSortedSet<Hash256> _usable = [];
 
-    /// <summary>Forgets which download origins were reported to <see cref="SwarmCore"/>, once it is replaced.</summary>
+    /// <summary>Forgets which download origins were reported to the core, once it is replaced.</summary>
     public void Reset() => _usable = [];
 
     /// <summary>
@@ -41,7 +41,7 @@ internal sealed class OriginFallbackManager(
     public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
-        replica.Origin ??= new OriginWebSeedAttachment(origins, shim, host.Engine);
+        replica.Origin ??= new DownloadOriginWebSeed(origins, shim, host.Engine);
         var (underReplicated, sourceless) = await inbox.QueryAsync(core => (
             ModelSourcePeers.GetScarceSlices(core, replica.Entry.ModelId),
             ModelSourcePeers.GetSlicesWithoutSource(core, replica.Entry.ModelId)), stopping);

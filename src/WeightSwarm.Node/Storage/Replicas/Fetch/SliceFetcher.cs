@@ -7,7 +7,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>Starts and cancels slice fetches for the planner.</summary>
 internal sealed class SliceFetcher(
-    FetchQueue queue, DonationLedger ledger, ReplicaTable table, HoldingTracker holdings, ModelTorrentManager torrents,
+    ReplicaWorkQueue queue, DonationLedger ledger, ReplicaTable table, StoredSliceTracker holdings,
+    ModelTorrentManager torrents,
     SliceTrashBin trash, NewReplicaPreparer opener, LeftoverPieceScanner leftovers, SliceFlusher flusher,
     IdenticalFileFinder identical, SharedFileDamagePropagator shared)
 {
@@ -19,7 +20,7 @@ internal sealed class SliceFetcher(
     }
 
     /// <summary>Starts or fails the waiting fetches once a model's metadata arrives or proves unavailable.</summary>
-    public async Task OnPreparedAsync(FetchQueue.ContentPrepared prepared, CancellationToken stopping)
+    public async Task OnPreparedAsync(ReplicaWorkQueue.ContentPrepared prepared, CancellationToken stopping)
     {
         var slices = opener.DequeueWaiting(prepared);
         if (slices.Count == 0) return;
@@ -59,7 +60,7 @@ internal sealed class SliceFetcher(
     }
 
     /// <summary>Applies a scan of an earlier run's data, and fetches only the missing pieces.</summary>
-    public async Task OnExistingPiecesScannedAsync(FetchQueue.PiecesScanned scan, CancellationToken stopping)
+    public async Task OnExistingPiecesScannedAsync(ReplicaWorkQueue.PiecesScanned scan, CancellationToken stopping)
     {
         var replica = scan.Replica;
         if (!table.IsCurrent(replica)) return;
@@ -104,7 +105,7 @@ internal sealed class SliceFetcher(
             replica.Unscanned = replica.Unscanned.With(slice);
             replica.PartlyCounted.Add(slice);
         }
-        ExportedFileProtector.Unprotect(replica, slice);
+        ExportedFileWriteProtector.Unprotect(replica, slice);
         replica.SetState(slice, replica.Unscanned.Contains(slice) ? SliceState.Scanning : SliceState.Fetching);
         holdings.PublishCapacity();
         if (replica.Stopped) await torrents.RestartAsync(replica, stopping);

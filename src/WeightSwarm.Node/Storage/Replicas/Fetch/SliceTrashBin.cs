@@ -16,13 +16,13 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// <summary>
 /// Manages the trash: slices that the node no longer keeps but has not deleted yet. They stay in place, are served on
 /// request, and can be restored without a fetch. They are deleted on expiry, or earlier if the owner or planner needs
-/// the space. Nothing else in the daemon deletes verified data, except <see cref="ModelDeletion"/> at the owner's
-/// request.
+/// the space. Nothing else in the daemon deletes verified data, except <see cref="DeleteModelOperation"/> at the
+/// owner's request.
 /// </summary>
 internal sealed partial class SliceTrashBin(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, ReplicaTable table,
-    ReplicaWarnings warnings, HoldingTracker holdings, ModelTorrentManager torrents, IdenticalFileFinder identical,
-    LocalModelServer locals, ILogger<SliceTrashBin> log)
+    ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents, IdenticalFileFinder identical,
+    LocalModelSeeder locals, ILogger<SliceTrashBin> log)
 {
     private const long EraseRetryMs = 60_000;
 
@@ -44,7 +44,7 @@ internal sealed partial class SliceTrashBin(
     public bool Restore(LocalReplica replica, int slice)
     {
         if (replica[slice] != SliceState.Trash || replica.Donation is not { } donation) return false;
-        if (ledger.GetStatus(donation) is not { State: DonationState.Present }) return false;
+        if (ledger.GetStatus(donation) is not { State: DonatedFolderState.Present }) return false;
         if (!store.Trash.Restore(replica.LocalKey, slice)) return false;
         replica.SetState(slice, SliceState.Held);
         if (replica.IsShared) inbox.Post(new CoreInput.SliceVerified(replica.Entry.ModelId, slice));
@@ -61,7 +61,7 @@ internal sealed partial class SliceTrashBin(
         var (unshared, restored) = (store.Unshared.List(), 0);
         foreach (var item in store.Trash.List())
         {
-            if (item.Reason != SliceReleaseReason.Drain || unshared.Contains(item.Key.Model)) continue;
+            if (item.Reason != SliceDeletionReason.Drain || unshared.Contains(item.Key.Model)) continue;
             if (!table.Models.TryGetValue(item.Key.Model, out var replica) || replica.LocalKey != item.Key) continue;
             if (Restore(replica, item.Slice)) restored++;
         }
@@ -69,7 +69,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>Deletes trash that has expired, exceeds the donated space, or was half deleted in a crash.</summary>
-    public async Task UpdateAsync(IEnumerable<DonationStatus> donations, Timings timings, CancellationToken stopping)
+    public async Task UpdateAsync(
+        IEnumerable<DonatedFolderStatus> donations, Timings timings, CancellationToken stopping)
     {
         var now = store.Deadlines.Read();
         var shortage = donations.ToDictionary(s => s.Donation.Id, SpaceToFreeCalculator.GetExcessBytes);
@@ -103,14 +104,14 @@ internal sealed partial class SliceTrashBin(
         if (ledger.GetStatus(donation)?.AvailableBytes < bytes) await EmptyDroppedAsync(donation, stopping);
         foreach (var item in store.Trash.List())
         {
-            if (ledger.GetStatus(donation) is not { State: DonationState.Present, IsSuspended: false } status)
+            if (ledger.GetStatus(donation) is not { State: DonatedFolderState.Present, IsSuspended: false } status)
                 return false;
             if (status.AvailableBytes >= bytes) return true;
             if (table.Models.TryGetValue(item.Key.Model, out var replica) && replica.LocalKey == item.Key &&
                 replica.Donation == donation)
                 await EmptyAsync(replica, SliceSet.Create([item.Slice]), stopping);
         }
-        return ledger.GetStatus(donation) is { State: DonationState.Present } last && last.AvailableBytes >= bytes;
+        return ledger.GetStatus(donation) is { State: DonatedFolderState.Present } last && last.AvailableBytes >= bytes;
     }
 
     /// <summary>Deletes the partial data of cancelled fetches.</summary>
@@ -177,7 +178,7 @@ internal sealed partial class SliceTrashBin(
         var kept = SliceSet.Create([.. replica.NotMissing.Slices, .. replica.Partial.Slices, .. unscanned]);
         replica.Dropped.ExceptWith(slices.Slices);
         replica.Pieces.Forget(SliceSet.Create(slices.Slices.Where(slice => !kept.Contains(slice))));
-        var others = DonatedFile.List(replica).Where(file => file.Slices.Any(slices.Contains))
+        var others = DeduplicationCandidateFile.List(replica).Where(file => file.Slices.Any(slices.Contains))
             .SelectMany(identical.FindHardLinks).ToList();
         await EraseAsync(replica, slices, kept, stopping);
         IdenticalFileFinder.OnUnlinked(others);
@@ -212,7 +213,7 @@ internal sealed partial class SliceTrashBin(
 
     [LoggerMessage(2067, LogLevel.Information,
         "{Model}: released slice {Slice} ({Reason}): {Copies} audited replicas exist elsewhere")]
-    private partial void LogReleased(string model, int slice, SliceReleaseReason reason, int copies);
+    private partial void LogReleased(string model, int slice, SliceDeletionReason reason, int copies);
 
     [LoggerMessage(2068, LogLevel.Warning,
         "{Model}: released slice {Slice} at the owner's deadline: {Copies} replicas are known elsewhere, none audited")]

@@ -45,7 +45,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public bool Stopped { get; set; }
 
     /// <summary>The model's status in the current network.</summary>
-    public ModelListingState Listing { get; set; }
+    public ModelCatalogueState Listing { get; set; }
 
     /// <summary>
     /// Whether the model is loaded in the BitTorrent engine and reported to the swarm core. Set once, on loading: a
@@ -57,7 +57,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// Slices whose space the owner wants back, but that no node will copy because the model is not listed in the
     /// catalogue.
     /// </summary>
-    public BlockedSliceRelease? BlockedRelease { get; set; }
+    public BlockedSliceDeletion? BlockedRelease { get; set; }
 
     /// <summary>
     /// Incomplete slices whose pieces used to belong to a held slice, for example before the slice size changed. They
@@ -66,11 +66,11 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public SliceSet Partial { get; set; } = SliceSet.Empty;
 
     /// <summary>Other folders with data of this model, each with the free bytes needed to import that data.</summary>
-    public Dictionary<SecondaryModelFolder, long> Imports { get; } = [];
+    public Dictionary<SliceImportSourceFolder, long> Imports { get; } = [];
 
     /// <summary>
     /// Whether the folder is marked to be scanned for slices that the database does not list
-    /// (<see cref="ModelFolderMark.Scan"/>).
+    /// (<see cref="ModelFolderFlag.Scan"/>).
     /// </summary>
     public bool NeedsScan { get; set; }
 
@@ -96,7 +96,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// The state of the model's download origin (the URL that it came from) as a source in the BitTorrent engine; null
     /// until first checked.
     /// </summary>
-    public OriginWebSeedAttachment? Origin { get; set; }
+    public DownloadOriginWebSeed? Origin { get; set; }
 
     /// <summary>The earliest time to retry after a failed deletion, in monotonic milliseconds.</summary>
     public long EraseNotBeforeMs { get; set; } = long.MinValue;
@@ -104,7 +104,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public LocalPieceTracker Pieces { get; } = new(content.Entry, slices.GetSlices(SliceState.Held));
 
     /// <summary>Tracks when to retry peers that sent a corrupt piece.</summary>
-    public PeerBanLiftMonitor Bans { get; } = new();
+    public TorrentPeerUnbanScheduler Bans { get; } = new();
 
     /// <summary>Space reserved for slices that are being scanned, fetched or flushed.</summary>
     public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
@@ -207,7 +207,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public void StopRepairs() => Mending = SliceSet.Empty;
 
     /// <summary>Returns a snapshot of the model's on-disk state.</summary>
-    public HeldModel ToHeldModel() => new(
+    public StoredModelSnapshot ToHeldModel() => new(
         key, Content, donation, DiskFiles,
         InPlace ? key.Folder : Path.Combine(SaveFolder, Content.Metainfo.Name), Held, Suspect, Mending)
     {

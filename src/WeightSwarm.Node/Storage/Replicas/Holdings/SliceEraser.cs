@@ -61,7 +61,7 @@ internal static class SliceEraser
             if (Directory.Exists(Path.GetDirectoryName(path)))
                 File.Delete(path);
         File.Delete(Path.Combine(saveFolder, ModelDiskLayout.CutFileName));
-        var recovery = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
+        var recovery = DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         if (Directory.Exists(recovery)) Directory.Delete(recovery, recursive: true);
         File.Delete(GetScratchPath(saveFolder));
         // The engine's part files, which hold incomplete pieces.

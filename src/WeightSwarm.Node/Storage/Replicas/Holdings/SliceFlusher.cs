@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// Makes complete slices durable: the engine writes out its buffers, then the files and their parent folders are
 /// fsynced. Only then may a slice be recorded and advertised.
 /// </summary>
-internal sealed class SliceFlusher(TorrentEngineHost host, FetchQueue queue)
+internal sealed class SliceFlusher(TorrentEngineHost host, ReplicaWorkQueue queue)
 {
     /// <summary>Starts flushing a slice that is being fetched, if all of its pieces are present.</summary>
     public void FlushIfComplete(LocalReplica replica, int slice, CancellationToken stopping)
@@ -16,14 +16,14 @@ internal sealed class SliceFlusher(TorrentEngineHost host, FetchQueue queue)
             StartFlush(replica, slice, stopping);
     }
 
-    /// <summary>Starts flushing a slice. The result is queued as <see cref="FetchQueue.SliceFlushed"/>.</summary>
+    /// <summary>Starts flushing a slice. The result is queued as <see cref="ReplicaWorkQueue.SliceFlushed"/>.</summary>
     public void StartFlush(LocalReplica replica, int slice, CancellationToken stopping)
     {
         replica.SetState(slice, SliceState.Flushing);
         queue.RunInBackground(() => FlushAsync(replica, slice, stopping));
     }
 
-    private async Task<FetchQueue.Work?> FlushAsync(LocalReplica replica, int slice, CancellationToken stopping)
+    private async Task<ReplicaWorkQueue.Work?> FlushAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
         try
         {
@@ -31,11 +31,11 @@ internal sealed class SliceFlusher(TorrentEngineHost host, FetchQueue queue)
             // The owner's files are never written to, so they need no fsync.
             if (replica.ToHeldModel() is { InPlace: false } model)
                 await Task.Run(() => SliceFileMapper.Sync(model, slice), stopping);
-            return new FetchQueue.SliceFlushed(replica, slice, Problem: null);
+            return new ReplicaWorkQueue.SliceFlushed(replica, slice, Problem: null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
         {
-            return new FetchQueue.SliceFlushed(replica, slice, e);
+            return new ReplicaWorkQueue.SliceFlushed(replica, slice, e);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

@@ -19,7 +19,7 @@ internal sealed partial class InPlaceFileMonitor : BackgroundLoop
     private const int NoMoreWatches = 28, NoMoreInstances = 24; // ENOSPC and EMFILE from inotify(7)
 
     private readonly LocalModelFolderStore _models;
-    private readonly FetchQueue _queue;
+    private readonly ReplicaWorkQueue _queue;
     private readonly InPlaceChangeTracker _findings;
     private readonly Clock _clock;
     private readonly ILogger<InPlaceFileMonitor> _log;
@@ -30,8 +30,8 @@ internal sealed partial class InPlaceFileMonitor : BackgroundLoop
     private int _moved, _hasLogged;
 
     public InPlaceFileMonitor(
-        NodeStore store, FetchQueue queue, InPlaceChangeTracker findings, Clock clock, BackgroundFailureHandler failure,
-        ILogger<InPlaceFileMonitor> log)
+        NodeStore store, ReplicaWorkQueue queue, InPlaceChangeTracker findings, Clock clock,
+        BackgroundFailureHandler failure, ILogger<InPlaceFileMonitor> log)
         : base(failure) =>
         (_models, _queue, _findings, _clock, _log) = (store.Models, queue, findings, clock, log);
 
@@ -83,8 +83,8 @@ internal sealed partial class InPlaceFileMonitor : BackgroundLoop
         UpdateWatchers(locals);
         foreach (var local in locals)
         {
-            if (_findings.Matches(local.Key, InPlaceFolder.FindChanges(local.Key.Folder, local.Files))) continue;
-            _queue.Post(new FetchQueue.CheckInPlace(local.Key));
+            if (_findings.Matches(local.Key, InPlaceSeedingFolder.FindChanges(local.Key.Folder, local.Files))) continue;
+            _queue.Post(new ReplicaWorkQueue.CheckInPlace(local.Key));
             isChanged = true;
         }
         return isChanged;

@@ -14,9 +14,9 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// that time; only files whose stamps still match are served and advertised.
 /// </summary>
 internal sealed partial class InPlaceFileServer(
-    NodeStore store, StateFolder state, FetchQueue queue, ReplicaTable table, ReplicaWarnings warnings,
-    HoldingTracker holdings, ModelTorrentManager torrents, LocalModelServer locals, UnchangedFileRecogniser recogniser,
-    InPlaceChangeTracker findings, ILogger<InPlaceFileServer> log)
+    NodeStore store, StateFolder state, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    StoredSliceTracker holdings, ModelTorrentManager torrents, LocalModelSeeder locals,
+    UnchangedFileRecogniser recogniser, InPlaceChangeTracker findings, ILogger<InPlaceFileServer> log)
 {
     private const int MaxListed = 5;
 
@@ -26,14 +26,14 @@ internal sealed partial class InPlaceFileServer(
     /// <summary>Starts serving the newly hashed files that the owner added: all of a model's, or only some.</summary>
     /// <exception cref="IOException">Only some files were added, and a donation already holds some of the
     /// model.</exception>
-    public async Task AdoptAsync(FetchQueue.Adopt adopt, CancellationToken stopping)
+    public async Task AdoptAsync(ReplicaWorkQueue.Adopt adopt, CancellationToken stopping)
     {
         var entry = adopt.Content.Entry;
         var key = new LocalModelKey(entry.ModelId, adopt.SourceFolder);
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
             if (known.LocalKey != key && known.Held.Count == entry.Slices
-                && InPlaceFolder.FindChanges(known.LocalKey.Folder, known.Files).IsEmpty) return;
+                && InPlaceSeedingFolder.FindChanges(known.LocalKey.Folder, known.Files).IsEmpty) return;
             if (!known.InPlace && adopt.Slices.Count < entry.Slices)
                 throw new IOException($"{entry.Model} is already stored in one of this node's donations");
             await torrents.UnloadAsync(known, stopping);
@@ -63,7 +63,7 @@ internal sealed partial class InPlaceFileServer(
         }
         _changed.Remove(model);
         // Remove the links first: after a crash, the rebuilder would adopt the folder that they point to.
-        InPlaceFolder.Unlink(InPlaceFolder.GetSaveFolder(state, model));
+        InPlaceSeedingFolder.Unlink(InPlaceSeedingFolder.GetSaveFolder(state, model));
         foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
         {
             locals.Forget(local.Key);
@@ -104,7 +104,7 @@ internal sealed partial class InPlaceFileServer(
         if (other is not null)
         {
             var restored = GetUnchangedSlices(
-                content, local.Verified, InPlaceFolder.FindChanges(key.Folder, local.Files));
+                content, local.Verified, InPlaceSeedingFolder.FindChanges(key.Folder, local.Files));
             if (!other.IsSupersededBy(restored)) return;
             holdings.PublishLost(key.Model, other.Held.Slices);
             await torrents.CancelAndUnloadAsync(other, stopping);
@@ -121,7 +121,7 @@ internal sealed partial class InPlaceFileServer(
         if (!replica.InPlace) return false;
         await CheckAsync(replica.LocalKey, stopping);
         if (!table.IsCurrent(replica)) return true;
-        return file is not null && InPlaceFolder.FindChanges(replica.LocalKey.Folder, replica.Files)
+        return file is not null && InPlaceSeedingFolder.FindChanges(replica.LocalKey.Folder, replica.Files)
             .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
     }
 
@@ -156,7 +156,7 @@ internal sealed partial class InPlaceFileServer(
 
     private ImmutableArray<FileChange> DetectChanges(LocalModelFolder local)
     {
-        var changes = InPlaceFolder.FindChanges(local.Key.Folder, local.Files);
+        var changes = InPlaceSeedingFolder.FindChanges(local.Key.Folder, local.Files);
         findings.Set(local.Key, changes);
         return changes;
     }
@@ -169,7 +169,7 @@ internal sealed partial class InPlaceFileServer(
     {
         warnings.ClearModel(key.Model);
         foreach (var old in store.Models.List().Where(m => m.InPlace && m.Key.Model == key.Model && m.Key != key))
-            if (InPlaceFolder.FindChanges(old.Key.Folder, old.Files).Length == old.Files.Length)
+            if (InPlaceSeedingFolder.FindChanges(old.Key.Folder, old.Files).Length == old.Files.Length)
             {
                 store.Models.Remove(old.Key);
                 ModelSymlinkFolders.Remove(state, old.Key.Folder);
@@ -190,8 +190,8 @@ internal sealed partial class InPlaceFileServer(
         var unchanged = local.Files.Select(file => file.Path).Except(changes.Select(change => change.Path)).ToHashSet();
         var isComplete = content.Metainfo.Files.All(file => file.Bytes == 0 || unchanged.Contains(file.Path));
         if (!isComplete)
-            InPlaceFolder.LinkUnchanged(
-                content.Metainfo, local.Key.Folder, InPlaceFolder.GetUnchangedFolder(state, model), unchanged);
+            InPlaceSeedingFolder.LinkUnchanged(
+                content.Metainfo, local.Key.Folder, InPlaceSeedingFolder.GetUnchangedFolder(state, model), unchanged);
         await locals.ServeAsync(content, local with { Verified = served }, isComplete, stopping);
     }
 
@@ -201,7 +201,7 @@ internal sealed partial class InPlaceFileServer(
     /// </summary>
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0
-        && !store.Models.Marks.Has(key, ModelFolderMark.Scan);
+        && !store.Models.Marks.Has(key, ModelFolderFlag.Scan);
 
     private static SliceSet GetUnchangedSlices(
         ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>

@@ -25,7 +25,8 @@ internal sealed partial class UnchangedFileRecogniser(
         ModelContent content, LocalModelFolder local, CancellationToken stopping)
     {
         var folder = local.Key.Folder;
-        var now = local.Files.ToImmutableDictionary(file => file, file => InPlaceFolder.FindRenewedStamp(folder, file));
+        var now = local.Files.ToImmutableDictionary(
+            file => file, file => InPlaceSeedingFolder.FindRenewedStamp(folder, file));
         var renewed = local.Files.Where(file => now[file] is not null).ToArray();
         if (renewed.Length == 0) return local;
         Random.Shared.Shuffle(renewed);
@@ -43,7 +44,7 @@ internal sealed partial class UnchangedFileRecogniser(
 
     private HashSet<string> FindChanged(ModelContent content, LocalModelFolder local, HashSet<string> paths)
     {
-        var model = new HeldModel(
+        var model = new StoredModelSnapshot(
             local.Key, content, Donation: null, ModelDiskLayout.CreateUncut(content.Metainfo), local.Key.Folder,
             local.Verified, SliceSet.Empty, SliceSet.Empty);
         var reader = readers();

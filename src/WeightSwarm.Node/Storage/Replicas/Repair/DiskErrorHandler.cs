@@ -16,8 +16,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// new fetches back off; a broken disk's data is moved to other nodes.
 /// </summary>
 internal sealed partial class DiskErrorHandler(
-    SwarmInbox inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings, HoldingTracker holdings,
-    ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceFileServer inPlace, DonationVolumeMonitor volumes,
+    SwarmInbox inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
+    StoredSliceTracker holdings,
+    ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceFileServer inPlace, DonatedVolumeMonitor volumes,
     ILogger<DiskErrorHandler> log)
 {
     // Initial and maximum backoff after a failed write, in planning intervals.

@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 internal sealed partial class SliceRepair(
     SwarmInbox inbox, DonationLedger ledger, CorruptPieceQuarantine quarantine, DiskHealthMonitor disks,
     ReplicaTable table,
-    ReplicaWarnings warnings, HoldingTracker holdings, ModelTorrentManager torrents, SliceFlusher flusher,
+    ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFlusher flusher,
     InPlaceFileServer inPlace, SharedFileDamagePropagator shared, ILogger<SliceRepair> log)
 {
     /// <summary>
@@ -58,7 +58,7 @@ internal sealed partial class SliceRepair(
     private async Task<bool> IsBenignAsync(
         LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
-        if (replica.Donation is { } id) return ledger.GetStatus(id) is not { State: not DonationState.Away };
+        if (replica.Donation is { } id) return ledger.GetStatus(id) is not { State: not DonatedFolderState.Away };
         var path = Path.Combine(replica.LocalKey.Folder, finding.Bad[0].Path);
         if (!await inPlace.IsCausedByOwnerAsync(replica, path, stopping)) return false;
         if (replica[finding.Slice] == SliceState.Suspect) replica.SetState(finding.Slice, SliceState.Missing);
@@ -91,7 +91,7 @@ internal sealed partial class SliceRepair(
         var willFetch = !replica.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
             && (replica.IsShared || finding.Bad.IsEmpty);
         if (!willFetch && !replica.IsShared) replica.Partial = replica.Partial.With(slice);
-        if (willFetch) ExportedFileProtector.Unprotect(replica, slice);
+        if (willFetch) ExportedFileWriteProtector.Unprotect(replica, slice);
         if (willFetch) replica.StartRepair(slice);
         else holdings.PublishFailed(replica.Entry.ModelId, slice);
         if (!finding.Bad.IsEmpty) ReportDamage(replica, finding, willFetch);

@@ -13,9 +13,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// that time.
 /// </summary>
 internal sealed partial class ModelTorrentManager(
-    TorrentEngineHost host, SwarmInbox inbox, NatConnectBackRequester natHolders, HoldingTracker holdings,
+    TorrentEngineHost host, SwarmInbox inbox, NatConnectBackRequester natHolders, StoredSliceTracker holdings,
     V1TorrentSeeder v1Torrents,
-    ReplicaTable table, ModelListingLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
+    ReplicaTable table, ModelCatalogueStatusLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
 {
     private long _additions;
 

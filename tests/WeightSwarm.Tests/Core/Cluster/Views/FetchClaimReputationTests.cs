@@ -135,7 +135,7 @@ public sealed class FetchClaimReputationTests
             .Holds(1, 0);
         for (var node = 2; node <= 6; node++) swarm.Claims(node, 0, score: 0);
         var view = swarm.SeenBy(0);
-        var planner = new Planner();
+        var planner = new ReplicationPlanner();
         Assert.Empty(
             planner.Plan(view, SwarmFixture.CreateSituation(), SwarmFixture.Now)
                 .Steps.Where(s => s.Action != PlanAction.Keep));

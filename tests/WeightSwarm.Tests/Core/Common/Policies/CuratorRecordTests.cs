@@ -36,11 +36,11 @@ public sealed class CuratorRecordTests
         Offer(Charter(Founder, 2, Policy.Default));
         Assert.Equal([hers.Id], _set.DropUnauthorised().Select(r => r.Id));
         Assert.NotNull(_set.Find(founders.Id));
-        Assert.Equal(RecordAcceptance.NotAuthorised, _set.Offer(hers, Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(hers, Now));
         // Backdating an entry to before the revocation does not help.
         var backdated = CreateSigned(Alice, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
             RecordBodies.MapEntry(EntryValue("org/x")), Day, seq: 9, issuedMs: Now.UnixMs - Hour);
-        Assert.Equal(RecordAcceptance.NotAuthorised, _set.Offer(backdated, Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(backdated, Now));
     }
 
     [Fact]
@@ -63,18 +63,18 @@ public sealed class CuratorRecordTests
         var newest = all.Skip(5).Select(r => r.Id).Order().ToList();
         Assert.Equal(newest, _set.Records.Select(r => r.Id).Order());
         Assert.Equal(newest, other.Records.Select(r => r.Id).Order());
-        Assert.Equal(RecordAcceptance.Stale, _set.Offer(all[0], Now));
+        Assert.Equal(AddRecordResult.Stale, _set.Offer(all[0], Now));
         // The limit applies per proposer.
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(CreateProposal(Bob, 1), Now));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(CreateProposal(Bob, 1), Now));
     }
 
     [Fact]
     public void Refusal_RequiresCuratorWithModelInScope()
     {
         Offer(Charter(Founder, 1, Policy.Default, Curator(Alice, "org/")));
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(CreateRefusal(Alice, "org/model"), Now));
-        Assert.Equal(RecordAcceptance.NotAuthorised, _set.Offer(CreateRefusal(Alice, "else/model"), Now));
-        Assert.Equal(RecordAcceptance.NotAuthorised, _set.Offer(CreateRefusal(Bob, "org/model"), Now));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(CreateRefusal(Alice, "org/model"), Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(CreateRefusal(Alice, "else/model"), Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(CreateRefusal(Bob, "org/model"), Now));
     }
 
     [Fact]
@@ -82,15 +82,15 @@ public sealed class CuratorRecordTests
     {
         var entry = EntryValue("org/model");
         var subject = entry.ModelId.ToArray();
-        Assert.Equal(RecordAcceptance.Malformed, _set.Offer(
+        Assert.Equal(AddRecordResult.Malformed, _set.Offer(
             CreateSigned(Alice, RecordKind.Proposal, subject, new V1.Proposal { Note = "nothing" }), Now));
-        Assert.Equal(RecordAcceptance.Malformed, _set.Offer(CreateSigned(
+        Assert.Equal(AddRecordResult.Malformed, _set.Offer(CreateSigned(
             Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry with { Active = false }, "")), Now));
-        Assert.Equal(RecordAcceptance.Malformed, _set.Offer(CreateSigned(
+        Assert.Equal(AddRecordResult.Malformed, _set.Offer(CreateSigned(
             Alice, RecordKind.Proposal, new byte[32], RecordBodies.MapProposal(entry, "")), Now));
-        Assert.Equal(RecordAcceptance.Malformed, _set.Offer(CreateSigned(
+        Assert.Equal(AddRecordResult.Malformed, _set.Offer(CreateSigned(
             Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry, new string('x', 257))), Now));
-        Assert.Equal(RecordAcceptance.TooLongLived, _set.Offer(CreateSigned(
+        Assert.Equal(AddRecordResult.TooLongLived, _set.Offer(CreateSigned(
             Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry, ""), 91 * Day), Now));
     }
 
@@ -108,8 +108,8 @@ public sealed class CuratorRecordTests
 
     private static void OfferAndTrim(RecordSet set, Record record)
     {
-        if (set.Offer(record, Now) == RecordAcceptance.Accepted) set.DropOldProposals(record);
+        if (set.Offer(record, Now) == AddRecordResult.Accepted) set.DropOldProposals(record);
     }
 
-    private void Offer(Record record) => Assert.Equal(RecordAcceptance.Accepted, _set.Offer(record, Now));
+    private void Offer(Record record) => Assert.Equal(AddRecordResult.Accepted, _set.Offer(record, Now));
 }

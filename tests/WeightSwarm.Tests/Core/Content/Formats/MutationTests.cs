@@ -34,8 +34,8 @@ public sealed class MutationTests(ITestOutputHelper output)
     [Fact]
     public void Index_Mutated_NeverThrows() => Check(
         [WeightBytes.Index(5, 2), WeightBytes.Index(1, 1)],
-        _ => new ShardIndexParser("f"),
-        parser => Assert.All(((ShardIndexParser)parser).Shards, s => Assert.True(s.Tensors > 0)));
+        _ => new WeightShardIndexParser("f"),
+        parser => Assert.All(((WeightShardIndexParser)parser).Shards, s => Assert.True(s.Tensors > 0)));
 
     [Fact]
     public void Config_Mutated_NeverThrows() => Check(
@@ -73,8 +73,8 @@ public sealed class MutationTests(ITestOutputHelper output)
         _ => new NullParser(), file =>
         {
             var path = Encoding.UTF8.GetString(file);
-            var sets = ShardInventory.FromPaths([path]);
-            Assert.InRange(sets.Missing.Length, 0, ShardInventory.MaxNamed);
+            var sets = WeightShardFileInventory.FromPaths([path]);
+            Assert.InRange(sets.Missing.Length, 0, WeightShardFileInventory.MaxNamed);
             if (ShardFileName.Parse(path) is { } name) Assert.Equal(path, name.GetSiblingPath(name.Number));
             Assert.True(Enum.IsDefined(ModelFileClassifier.Classify(path, file)));
         });

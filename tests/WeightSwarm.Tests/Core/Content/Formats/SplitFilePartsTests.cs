@@ -14,7 +14,7 @@ public class SplitFilePartsTests
     [InlineData("X.gguf.ab", "X.gguf", 1, 0)]
     public void Parse_PartName_ReturnsOriginalPathAndNumber(string path, string originalPath, int number, int total)
     {
-        var name = SplitPartName.Parse(path)!;
+        var name = SplitFilePartName.Parse(path)!;
         Assert.Equal((originalPath, number, total), (name.OriginalPath, name.Number, name.Total));
         Assert.Equal(path, name.GetSiblingPath(number));
     }
@@ -28,7 +28,7 @@ public class SplitFilePartsTests
     [InlineData("notes.001")]
     [InlineData("model.gguf")]
     [InlineData("")]
-    public void Parse_OtherName_ReturnsNull(string path) => Assert.Null(SplitPartName.Parse(path));
+    public void Parse_OtherName_ReturnsNull(string path) => Assert.Null(SplitFilePartName.Parse(path));
 
     [Fact]
     public void FromParts_WithTotal_ListsMissingParts()

@@ -12,7 +12,7 @@ public sealed class StreamEvictionPolicyTests
 
     private static StreamEvictionCandidate CreateCandidate(
         long id, byte network, long openedMs, long rttMs = 200, long lastDeliveryMs = long.MinValue) =>
-        new(new SessionId(id), AddressGroup.GetWideRange(new IPAddress([20, network, 1, (byte)id])), openedMs, rttMs,
+        new(new SessionId(id), IpAddressPrefix.GetWideRange(new IPAddress([20, network, 1, (byte)id])), openedMs, rttMs,
             lastDeliveryMs);
 
     [Fact]

@@ -16,13 +16,13 @@ public sealed class ShardedCoreTests
     private const int Bits = 3;
     private readonly CoreBench _bench = new(buckets: new CatalogueShardingRules(4, 3, Bits));
 
-    private static int AssignedBucket => Bucket.GetAssigned(TestRecords.Alice.Id, Bits);
+    private static int AssignedBucket => CatalogueShard.GetAssigned(TestRecords.Alice.Id, Bits);
 
     private static int OtherBucket => (AssignedBucket + 1) % 8;
 
     private static Hash256 FindModelInBucket(int bucket) =>
         Enumerable.Range(0, 200).Select(n => Hash256.Compute([(byte)n])).First(
-        m => Bucket.Compute(m, Bits) == bucket);
+        m => CatalogueShard.Compute(m, Bits) == bucket);
 
     private static Record CreateHolding(int bucket, int key, ulong seq = 1) => TestRecords.CreateSigned(
         new SimKey(7, key), RecordKind.Holding, FindModelInBucket(bucket).ToArray(),
@@ -211,7 +211,7 @@ public sealed class ShardedCoreTests
         var session = _bench.OpenLink(2);
         Record[] records = [_bench.NodeRecord(9), CreateHolding(0, 9), CreateHolding(1, 9)];
         _bench.Frame(session, Push(records));
-        var all = _bench.Core.Records.Where(r => Bucket.Compute(r, Bits) == (int)scope - 2).ToList();
+        var all = _bench.Core.Records.Where(r => CatalogueShard.Compute(r, Bits) == (int)scope - 2).ToList();
         var frames = GetFramesTo(
             _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(scope, new RecordIndex()) }), session);
         Assert.Equal(all.Select(r => r.Id).Order(), frames.SelectMany(f => f.Push?.Envelopes ?? [])

@@ -26,28 +26,28 @@ public sealed class FetchProgressAnswerTests
     {
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
             for (var part = 0; part < _model.Entry.GetPieceRange(slice).Count; part++)
-                Assert.Equal(new ChallengeVerdict(ChallengeOutcome.Proven, 0, ""), Check(
+                Assert.Equal(new ChallengeVerdict(StorageChallengeOutcome.Proven, 0, ""), Check(
                     Answer(Challenge(slice, parts: (byte)(1 << part))), Challenge(slice, parts: (byte)(1 << part))));
     }
 
     [Theory]
-    [InlineData(V1.AnswerState.Trash, ChallengeOutcome.NotHeld)]
-    [InlineData(V1.AnswerState.NotHeld, ChallengeOutcome.NotHeld)]
-    [InlineData(V1.AnswerState.Busy, ChallengeOutcome.Unknown)]
-    [InlineData(V1.AnswerState.Unspecified, ChallengeOutcome.Unknown)]
-    [InlineData((V1.AnswerState)77, ChallengeOutcome.Unknown)]
-    public void Check_StateOtherThanHeld_IsNotProven(V1.AnswerState state, ChallengeOutcome outcome) =>
+    [InlineData(V1.AnswerState.Trash, StorageChallengeOutcome.NotHeld)]
+    [InlineData(V1.AnswerState.NotHeld, StorageChallengeOutcome.NotHeld)]
+    [InlineData(V1.AnswerState.Busy, StorageChallengeOutcome.Unknown)]
+    [InlineData(V1.AnswerState.Unspecified, StorageChallengeOutcome.Unknown)]
+    [InlineData((V1.AnswerState)77, StorageChallengeOutcome.Unknown)]
+    public void Check_StateOtherThanHeld_IsNotProven(V1.AnswerState state, StorageChallengeOutcome outcome) =>
         Assert.Equal(outcome, Check(Answer(Challenge(), state), Challenge()).Outcome);
 
     [Fact]
     public void Check_ReplayForAnotherNonceSliceModelOrParts_IsNotProven()
     {
         var answer = Answer(Challenge(parts: 3));
-        Assert.Equal(ChallengeOutcome.Proven, Check(answer, Challenge(parts: 3)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(nonce: 1, parts: 3)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(slice: 2, parts: 3)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(parts: 2)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven,
+        Assert.Equal(StorageChallengeOutcome.Proven, Check(answer, Challenge(parts: 3)).Outcome);
+        Assert.NotEqual(StorageChallengeOutcome.Proven, Check(answer, Challenge(nonce: 1, parts: 3)).Outcome);
+        Assert.NotEqual(StorageChallengeOutcome.Proven, Check(answer, Challenge(slice: 2, parts: 3)).Outcome);
+        Assert.NotEqual(StorageChallengeOutcome.Proven, Check(answer, Challenge(parts: 2)).Outcome);
+        Assert.NotEqual(StorageChallengeOutcome.Proven,
             Check(answer, Challenge(parts: 3) with { Model = Hash256.Compute("x"u8) }).Outcome);
     }
 
@@ -56,7 +56,7 @@ public sealed class FetchProgressAnswerTests
     {
         var answer = FetchProgressAnswer.Create(
             TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, null);
-        Assert.Equal((ChallengeOutcome.Unknown, "it is signed by another node"),
+        Assert.Equal((StorageChallengeOutcome.Unknown, "it is signed by another node"),
             (Check(answer, Challenge()).Outcome, Check(answer, Challenge()).Fault));
     }
 
@@ -73,8 +73,8 @@ public sealed class FetchProgressAnswerTests
             bytes[random.NextBelow(bytes.Length)] ^= (byte)(1 + random.NextBelow(255));
             if (TryParse(bytes) is not { } answer) continue;
             var outcome = Check(answer, Challenge()).Outcome;
-            Assert.True(outcome != ChallengeOutcome.Proven, $"mutant {i} of seed {seed}");
-            if (outcome == ChallengeOutcome.Failed) failed++;
+            Assert.True(outcome != StorageChallengeOutcome.Proven, $"mutant {i} of seed {seed}");
+            if (outcome == StorageChallengeOutcome.Failed) failed++;
         }
         // Only the uncles are unsigned, so only there can corruption in transit look like a false answer.
         Assert.InRange(failed, 0, 1_000);
@@ -93,7 +93,7 @@ public sealed class FetchProgressAnswerTests
         {
             var answer = FetchProgressAnswer.Create(
                 TestRecords.Bob, TestRecords.Network, challenge, V1.AnswerState.Held, proof);
-            Assert.Equal(ChallengeOutcome.Failed, Check(answer, challenge).Outcome);
+            Assert.Equal(StorageChallengeOutcome.Failed, Check(answer, challenge).Outcome);
         }
     }
 
@@ -104,7 +104,7 @@ public sealed class FetchProgressAnswerTests
         Assert.Null(challenge.SelectLeaf(_model.ByManifest));
         var answer = FetchProgressAnswer.Create(
             TestRecords.Bob, TestRecords.Network, challenge, V1.AnswerState.Held, null);
-        Assert.Equal(ChallengeOutcome.Unknown, Check(answer, challenge).Outcome);
+        Assert.Equal(StorageChallengeOutcome.Unknown, Check(answer, challenge).Outcome);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class PossessionChallengeAnswerTests
     private V1.Answer Answer(
         PossessionChallenge challenge, V1.AnswerState state = V1.AnswerState.Held, long ticketMs = 0) =>
         PossessionChallengeAnswer.Create(TestRecords.Bob, TestRecords.Network, challenge, state,
-            [.. ChallengeLeafSelector.Select(
+            [.. StorageChallengeBlockSelector.Select(
                 _model.ByTorrent, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves)
                 .Select(_model.Prove)], ticketMs);
 
@@ -29,27 +29,27 @@ public sealed class PossessionChallengeAnswerTests
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
         {
             var verdict = Check(Answer(Challenge(slice), ticketMs: 99), Challenge(slice));
-            Assert.Equal(new ChallengeVerdict(ChallengeOutcome.Proven, 99, ""), verdict);
+            Assert.Equal(new ChallengeVerdict(StorageChallengeOutcome.Proven, 99, ""), verdict);
         }
     }
 
     [Theory]
-    [InlineData(V1.AnswerState.Trash, ChallengeOutcome.NotHeld)]
-    [InlineData(V1.AnswerState.NotHeld, ChallengeOutcome.NotHeld)]
-    [InlineData(V1.AnswerState.Busy, ChallengeOutcome.Unknown)]
-    [InlineData(V1.AnswerState.Unspecified, ChallengeOutcome.Unknown)]
-    [InlineData((V1.AnswerState)77, ChallengeOutcome.Unknown)]
-    public void Check_StateOtherThanHeld_IsNotProven(V1.AnswerState state, ChallengeOutcome outcome) =>
+    [InlineData(V1.AnswerState.Trash, StorageChallengeOutcome.NotHeld)]
+    [InlineData(V1.AnswerState.NotHeld, StorageChallengeOutcome.NotHeld)]
+    [InlineData(V1.AnswerState.Busy, StorageChallengeOutcome.Unknown)]
+    [InlineData(V1.AnswerState.Unspecified, StorageChallengeOutcome.Unknown)]
+    [InlineData((V1.AnswerState)77, StorageChallengeOutcome.Unknown)]
+    public void Check_StateOtherThanHeld_IsNotProven(V1.AnswerState state, StorageChallengeOutcome outcome) =>
         Assert.Equal(outcome, Check(Answer(Challenge(), state), Challenge()).Outcome);
 
     [Fact]
     public void Check_ReplayForAnotherNonceSliceOrModel_IsNotProven()
     {
         var answer = Answer(Challenge());
-        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(nonce: 1)).Outcome);
-        Assert.NotEqual(ChallengeOutcome.Proven, Check(answer, Challenge(slice: 2)).Outcome);
+        Assert.NotEqual(StorageChallengeOutcome.Proven, Check(answer, Challenge(nonce: 1)).Outcome);
+        Assert.NotEqual(StorageChallengeOutcome.Proven, Check(answer, Challenge(slice: 2)).Outcome);
         Assert.NotEqual(
-            ChallengeOutcome.Proven, Check(answer, Challenge() with { Model = Hash256.Compute("x"u8) }).Outcome);
+            StorageChallengeOutcome.Proven, Check(answer, Challenge() with { Model = Hash256.Compute("x"u8) }).Outcome);
     }
 
     [Fact]
@@ -72,7 +72,8 @@ public sealed class PossessionChallengeAnswerTests
             var bytes = (byte[])honest.Clone();
             bytes[random.NextBelow(bytes.Length)] ^= (byte)(1 + random.NextBelow(255));
             if (TryParse(bytes) is not { } answer) continue;
-            Assert.True(Check(answer, challenge).Outcome != ChallengeOutcome.Proven, $"mutant {i} of seed {seed}");
+            Assert.True(
+                Check(answer, challenge).Outcome != StorageChallengeOutcome.Proven, $"mutant {i} of seed {seed}");
         }
     }
 
@@ -83,14 +84,14 @@ public sealed class PossessionChallengeAnswerTests
         var challenge = Challenge();
         for (var at = 0; at < 3; at++)
         {
-            var proofs = ChallengeLeafSelector.Select(
+            var proofs = StorageChallengeBlockSelector.Select(
                 _model.ByTorrent, challenge.Nonce, challenge.Model, challenge.Slice, 3)
                 .Select(_model.Prove).ToArray();
             proofs[at] = proofs[at] with { Block = new byte[proofs[at].Block.Length] };
             var answer = PossessionChallengeAnswer.Create(
                 TestRecords.Bob, TestRecords.Network, challenge, V1.AnswerState.Held, proofs, 0);
             var verdict = Check(answer, challenge);
-            Assert.Equal(ChallengeOutcome.Failed, verdict.Outcome);
+            Assert.Equal(StorageChallengeOutcome.Failed, verdict.Outcome);
             Assert.Contains("does not match the file's pieces root", verdict.Fault, StringComparison.Ordinal);
         }
     }
@@ -100,9 +101,9 @@ public sealed class PossessionChallengeAnswerTests
     {
         var answer = Answer(Challenge());
         answer.Proofs[0].Uncles = ByteString.CopyFrom(new byte[33]);
-        Assert.Equal(ChallengeOutcome.Failed, Check(answer, Challenge()).Outcome);
+        Assert.Equal(StorageChallengeOutcome.Failed, Check(answer, Challenge()).Outcome);
         answer.Proofs[0].Uncles = ByteString.CopyFrom(new byte[100_000 * 32]);
-        Assert.Equal(ChallengeOutcome.Failed, Check(answer, Challenge()).Outcome);
+        Assert.Equal(StorageChallengeOutcome.Failed, Check(answer, Challenge()).Outcome);
     }
 
     [Fact]

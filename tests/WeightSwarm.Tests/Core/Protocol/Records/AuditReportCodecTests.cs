@@ -20,8 +20,8 @@ public sealed class AuditReportCodecTests
     private static CopyKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
 
     private void Pass(CopyKey copy, long agoMs) => _tracker.RecordOutcome(
-        copy, ChallengeOutcome.Proven, 1, new AuditOutcomeContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false),
-        _timings);
+        copy, StorageChallengeOutcome.Proven, 1,
+        new AuditOutcomeContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
     private Record CreateReport(int author = 9) => RecordEnvelopeCodec.Write(
         new SimKey(7, author), TestRecords.Network, RecordKind.AuditReport, [],
@@ -55,8 +55,8 @@ public sealed class AuditReportCodecTests
     {
         Pass(Copy(2, 0), 0);
         _tracker.RecordOutcome(
-            Copy(2, 0), ChallengeOutcome.Failed, 1, new AuditOutcomeContext(SwarmFixture.Now.UnixMs, true, 0, false),
-            _timings);
+            Copy(2, 0), StorageChallengeOutcome.Failed, 1,
+            new AuditOutcomeContext(SwarmFixture.Now.UnixMs, true, 0, false), _timings);
         Pass(Copy(2, 1), 0);
         Assert.Equal(0, AuditReportCodec.GetPassedMs(CreateReport(), Copy(2, 0), _timings));
         Assert.True(AuditReportCodec.GetPassedMs(CreateReport(), Copy(2, 1), _timings) > 0);

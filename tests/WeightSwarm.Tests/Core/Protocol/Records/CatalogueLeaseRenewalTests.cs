@@ -50,7 +50,7 @@ public sealed class CatalogueLeaseRenewalTests
         for (var day = 200; day < 30 * 366; day += 200)
         {
             record = _founder.Renew(record, At(day), Skew);
-            Assert.Equal(RecordAcceptance.Accepted, set.Offer(record, Now.Plus(day * Day)));
+            Assert.Equal(AddRecordResult.Accepted, set.Offer(record, Now.Plus(day * Day)));
         }
         Assert.Equal(RecordBodies.ReadEntryDates(original), RecordBodies.ReadEntryDates(record));
         Assert.True(record.Body.EndsWith(unknownField));
@@ -62,8 +62,8 @@ public sealed class CatalogueLeaseRenewalTests
         var inBackup = Write("org/a", 1, day: 0);
         var set = new RecordSet(Network, Founder);
         Assert.Equal(
-            RecordAcceptance.Accepted, set.Offer(Write("org/a", 1, day: 1, active: false), Now.Plus(300 * Day)));
-        Assert.Equal(RecordAcceptance.Stale, set.Offer(_founder.Renew(inBackup, At(300), Skew), Now.Plus(300 * Day)));
+            AddRecordResult.Accepted, set.Offer(Write("org/a", 1, day: 1, active: false), Now.Plus(300 * Day)));
+        Assert.Equal(AddRecordResult.Stale, set.Offer(_founder.Renew(inBackup, At(300), Skew), Now.Plus(300 * Day)));
     }
 
     [Fact]
@@ -73,7 +73,8 @@ public sealed class CatalogueLeaseRenewalTests
         var entries = new[] { _founder.Renew(first, At(200), Skew), second }.Select(RecordBodies.ReadCuratedEntry)
             .ToList();
         var charter = new Charter("test", [Curator(Founder, "", budget: entries[0].Entry.Bytes)], Policy.Default);
-        Assert.Equal([true, false], entries.Select(CuratorBudgetLedger.Compute(charter, entries).IsWithinBudget));
+        Assert.Equal(
+            [true, false], entries.Select(CatalogueStorageBudgetChecker.Compute(charter, entries).IsWithinBudget));
     }
 
     [Theory]
@@ -84,11 +85,11 @@ public sealed class CatalogueLeaseRenewalTests
     public void Handover_AfterKeyTheftOnDay10_UsesTheOriginalDate(int day, bool active, bool? keptActive)
     {
         var renewed = RecordBodies.ReadCuratedEntry(_founder.Renew(Write("org/a", 1, day, active), At(300), Skew));
-        Assert.Equal(keptActive, CuratorEntryTakeover.Decide(renewed, isWithinBudget: true, At(10))?.Active);
+        Assert.Equal(keptActive, RemovedCuratorEntryPolicy.Decide(renewed, isWithinBudget: true, At(10))?.Active);
     }
 
     [Fact]
-    public void Handover_DropsAnEntryOverTheBudget() => Assert.Null(CuratorEntryTakeover.Decide(
+    public void Handover_DropsAnEntryOverTheBudget() => Assert.Null(RemovedCuratorEntryPolicy.Decide(
         RecordBodies.ReadCuratedEntry(Write("org/a", 1, day: 0)), isWithinBudget: false, sinceMs: 0));
 
     private static long At(int day) => Now.UnixMs + day * Day;

@@ -15,7 +15,7 @@ public sealed class RecordSetTests
     public void Offer_ANewRecord_KeepsIt()
     {
         var record = NodeRecord(Alice, 1, Now.UnixMs);
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(record.Bytes, Now, out var read));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(record.Bytes, Now, out var read));
         Assert.Equal(record.Id, read!.Id);
         Assert.Same(read, _set.Find(record.Id));
         Assert.Same(read, _set.Find(record.Key));
@@ -28,7 +28,7 @@ public sealed class RecordSetTests
     {
         var record = NodeRecord(Alice, 1, Now.UnixMs);
         _set.Offer(record, Now);
-        Assert.Equal(RecordAcceptance.Duplicate, _set.Offer(record, Now));
+        Assert.Equal(AddRecordResult.Duplicate, _set.Offer(record, Now));
         Assert.Equal(1, _set.Index.Count);
     }
 
@@ -37,8 +37,8 @@ public sealed class RecordSetTests
     {
         var (old, newer) = (NodeRecord(Alice, 1, Now.UnixMs), NodeRecord(Alice, 2, Now.UnixMs));
         _set.Offer(old, Now);
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(newer, Now));
-        Assert.Equal(RecordAcceptance.Stale, _set.Offer(old, Now));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(newer, Now));
+        Assert.Equal(AddRecordResult.Stale, _set.Offer(old, Now));
         Assert.Null(_set.Find(old.Id));
         Assert.Null(_set.FindShort(old.Id.Prefix));
         Assert.Equal((1, 1L), (_set.Count, _set.Index.Count));
@@ -50,12 +50,12 @@ public sealed class RecordSetTests
         Record[] two = [NodeRecord(Alice, 1, Now.UnixMs, free: 1), NodeRecord(Alice, 1, Now.UnixMs, free: 2)];
         var (small, large) = two[0].Id.CompareTo(two[1].Id) < 0 ? (two[0], two[1]) : (two[1], two[0]);
         _set.Offer(small, Now);
-        Assert.Equal(RecordAcceptance.Equivocation, _set.Offer(large, Now));
+        Assert.Equal(AddRecordResult.Equivocation, _set.Offer(large, Now));
         Assert.Equal(large.Id, _set.Find(large.Key)!.Id);
 
         var other = new RecordSet(Network, Alice);
         other.Offer(large, Now);
-        Assert.Equal(RecordAcceptance.Stale, other.Offer(small, Now));
+        Assert.Equal(AddRecordResult.Stale, other.Offer(small, Now));
         Assert.Equal(large.Id, other.Find(large.Key)!.Id);
         Assert.Equal([Alice.Id], _set.Equivocators);
         Assert.Equal([Alice.Id], other.Equivocators);
@@ -64,7 +64,7 @@ public sealed class RecordSetTests
     [Fact]
     public void Offer_InvalidEnvelope_IsMalformed()
     {
-        Assert.Equal(RecordAcceptance.Malformed, _set.Offer(new byte[] { 1, 2, 3 }, Now, out var record));
+        Assert.Equal(AddRecordResult.Malformed, _set.Offer(new byte[] { 1, 2, 3 }, Now, out var record));
         Assert.Null(record);
     }
 
@@ -78,14 +78,14 @@ public sealed class RecordSetTests
     [MemberData(nameof(WrongSubjects))]
     public void Offer_SubjectInvalidForItsKind_IsMalformed(RecordKind kind, int length) =>
         Assert.Equal(
-            RecordAcceptance.Malformed, _set.Offer(CreateSigned(Founder, kind, new byte[length], new V1.Node()), Now));
+            AddRecordResult.Malformed, _set.Offer(CreateSigned(Founder, kind, new byte[length], new V1.Node()), Now));
 
     [Fact]
     public void Offer_EntryWithMismatchedSubject_IsMalformed()
     {
         var body = RecordBodies.MapEntry(EntryValue("a/b"));
         Assert.Equal(
-            RecordAcceptance.Malformed, _set.Offer(CreateSigned(Founder, RecordKind.Entry, new byte[32], body), Now));
+            AddRecordResult.Malformed, _set.Offer(CreateSigned(Founder, RecordKind.Entry, new byte[32], body), Now));
     }
 
     [Fact]
@@ -97,17 +97,17 @@ public sealed class RecordSetTests
         body.SliceLeaves.Add(uint.MaxValue);
         var subject = body.InfoHashV2.ToByteArray();
         Assert.Equal(
-            RecordAcceptance.Malformed, _set.Offer(CreateSigned(Founder, RecordKind.Entry, subject, body), Now));
+            AddRecordResult.Malformed, _set.Offer(CreateSigned(Founder, RecordKind.Entry, subject, body), Now));
         body.SliceLeaves[0] = int.MaxValue;
         Assert.Equal(
-            RecordAcceptance.Accepted, _set.Offer(CreateSigned(Founder, RecordKind.Entry, subject, body), Now));
+            AddRecordResult.Accepted, _set.Offer(CreateSigned(Founder, RecordKind.Entry, subject, body), Now));
     }
 
     [Fact]
     public void Offer_UnknownKind_IsStored()
     {
         var record = CreateSigned(Alice, (RecordKind)999, [1], new V1.Node { Version = "later" });
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(record, Now));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(record, Now));
         Assert.Equal(record.Bytes.ToArray(), _set.Find(record.Id)!.Bytes.ToArray());
     }
 
@@ -115,57 +115,57 @@ public sealed class RecordSetTests
     public void Offer_FromTheFuture_IsRejectedBeyondTheSkew()
     {
         var edge = Now.UnixMs + 10 * Minute;
-        Assert.Equal(RecordAcceptance.Future, _set.Offer(NodeRecord(Alice, 1, edge + 1), Now));
-        Assert.Equal(RecordAcceptance.Future, _set.Offer(NodeRecord(Alice, (ulong)edge + 1, Now.UnixMs), Now));
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(NodeRecord(Alice, (ulong)edge, edge), Now));
+        Assert.Equal(AddRecordResult.Future, _set.Offer(NodeRecord(Alice, 1, edge + 1), Now));
+        Assert.Equal(AddRecordResult.Future, _set.Offer(NodeRecord(Alice, (ulong)edge + 1, Now.UnixMs), Now));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(NodeRecord(Alice, (ulong)edge, edge), Now));
     }
 
     [Fact]
     public void Offer_UnderTheDrillTimings_AllowsTheDrillsSkew()
     {
         Assert.Equal(
-            RecordAcceptance.Accepted,
+            AddRecordResult.Accepted,
             _set.Offer(Charter(Founder, Policy.Default with { Timings = Timings.Drill }), Now));
-        Assert.Equal(RecordAcceptance.Future, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_001), Now));
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_000), Now));
+        Assert.Equal(AddRecordResult.Future, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_001), Now));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_000), Now));
     }
 
     [Fact]
     public void Offer_AfterTheLease_IsExpired()
     {
         var record = NodeRecord(Alice, 1, Now.UnixMs, ttlMs: Hour);
-        Assert.Equal(RecordAcceptance.Expired, _set.Offer(record, Now.Plus(Hour + 10 * Minute)));
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(record, Now.Plus(Hour + 10 * Minute - 1)));
+        Assert.Equal(AddRecordResult.Expired, _set.Offer(record, Now.Plus(Hour + 10 * Minute)));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(record, Now.Plus(Hour + 10 * Minute - 1)));
     }
 
     [Fact]
     public void Offer_LeaseTooLongForItsKind_IsRejected()
     {
         Assert.Equal(
-            RecordAcceptance.TooLongLived, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs, 72 * Hour + 1000), Now));
+            AddRecordResult.TooLongLived, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs, 72 * Hour + 1000), Now));
         var body = RecordBodies.MapCharter("test", Policy.Default);
-        Assert.Equal(RecordAcceptance.TooLongLived, _set.Offer(
+        Assert.Equal(AddRecordResult.TooLongLived, _set.Offer(
             CreateSigned(Founder, RecordKind.Charter, [], body, 400 * Day + 1000), Now));
         Assert.Equal(
-            RecordAcceptance.Accepted, _set.Offer(CreateSigned(Founder, RecordKind.Charter, [], body, 400 * Day), Now));
+            AddRecordResult.Accepted, _set.Offer(CreateSigned(Founder, RecordKind.Charter, [], body, 400 * Day), Now));
     }
 
     [Fact]
     public void Offer_CharterFromNonFounder_IsNotAuthorised() =>
-        Assert.Equal(RecordAcceptance.NotAuthorised, _set.Offer(Charter(Alice, Policy.Default), Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(Charter(Alice, Policy.Default), Now));
 
     [Fact]
     public void Offer_AnEntry_NeedsTheFounderOrACuratorWithinScopeAndTime()
     {
-        Assert.Equal(RecordAcceptance.NotAuthorised, _set.Offer(Entry(Alice, "org/model"), Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(Entry(Alice, "org/model"), Now));
         _set.Offer(Charter(Founder, Policy.Default, Curator(Alice, "org/"), Curator(Bob, "", Now.UnixMs + 1)), Now);
-        Assert.Equal(RecordAcceptance.NotAuthorised, _set.Offer(Entry(Alice, "other/model"), Now));
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(Entry(Alice, "org/model"), Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(Entry(Alice, "other/model"), Now));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(Entry(Alice, "org/model"), Now));
         var late = CreateSigned(Bob, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
             RecordBodies.MapEntry(EntryValue("org/model")), 400 * Day, issuedMs: Now.UnixMs + 1);
-        Assert.Equal(RecordAcceptance.NotAuthorised, _set.Offer(late, Now.Plus(1)));
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(Entry(Bob, "org/model"), Now.Plus(Day)));
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(Entry(Founder, "any/model"), Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(late, Now.Plus(1)));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(Entry(Bob, "org/model"), Now.Plus(Day)));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(Entry(Founder, "any/model"), Now));
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class RecordSetTests
     {
         var envelope = V1.Envelope.Parser.ParseFrom(NodeRecord(Alice, 1, Now.UnixMs).Bytes.Span);
         envelope.Author = ByteString.CopyFrom(Bob.PublicKey);
-        Assert.Equal(RecordAcceptance.BadSignature, _set.Offer(envelope.ToByteArray(), Now, out _));
+        Assert.Equal(AddRecordResult.BadSignature, _set.Offer(envelope.ToByteArray(), Now, out _));
         Assert.Equal(0, _set.Count);
     }
 
@@ -208,7 +208,7 @@ public sealed class RecordSetTests
         _set.Offer(record, Now);
         var later = Now.Plus(Hour + 10 * Minute);
         _set.Expire(later);
-        Assert.Equal(RecordAcceptance.Expired, _set.Offer(record, later));
+        Assert.Equal(AddRecordResult.Expired, _set.Offer(record, later));
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class RenewalTests
         key, RecordKind.Renewal, LeaseRenewalCodec.GetSubject(page).ToArray(),
         LeaseRenewalCodec.Write(listed.Select(r => r.Id.Prefix)), Lease, (ulong)at.UnixMs, at.UnixMs);
 
-    private void Accept(Record record, Instant at) => Assert.Equal(RecordAcceptance.Accepted, _set.Offer(record, at));
+    private void Accept(Record record, Instant at) => Assert.Equal(AddRecordResult.Accepted, _set.Offer(record, at));
 
     private IEnumerable<Hash256> Expire(Instant at) => _set.Expire(at).Select(r => r.Id).Order();
 
@@ -60,14 +60,14 @@ public sealed class RenewalTests
     public void Offer_AfterTheLease_NeedsARenewalThatListsTheRecord()
     {
         var late = Now.Plus(Lease + Skew);
-        Assert.Equal(RecordAcceptance.Expired, _set.Offer(_node, late));
+        Assert.Equal(AddRecordResult.Expired, _set.Offer(_node, late));
         Accept(Renewal(Alice, Now.Plus(Day), _node), late);
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(_node, late));
-        Assert.Equal(RecordAcceptance.Duplicate, _set.Offer(_node, late));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(_node, late));
+        Assert.Equal(AddRecordResult.Duplicate, _set.Offer(_node, late));
         // The record still expires with the renewal's lease.
         Assert.Empty(Expire(Now.Plus(Day + Lease + Skew - 1)));
         Assert.Equal(2, Expire(Now.Plus(Day + Lease + Skew)).Count());
-        Assert.Equal(RecordAcceptance.Expired, _set.Offer(_node, Now.Plus(Day + Lease + Skew)));
+        Assert.Equal(AddRecordResult.Expired, _set.Offer(_node, Now.Plus(Day + Lease + Skew)));
     }
 
     public static TheoryData<string> IneffectiveRenewals => ["another author's", "another record", "over", "none"];
@@ -85,7 +85,7 @@ public sealed class RenewalTests
             Accept(Renewal(Alice, Now, _node), Now);
             late = Now.Plus(Lease + Skew);
         }
-        Assert.Equal(RecordAcceptance.Expired, _set.Offer(_node, late));
+        Assert.Equal(AddRecordResult.Expired, _set.Offer(_node, late));
     }
 
     public static TheoryData<RecordKind, byte[]> KindsThatCannotBeRenewed => new()
@@ -103,7 +103,7 @@ public sealed class RenewalTests
         Accept(record, Now);
         Accept(Renewal(Alice, Now, record), Now);
         Assert.Equal([record.Id], Expire(Now.Plus(Hour + Skew)));
-        Assert.Equal(RecordAcceptance.Expired, _set.Offer(record, Now.Plus(Hour + Skew)));
+        Assert.Equal(AddRecordResult.Expired, _set.Offer(record, Now.Plus(Hour + Skew)));
     }
 
     [Fact]
@@ -115,8 +115,8 @@ public sealed class RenewalTests
         Accept(Renewal(Alice, first, _node, lapsed, alive), first);
         Accept(Renewal(Alice, second, _node), second);
         Assert.Equal([lapsed.Id], Expire(second));
-        Assert.Equal(RecordAcceptance.Expired, _set.Offer(lapsed, second));
-        Assert.Equal(RecordAcceptance.Stale, _set.Offer(Renewal(Alice, first, _node, lapsed, alive), second));
+        Assert.Equal(AddRecordResult.Expired, _set.Offer(lapsed, second));
+        Assert.Equal(AddRecordResult.Stale, _set.Offer(Renewal(Alice, first, _node, lapsed, alive), second));
         Assert.Equal([alive.Id], Expire(Now.Plus(2 * Day + Lease + Skew)));
     }
 
@@ -143,7 +143,7 @@ public sealed class RenewalTests
         var later = Now.Plus(Day);
         var newer = NodeRecord(Alice, (ulong)later.UnixMs, later.UnixMs);
         Accept(newer, later);
-        Assert.Equal(RecordAcceptance.Stale, _set.Offer(_node, Now.Plus(2 * Day)));
+        Assert.Equal(AddRecordResult.Stale, _set.Offer(_node, Now.Plus(2 * Day)));
         Assert.DoesNotContain(newer.Id, Expire(Now.Plus(Lease + Skew)));
         Assert.Equal([newer.Id], Expire(later.Plus(Lease + Skew)));
     }
@@ -176,7 +176,7 @@ public sealed class RenewalTests
     [Theory]
     [MemberData(nameof(ValidRenewals))]
     public void Offer_WithinTheLimits_IsAccepted(byte[] subject, int listed) =>
-        Assert.Equal(RecordAcceptance.Accepted, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
+        Assert.Equal(AddRecordResult.Accepted, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
 
     public static TheoryData<byte[], int> InvalidRenewals => new()
     {
@@ -186,7 +186,7 @@ public sealed class RenewalTests
     [Theory]
     [MemberData(nameof(InvalidRenewals))]
     public void Offer_BeyondTheLimits_IsMalformed(byte[] subject, int listed) =>
-        Assert.Equal(RecordAcceptance.Malformed, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
+        Assert.Equal(AddRecordResult.Malformed, _set.Offer(CreateRenewalWithCount(subject, listed), Now));
 
     private static Record CreateRenewalWithCount(byte[] subject, int listed) => CreateSigned(
         Alice, RecordKind.Renewal, subject, LeaseRenewalCodec.Write(Enumerable.Range(1, listed).Select(n => (ulong)n)),

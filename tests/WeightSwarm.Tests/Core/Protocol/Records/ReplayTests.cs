@@ -69,7 +69,7 @@ public sealed class ReplayTests
         var fresh = new RecordSet(Network, Alice);
         foreach (var live in _records.Records.OrderBy(r => r.Kind != RecordKind.Charter)
             .ThenBy(r => r.Kind != RecordKind.Renewal).ToList())
-            Assert.Equal(RecordAcceptance.Accepted, fresh.Offer(live, _now));
+            Assert.Equal(AddRecordResult.Accepted, fresh.Offer(live, _now));
         foreach (var replay in GetReplayOrders()) AssertNoneAccepted(fresh, replay, _now);
     }
 
@@ -119,7 +119,7 @@ public sealed class ReplayTests
     {
         var record = RecordEnvelopeCodec.Write(
             key, Network, kind, subject, body, (ulong)_now.UnixMs, _now.UnixMs, ttlMs);
-        Assert.Equal(RecordAcceptance.Accepted, _records.Offer(record, _now));
+        Assert.Equal(AddRecordResult.Accepted, _records.Offer(record, _now));
         _history.Add(record);
     }
 
@@ -133,14 +133,14 @@ public sealed class ReplayTests
 
     private static void AssertNoneAccepted(RecordSet records, IReadOnlyList<Record> replay, Instant now)
     {
-        SortedDictionary<RecordAcceptance, int> verdicts = [];
+        SortedDictionary<AddRecordResult, int> verdicts = [];
         foreach (var record in replay)
         {
             var verdict = records.Offer(record.Bytes, now, out _);
             verdicts[verdict] = verdicts.GetValueOrDefault(verdict) + 1;
         }
         Assert.All(verdicts.Keys, verdict =>
-            Assert.True(verdict is RecordAcceptance.Duplicate or RecordAcceptance.Stale or RecordAcceptance.Expired,
+            Assert.True(verdict is AddRecordResult.Duplicate or AddRecordResult.Stale or AddRecordResult.Expired,
                 $"{verdict}"));
     }
 }

@@ -26,11 +26,11 @@ public sealed class AuditFreshnessEvaluatorTests
 
     private static int[] All => [.. Enumerable.Range(0, Slices)];
 
-    private void RecordOutcome(CopyKey copy, ChallengeOutcome outcome, long agoMs = 0) =>
+    private void RecordOutcome(CopyKey copy, StorageChallengeOutcome outcome, long agoMs = 0) =>
         _tracker.RecordOutcome(
             copy, outcome, 1, new AuditOutcomeContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
-    private void Pass(CopyKey copy, long agoMs) => RecordOutcome(copy, ChallengeOutcome.Proven, agoMs);
+    private void Pass(CopyKey copy, long agoMs) => RecordOutcome(copy, StorageChallengeOutcome.Proven, agoMs);
 
     private Record CreateReport(long agoMs = 0) => RecordEnvelopeCodec.Write(
         new SimKey(7, 9), TestRecords.Network, RecordKind.AuditReport, [],
@@ -110,10 +110,10 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     [Theory]
-    [InlineData(ChallengeOutcome.Offline)]
-    [InlineData(ChallengeOutcome.Unknown)]
-    [InlineData(ChallengeOutcome.NotHeld)]
-    public void Evidence_AfterInconclusiveAudit_IsUnchanged(ChallengeOutcome outcome)
+    [InlineData(StorageChallengeOutcome.Offline)]
+    [InlineData(StorageChallengeOutcome.Unknown)]
+    [InlineData(StorageChallengeOutcome.NotHeld)]
+    public void Evidence_AfterInconclusiveAudit_IsUnchanged(StorageChallengeOutcome outcome)
     {
         Pass(Copy(2, 0), 100);
         RecordOutcome(Copy(2, 0), outcome);
@@ -126,7 +126,7 @@ public sealed class AuditFreshnessEvaluatorTests
     public void Evidence_AfterFailedAudit_StaysFailedUntilEnoughLeavesPass()
     {
         Pass(Copy(2, 0), 100);
-        RecordOutcome(Copy(2, 0), ChallengeOutcome.Failed);
+        RecordOutcome(Copy(2, 0), StorageChallengeOutcome.Failed);
         Assert.Equal(ReplicaEvidence.Failed, GetEvidence(TwelveNodeView(), Copy(2, 0)));
         for (var leaf = 0; leaf < AuditTracker.ClearingLeaves; leaf++)
         {

@@ -68,7 +68,7 @@ public sealed class AuditRunnerTests
     /// <summary>
     /// Advances time while the peer answers pings, renews its lease and answers challenges as specified.
     /// </summary>
-    private List<CoreOutput> Advance(long ms, Func<CoreOutput.RequestAudit, ChallengeOutcome?>? answer = null)
+    private List<CoreOutput> Advance(long ms, Func<CoreOutput.RequestAudit, StorageChallengeOutcome?>? answer = null)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -96,9 +96,10 @@ public sealed class AuditRunnerTests
     public void FirstHolding_IsAuditedPromptlyWithManyLeaves_ThenOncePerPeriodWithOne()
     {
         PushHolding(0);
-        var first = GetRequests(Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven));
-        Assert.Equal((Copy(0), ChallengeLeafSelector.MaxLeaves), Assert.Single(first.Select(a => (a.Copy, a.Leaves))));
-        var later = GetRequests(Advance(6 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
+        var first = GetRequests(Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven));
+        Assert.Equal(
+            (Copy(0), StorageChallengeBlockSelector.MaxLeaves), Assert.Single(first.Select(a => (a.Copy, a.Leaves))));
+        var later = GetRequests(Advance(6 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven));
         Assert.All(later, a => Assert.Equal((Copy(0), 1), (a.Copy, a.Leaves)));
         Assert.InRange(later.Count, 5, 7);
         Assert.Equal(later.Count, later.Select(a => a.Nonce).Distinct().Count());
@@ -117,12 +118,12 @@ public sealed class AuditRunnerTests
     public void FailedAudit_ExcludesTheCopy_AndAuditsTheHoldersOtherCopies()
     {
         PushHolding(0, 1, 2);
-        Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
+        Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven);
         var outputs = Advance(
-            _timings.AuditMs, a => a.Copy.Slice == 1 ? ChallengeOutcome.Failed : ChallengeOutcome.Proven);
+            _timings.AuditMs, a => a.Copy.Slice == 1 ? StorageChallengeOutcome.Failed : StorageChallengeOutcome.Proven);
         Assert.Equal([Copy(1)], _bench.Core.Audits.Failed.Keys);
         Assert.True(_bench.Core.View!.FailedAudits.ContainsKey(Copy(1)));
-        var bursts = GetRequests(outputs).Where(a => a.Leaves == ChallengeLeafSelector.MaxLeaves).ToList();
+        var bursts = GetRequests(outputs).Where(a => a.Leaves == StorageChallengeBlockSelector.MaxLeaves).ToList();
         Assert.Equal(2, bursts.Count(a => a.Copy == Copy(0)));
         Assert.Equal(2, bursts.Count(a => a.Copy == Copy(2)));
         Assert.Contains(outputs, o => o is CoreOutput.SaveAudits { Audits.HasCredit: false } k && k.Copy == Copy(1));
@@ -132,9 +133,9 @@ public sealed class AuditRunnerTests
     public void FailedCopy_CountsAgain_AfterProvingOneLeafThenSixteen()
     {
         PushHolding(0);
-        Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Failed);
+        Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Failed);
         Assert.Single(_bench.Core.Audits.Failed);
-        var retried = GetRequests(Advance(3 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
+        var retried = GetRequests(Advance(3 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven));
         Assert.Equal([1, 8, 8], retried.Take(3).Select(a => a.Leaves));
         Assert.Empty(_bench.Core.Audits.Failed);
         Assert.Empty(_bench.Core.View!.FailedAudits);
@@ -144,16 +145,16 @@ public sealed class AuditRunnerTests
     public void CopyThatKeepsFailing_IsRetriedWithBackoff()
     {
         PushHolding(0);
-        var tries = GetRequests(Advance(32 * _timings.AuditMs, _ => ChallengeOutcome.Failed));
+        var tries = GetRequests(Advance(32 * _timings.AuditMs, _ => StorageChallengeOutcome.Failed));
         // Immediately, then after slightly more than 1, 2, 4, 8 and 16 periods.
         Assert.InRange(tries.Count, 5, 6);
         Assert.All(tries.Skip(1), a => Assert.Equal(1, a.Leaves));
     }
 
     [Theory]
-    [InlineData(ChallengeOutcome.Offline)]
-    [InlineData(ChallengeOutcome.Unknown)]
-    public void UnansweredAudit_IsRetriedAFewTimes_AndDoesNotFail(ChallengeOutcome outcome)
+    [InlineData(StorageChallengeOutcome.Offline)]
+    [InlineData(StorageChallengeOutcome.Unknown)]
+    public void UnansweredAudit_IsRetriedAFewTimes_AndDoesNotFail(StorageChallengeOutcome outcome)
     {
         PushHolding(0);
         var requests = GetRequests(Advance(4 * _timings.AuditMs, _ => outcome));
@@ -165,9 +166,9 @@ public sealed class AuditRunnerTests
     public void DenyingAnAdvertisedSlice_FailsOnlyTheSecondTime()
     {
         PushHolding(0);
-        Advance(_timings.AuditConfirmMs / 2, _ => ChallengeOutcome.NotHeld);
+        Advance(_timings.AuditConfirmMs / 2, _ => StorageChallengeOutcome.NotHeld);
         Assert.Empty(_bench.Core.Audits.Failed);
-        Advance(2 * _timings.AuditConfirmMs, _ => ChallengeOutcome.NotHeld);
+        Advance(2 * _timings.AuditConfirmMs, _ => StorageChallengeOutcome.NotHeld);
         Assert.Single(_bench.Core.Audits.Failed);
     }
 
@@ -175,10 +176,11 @@ public sealed class AuditRunnerTests
     public void DenyingAWithdrawnSlice_DoesNotFail()
     {
         PushHolding(0);
-        Advance(_timings.AuditConfirmMs / 2, _ => ChallengeOutcome.NotHeld);
+        Advance(_timings.AuditConfirmMs / 2, _ => StorageChallengeOutcome.NotHeld);
         PushHolding(1);
         Advance(
-            3 * _timings.AuditConfirmMs, a => a.Copy.Slice == 0 ? ChallengeOutcome.NotHeld : ChallengeOutcome.Proven);
+            3 * _timings.AuditConfirmMs, a => a.Copy.Slice == 0
+                ? StorageChallengeOutcome.NotHeld : StorageChallengeOutcome.Proven);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
@@ -186,12 +188,12 @@ public sealed class AuditRunnerTests
     public void HolderRestart_TriggersARateLimitedFourLeafAudit()
     {
         PushHolding(0);
-        Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
+        Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven);
         _started = 2;
-        var first = GetRequests(Advance(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
+        var first = GetRequests(Advance(2 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven));
         Assert.Single(first, a => a.Leaves == 4);
         _started = 3;
-        var second = GetRequests(Advance(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
+        var second = GetRequests(Advance(2 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven));
         Assert.DoesNotContain(second, a => a.Leaves == 4);
     }
 
@@ -199,8 +201,8 @@ public sealed class AuditRunnerTests
     public void Report_FollowsTheFirstPass_ThenAtMostFourPerPeriod()
     {
         PushHolding(0, 1, 2, 3);
-        Assert.Single(Reports(Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven)));
-        Assert.InRange(Reports(Advance(4 * _timings.AuditMs, _ => ChallengeOutcome.Proven)).Count, 4, 16);
+        Assert.Single(Reports(Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven)));
+        Assert.InRange(Reports(Advance(4 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven)).Count, 4, 16);
 
         static List<WeightSwarm.Core.Protocol.Records.Record> Reports(IEnumerable<CoreOutput> outputs) =>
             [.. outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(
@@ -220,13 +222,13 @@ public sealed class AuditRunnerTests
     public void Results_DatedInTheFuture_DoNotSuppressAudits()
     {
         PushHolding(0, 1);
-        Advance(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven);
+        Advance(2 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven);
         var future = _bench.Now.UnixMs + 365 * TestRecords.Day;
         _bench.Handle(new CoreInput.AuditsRestored([
             KeyValuePair.Create(Copy(0), ReplicaAuditHistory.None with { PassedMs = future }),
             KeyValuePair.Create(Copy(1), ReplicaAuditHistory.None with { FailedMs = future, Fails = 1 })]));
 
-        Advance(4 * _timings.AuditMs, _ => ChallengeOutcome.Proven);
+        Advance(4 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven);
 
         Assert.True(_bench.Core.Audits.Get(Copy(0)).Passes >= 2);
         Assert.Empty(_bench.Core.Audits.Failed);
@@ -239,7 +241,7 @@ public sealed class AuditRunnerTests
             Copy(1), ReplicaAuditHistory.None with { PassedMs = _bench.Now.UnixMs + 365 * TestRecords.Day })]));
         PushHolding(0);
 
-        var report = Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven).OfType<CoreOutput.Persist>()
+        var report = Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven).OfType<CoreOutput.Persist>()
             .Last(output => output.Record.Kind == RecordKind.AuditReport).Record;
 
         Assert.NotEqual(0, AuditReportCodec.GetPassedMs(report, Copy(0), _timings));
@@ -250,10 +252,11 @@ public sealed class AuditRunnerTests
     public void Restart_WithAnEarlierClock_IsNoticed()
     {
         PushHolding(0);
-        Advance(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
+        Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven);
         _started = 0;
         Assert.Single(
-            GetRequests(Advance(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven)), request => request.Leaves == 4);
+            GetRequests(Advance(2 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven)),
+            request => request.Leaves == 4);
     }
 
     [Fact]
@@ -261,9 +264,9 @@ public sealed class AuditRunnerTests
     {
         PushHolding(0);
         var request = GetRequests(Advance(2 * _timings.PlanMs))[0];
-        _bench.Handle(new CoreInput.AuditEnded(request.Copy, new Nonce(5), ChallengeOutcome.Failed, "x"));
+        _bench.Handle(new CoreInput.AuditEnded(request.Copy, new Nonce(5), StorageChallengeOutcome.Failed, "x"));
         Assert.Empty(_bench.Core.Audits.Failed);
-        _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, ChallengeOutcome.Failed, "x"));
+        _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, StorageChallengeOutcome.Failed, "x"));
         Assert.Single(_bench.Core.Audits.Failed);
     }
 }

@@ -17,39 +17,41 @@ public sealed class AuditTrackerTests
     private static AuditOutcomeContext At(long ms, bool claimed = true, long started = 5, bool breakerOpen = false) =>
         new(Start + ms, claimed, started, breakerOpen);
 
-    private AuditVerdict RecordOutcome(ChallengeOutcome outcome, AuditOutcomeContext context, int leaves = 1) =>
+    private AuditVerdict RecordOutcome(StorageChallengeOutcome outcome, AuditOutcomeContext context, int leaves = 1) =>
         _tracker.RecordOutcome(_copy, outcome, leaves, context, _timings, "leaf 3 is another");
 
     [Fact]
     public void WrongAnswer_RemovesCreditImmediately()
     {
-        RecordOutcome(ChallengeOutcome.Proven, At(0));
+        RecordOutcome(StorageChallengeOutcome.Proven, At(0));
         Assert.True(_tracker.Get(_copy).HasCredit);
-        Assert.Equal(AuditVerdict.Failed, RecordOutcome(ChallengeOutcome.Failed, At(1_000)));
+        Assert.Equal(AuditVerdict.Failed, RecordOutcome(StorageChallengeOutcome.Failed, At(1_000)));
         Assert.False(_tracker.Get(_copy).HasCredit);
         Assert.Equal(Start + 1_000, _tracker.Failed[_copy]);
         Assert.Equal("leaf 3 is another", _tracker.Get(_copy).Fault);
     }
 
     [Theory]
-    [InlineData(ChallengeOutcome.Offline)]
-    [InlineData(ChallengeOutcome.Unknown)]
-    public void InconclusiveAudits_NeverRemoveCredit(ChallengeOutcome outcome)
+    [InlineData(StorageChallengeOutcome.Offline)]
+    [InlineData(StorageChallengeOutcome.Unknown)]
+    public void InconclusiveAudits_NeverRemoveCredit(StorageChallengeOutcome outcome)
     {
         for (var day = 0; day < 100; day++)
             Assert.Equal(AuditVerdict.Inconclusive, RecordOutcome(outcome, At(day * _timings.AuditMs)));
         Assert.Empty(_tracker.Failed);
         var audits = _tracker.Get(_copy);
-        Assert.Equal(outcome == ChallengeOutcome.Offline ? (100, 0) : (0, 100), (audits.Offline, audits.Unknown));
+        Assert.Equal(
+            outcome == StorageChallengeOutcome.Offline ? (100, 0) : (0, 100), (audits.Offline, audits.Unknown));
         Assert.Equal((0L, 0, 0), (audits.PassedMs, audits.Passes, audits.Fails));
     }
 
     [Fact]
     public void Failure_WhileTheBreakerIsOpen_KeepsCredit()
     {
-        Assert.Equal(AuditVerdict.Inconclusive, RecordOutcome(ChallengeOutcome.Failed, At(0, breakerOpen: true)));
-        RecordOutcome(ChallengeOutcome.NotHeld, At(1, breakerOpen: true));
-        RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 2, breakerOpen: true));
+        Assert.Equal(
+            AuditVerdict.Inconclusive, RecordOutcome(StorageChallengeOutcome.Failed, At(0, breakerOpen: true)));
+        RecordOutcome(StorageChallengeOutcome.NotHeld, At(1, breakerOpen: true));
+        RecordOutcome(StorageChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 2, breakerOpen: true));
         Assert.Empty(_tracker.Failed);
         Assert.Equal(0, _tracker.Get(_copy).DeniedMs);
     }
@@ -57,60 +59,63 @@ public sealed class AuditTrackerTests
     [Fact]
     public void BreakerOpening_DoesNotRestoreCredit()
     {
-        RecordOutcome(ChallengeOutcome.Failed, At(0));
-        RecordOutcome(ChallengeOutcome.Offline, At(1, breakerOpen: true));
+        RecordOutcome(StorageChallengeOutcome.Failed, At(0));
+        RecordOutcome(StorageChallengeOutcome.Offline, At(1, breakerOpen: true));
         Assert.False(_tracker.Get(_copy).HasCredit);
     }
 
     [Fact]
     public void TwoDenials_WhileAdvertised_Fail()
     {
-        Assert.Equal(AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(0)));
+        Assert.Equal(AuditVerdict.Denied, RecordOutcome(StorageChallengeOutcome.NotHeld, At(0)));
         Assert.True(_tracker.Get(_copy).HasCredit);
-        Assert.Equal(AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs - 1)));
+        Assert.Equal(
+            AuditVerdict.Denied, RecordOutcome(StorageChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs - 1)));
         Assert.True(_tracker.Get(_copy).HasCredit);
-        Assert.Equal(AuditVerdict.Failed, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs)));
+        Assert.Equal(AuditVerdict.Failed, RecordOutcome(StorageChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs)));
         Assert.False(_tracker.Get(_copy).HasCredit);
     }
 
     [Fact]
     public void Denial_ThenWithdrawal_KeepsCredit()
     {
-        RecordOutcome(ChallengeOutcome.NotHeld, At(0));
+        RecordOutcome(StorageChallengeOutcome.NotHeld, At(0));
         Assert.Equal(
             AuditVerdict.Inconclusive,
-            RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, claimed: false)));
+            RecordOutcome(StorageChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, claimed: false)));
         Assert.True(_tracker.Get(_copy).HasCredit);
         // If the holder advertises the copy again, the next denial counts as the first.
-        Assert.Equal(AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 1)));
+        Assert.Equal(
+            AuditVerdict.Denied, RecordOutcome(StorageChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 1)));
     }
 
     [Fact]
     public void Restart_BetweenTwoDenials_ResetsTheCount()
     {
-        RecordOutcome(ChallengeOutcome.NotHeld, At(0, started: 5));
+        RecordOutcome(StorageChallengeOutcome.NotHeld, At(0, started: 5));
         Assert.Equal(
-            AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, started: 6)));
+            AuditVerdict.Denied,
+            RecordOutcome(StorageChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, started: 6)));
         Assert.True(_tracker.Get(_copy).HasCredit);
     }
 
     [Fact]
     public void Proof_BetweenTwoDenials_ResetsTheCount()
     {
-        RecordOutcome(ChallengeOutcome.NotHeld, At(0));
-        RecordOutcome(ChallengeOutcome.Proven, At(1));
-        Assert.Equal(AuditVerdict.Denied, RecordOutcome(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs)));
+        RecordOutcome(StorageChallengeOutcome.NotHeld, At(0));
+        RecordOutcome(StorageChallengeOutcome.Proven, At(1));
+        Assert.Equal(AuditVerdict.Denied, RecordOutcome(StorageChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs)));
     }
 
     [Fact]
     public void SixteenLeavesInARow_RestoreCredit()
     {
-        RecordOutcome(ChallengeOutcome.Failed, At(0));
-        Assert.Equal(AuditVerdict.Passed, RecordOutcome(ChallengeOutcome.Proven, At(1), leaves: 8));
+        RecordOutcome(StorageChallengeOutcome.Failed, At(0));
+        Assert.Equal(AuditVerdict.Passed, RecordOutcome(StorageChallengeOutcome.Proven, At(1), leaves: 8));
         Assert.False(_tracker.Get(_copy).HasCredit);
-        RecordOutcome(ChallengeOutcome.Failed, At(2));
-        Assert.Equal(AuditVerdict.Passed, RecordOutcome(ChallengeOutcome.Proven, At(3), leaves: 8));
-        Assert.Equal(AuditVerdict.Cleared, RecordOutcome(ChallengeOutcome.Proven, At(4), leaves: 8));
+        RecordOutcome(StorageChallengeOutcome.Failed, At(2));
+        Assert.Equal(AuditVerdict.Passed, RecordOutcome(StorageChallengeOutcome.Proven, At(3), leaves: 8));
+        Assert.Equal(AuditVerdict.Cleared, RecordOutcome(StorageChallengeOutcome.Proven, At(4), leaves: 8));
         Assert.True(_tracker.Get(_copy).HasCredit);
         Assert.Empty(_tracker.Failed);
     }
@@ -118,7 +123,7 @@ public sealed class AuditTrackerTests
     [Fact]
     public void Restore_FailedCopy_StaysFailed()
     {
-        RecordOutcome(ChallengeOutcome.Failed, At(7));
+        RecordOutcome(StorageChallengeOutcome.Failed, At(7));
         var later = new AuditTracker();
         later.Restore(_copy, _tracker.Get(_copy));
         Assert.Equal(_tracker.Failed, later.Failed);

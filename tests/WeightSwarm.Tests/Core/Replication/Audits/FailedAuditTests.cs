@@ -39,7 +39,7 @@ public sealed class FailedAuditTests
     public void Plan_AllOtherCopiesFailed_HasNoSourceForTheSlice()
     {
         var view = _swarm.SeenBy(4).WithFailedAudits((1, 1), (2, 1), (3, 1));
-        var plan = new Planner().Plan(view, SwarmFixture.CreateSituation(), SwarmFixture.Now);
+        var plan = new ReplicationPlanner().Plan(view, SwarmFixture.CreateSituation(), SwarmFixture.Now);
         Assert.Contains("no source", plan.Steps.Single(s => s.Slice == 1).Reason, StringComparison.Ordinal);
     }
 

@@ -26,7 +26,7 @@ public sealed class FetchProgressChallengerTests
     private static readonly long _ttl = _timings.U0.ClaimTtlMs;
 
     private readonly SwarmViewBuilder _views = new(Founder.Id);
-    private readonly CoreOutbox _outbox = new();
+    private readonly CoreOutputCollector _outbox = new();
     private readonly FetchProgressChallenger _state;
     private Instant _now = Now;
     private ulong _seq;
@@ -56,7 +56,7 @@ public sealed class FetchProgressChallengerTests
         // No further challenge is sent while one is open.
         Claim(0, 9, 0b1111);
         Assert.Empty(DrainRequests());
-        EndChallenge(request, ChallengeOutcome.Proven);
+        EndChallenge(request, StorageChallengeOutcome.Proven);
         Assert.Empty(DrainRequests());
         Advance(_ttl / 4 - 1);
         Assert.Empty(DrainRequests());
@@ -77,15 +77,15 @@ public sealed class FetchProgressChallengerTests
         var request = Assert.Single(DrainRequests());
         Advance(1_000);
         Claim(0, 9, 0b1111);
-        EndChallenge(request, ChallengeOutcome.Proven);
+        EndChallenge(request, StorageChallengeOutcome.Proven);
         Assert.Equal(
             (reportedMs, true, false), (GetClaim(0).ProgressAtMs, GetClaim(0).IsSuspect, GetClaim(0).IsDisproved));
     }
 
     [Theory]
-    [InlineData(ChallengeOutcome.Offline)]
-    [InlineData(ChallengeOutcome.Unknown)]
-    public void UnprovenProgress_DoesNotCount_AndIsChallengedWithBackoff(ChallengeOutcome outcome)
+    [InlineData(StorageChallengeOutcome.Offline)]
+    [InlineData(StorageChallengeOutcome.Unknown)]
+    public void UnprovenProgress_DoesNotCount_AndIsChallengedWithBackoff(StorageChallengeOutcome outcome)
     {
         Claim(0, 0);
         Advance(_ttl / 2);
@@ -107,7 +107,7 @@ public sealed class FetchProgressChallengerTests
         Assert.Equal(6, requestCount);
         // The first successful proof makes the progress count.
         Advance(4 * Minute);
-        EndChallenge(Assert.Single(DrainRequests()), ChallengeOutcome.Proven);
+        EndChallenge(Assert.Single(DrainRequests()), StorageChallengeOutcome.Proven);
         Assert.True(GetClaim(0).ProgressAtMs > startMs + 3_000_000);
     }
 
@@ -132,7 +132,7 @@ public sealed class FetchProgressChallengerTests
     public void Claim_WithFailedProof_IsDisproved()
     {
         var request = StartChallenge(0);
-        EndChallenge(request, ChallengeOutcome.Failed);
+        EndChallenge(request, StorageChallengeOutcome.Failed);
         Assert.True(GetClaim(0).IsDisproved);
         Claim(0, 50, 255, 255, 255);
         Advance(_ttl);
@@ -143,12 +143,12 @@ public sealed class FetchProgressChallengerTests
     [Fact]
     public void Claim_IsDisproved_OnlyByTheSecondDenial()
     {
-        EndChallenge(StartChallenge(0), ChallengeOutcome.NotHeld);
+        EndChallenge(StartChallenge(0), StorageChallengeOutcome.NotHeld);
         Assert.False(GetClaim(0).IsDisproved);
         Advance(Minute - 1);
         Assert.Empty(DrainRequests());
         Advance(1);
-        EndChallenge(Assert.Single(DrainRequests()), ChallengeOutcome.NotHeld);
+        EndChallenge(Assert.Single(DrainRequests()), StorageChallengeOutcome.NotHeld);
         Assert.True(GetClaim(0).IsDisproved);
     }
 
@@ -157,7 +157,7 @@ public sealed class FetchProgressChallengerTests
     {
         var request = StartChallenge(0);
         PublishClaim(0, new V1.Claim { Cancelled = true });
-        EndChallenge(request, ChallengeOutcome.Failed);
+        EndChallenge(request, StorageChallengeOutcome.Failed);
         Claim(0, 50, 255);
         Assert.False(GetClaim(0).IsDisproved);
     }
@@ -167,7 +167,8 @@ public sealed class FetchProgressChallengerTests
     {
         var request = StartChallenge(0);
         _state.OnChallengeEnded(
-            new CoreInput.ProgressEnded(request.Claim, new Nonce(1), ChallengeOutcome.Failed, ""), _timings, _now);
+            new CoreInput.ProgressEnded(request.Claim, new Nonce(1), StorageChallengeOutcome.Failed, ""), _timings,
+            _now);
         Assert.False(GetClaim(0).IsDisproved);
     }
 
@@ -180,13 +181,13 @@ public sealed class FetchProgressChallengerTests
         foreach (var slice in slices) Claim(slice, 5, 1);
         MarkSuspect(slices);
         var first = Assert.Single(DrainRequests());
-        EndChallenge(first, ChallengeOutcome.Proven);
+        EndChallenge(first, StorageChallengeOutcome.Proven);
         var four = DrainRequests();
         Assert.Equal(4, four.Count);
-        foreach (var request in four) EndChallenge(request, ChallengeOutcome.Proven);
+        foreach (var request in four) EndChallenge(request, StorageChallengeOutcome.Proven);
         var rest = DrainRequests();
         Assert.Equal(3, rest.Count);
-        EndChallenge(rest[0], ChallengeOutcome.Offline);
+        EndChallenge(rest[0], StorageChallengeOutcome.Offline);
         Assert.Empty(DrainRequests());
         Assert.Equal(8, four.Concat(rest).Append(first).Select(request => request.Nonce).Distinct().Count());
         Assert.Equal(8, four.Concat(rest).Append(first).Select(request => request.Claim).Distinct().Count());
@@ -203,15 +204,16 @@ public sealed class FetchProgressChallengerTests
         Assert.True(_state.NextDueMs <= _now.MonotonicMs);
         var request = Assert.Single(DrainRequests());
         Assert.Equal(long.MaxValue, _state.NextDueMs);
-        EndChallenge(request, ChallengeOutcome.Offline);
+        EndChallenge(request, StorageChallengeOutcome.Offline);
         Assert.Equal(_now.MonotonicMs + _timings.PlanMs, _state.NextDueMs);
     }
 
     [Theory]
-    [InlineData(ChallengeOutcome.Failed, true)]
-    [InlineData(ChallengeOutcome.Offline, false)]
-    [InlineData(ChallengeOutcome.Proven, false)]
-    public void Claimant_WithFailedProofs_BreaksClaims_WhenOthersFinishThem(ChallengeOutcome outcome, bool breaks)
+    [InlineData(StorageChallengeOutcome.Failed, true)]
+    [InlineData(StorageChallengeOutcome.Offline, false)]
+    [InlineData(StorageChallengeOutcome.Proven, false)]
+    public void Claimant_WithFailedProofs_BreaksClaims_WhenOthersFinishThem(
+        StorageChallengeOutcome outcome, bool breaks)
     {
         for (var slice = 0; slice < 3; slice++) Claim(slice, 0);
         Advance(_ttl / 2);
@@ -233,7 +235,7 @@ public sealed class FetchProgressChallengerTests
         for (var percent = 1; percent < 8; percent++)
         {
             for (var slice = 0; slice < 4; slice++) Claim(slice, percent, (byte)percent);
-            foreach (var request in DrainRequests()) EndChallenge(request, ChallengeOutcome.Offline);
+            foreach (var request in DrainRequests()) EndChallenge(request, StorageChallengeOutcome.Offline);
             Advance(Minute);
         }
         // The fourth claim was never checked, so it is not suspect.
@@ -262,7 +264,7 @@ public sealed class FetchProgressChallengerTests
         return [.. _outbox.Drain().OfType<CoreOutput.RequestProgressProof>()];
     }
 
-    private void EndChallenge(CoreOutput.RequestProgressProof request, ChallengeOutcome outcome) =>
+    private void EndChallenge(CoreOutput.RequestProgressProof request, StorageChallengeOutcome outcome) =>
         _state.OnChallengeEnded(new CoreInput.ProgressEnded(request.Claim, request.Nonce, outcome, ""), _timings, _now);
 
     private void Advance(long ms) => _now = _now.Plus(ms);

@@ -52,7 +52,7 @@ public sealed class TimedCoreTests
     /// <summary>
     /// Advances time while the peer stays online and holds slice 0. Challenges end with the given outcomes.
     /// </summary>
-    private List<CoreOutput> Advance(long ms, TimedHashOutcome timed, ChallengeOutcome audit)
+    private List<CoreOutput> Advance(long ms, TimedHashOutcome timed, StorageChallengeOutcome audit)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -89,12 +89,13 @@ public sealed class TimedCoreTests
     public void TimedChallenge_WithoutAMismatch_TriggersNoFullAudit(TimedHashOutcome outcome)
     {
         var outputs = Advance(
-            2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, ChallengeOutcome.Proven);
+            2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, StorageChallengeOutcome.Proven);
         var requests = outputs.OfType<CoreOutput.RequestTimedHash>().ToList();
         Assert.InRange(requests.Count, 1, 2);
         Assert.All(requests, request => Assert.Equal(Copy(0), request.Copy));
         Assert.DoesNotContain(
-            outputs.OfType<CoreOutput.RequestAudit>(), request => request.Leaves == ChallengeLeafSelector.MaxLeaves);
+            outputs.OfType<CoreOutput.RequestAudit>(),
+            request => request.Leaves == StorageChallengeBlockSelector.MaxLeaves);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
@@ -103,11 +104,11 @@ public sealed class TimedCoreTests
     {
         var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedHashOutcome.Different,
-            ChallengeOutcome.Proven);
+            StorageChallengeOutcome.Proven);
         Assert.NotEmpty(outputs.OfType<CoreOutput.RequestTimedHash>());
         Assert.InRange(
             outputs.OfType<CoreOutput.RequestAudit>()
-                .Count(request => request.Leaves == ChallengeLeafSelector.MaxLeaves), 2, 4);
+                .Count(request => request.Leaves == StorageChallengeBlockSelector.MaxLeaves), 2, 4);
         Assert.Empty(_bench.Core.Audits.Failed);
         Assert.True(_bench.Core.TimedHashes.Get(Copy(0)).Different > 0);
     }

@@ -14,7 +14,7 @@ public sealed class TimedHashChallengerTests
     private static readonly Timings _timings = Timings.Drill;
     private static readonly Entry _model = SwarmFixture.Model(0, 4);
 
-    private readonly CoreOutbox _outbox = new();
+    private readonly CoreOutputCollector _outbox = new();
     private readonly TimedHashChallenger _state;
     private long _elapsedMs;
 
@@ -38,7 +38,7 @@ public sealed class TimedHashChallengerTests
             foreach (var request in _outbox.Drain().OfType<CoreOutput.RequestTimedHash>())
             {
                 Assert.Equal(
-                    (TimedHashSpanSelector.MaxSpans, _timings.AuditTimeoutMs), (request.Spans, request.TimeoutMs));
+                    (TimedChallengeSpanSelector.MaxSpans, _timings.AuditTimeoutMs), (request.Spans, request.TimeoutMs));
                 requests.Add(request.Copy);
                 _state.OnChallengeEnded(new CoreInput.TimedEnded(request.Copy, request.Nonce, outcome));
             }
@@ -97,9 +97,9 @@ public sealed class TimedHashChallengerTests
     {
         var view = ThreeNodes().SeenBy(1);
         Advance(view, _timings.TimedChallengeMs, TimedHashOutcome.Slow);
-        Assert.Equal(new TimedChallengeResults(0, 1, 0, 0, true), _state.Tracker.Get(Copy(2, 0)));
+        Assert.Equal(new TimedStorageChallengeResults(0, 1, 0, 0, true), _state.Tracker.Get(Copy(2, 0)));
         Advance(view, _timings.TimedChallengeMs);
-        Assert.Equal(new TimedChallengeResults(1, 1, 0, 0, false), _state.Tracker.Get(Copy(2, 0)));
+        Assert.Equal(new TimedStorageChallengeResults(1, 1, 0, 0, false), _state.Tracker.Get(Copy(2, 0)));
         // Results are dropped once the peers no longer hold the copies.
         Advance(new SwarmFixture().WithCopies(3).Nodes(1, 3).With(_model).Holds(1, 0).SeenBy(1), _timings.PlanMs * 2);
         Assert.Empty(_state.Tracker.Copies);

@@ -87,13 +87,13 @@ public sealed class OriginCheckSchedulerTests
     [InlineData(1, 2)]
     [InlineData(3, 4)]
     [InlineData(5, 7)]
-    [InlineData(12, 12 + ReplicaReleaseRule.TrimMargin)]
+    [InlineData(12, 12 + ReplicaDeletionProcedure.TrimMargin)]
     public void Target_IsRaised_WhileTheOriginHasChanged_ButNotForReleases(int copies, int raised)
     {
         var model = new WatchedModel(holders: 2, copies) { ObservedState = _ => DownloadOriginState.Disabled };
         model.Advance(Day);
         Assert.Equal(raised, model.Target);
-        var facts = new ReplicaReleaseInputsReader(model.View, model.Holders[0].Id, model.Now);
+        var facts = new ReplicaDeletionInputsReader(model.View, model.Holders[0].Id, model.Now);
         Assert.Equal(copies, facts.Read(model.View.Models[0].Entry.ModelId, 0)!.Target);
         model.ObservedState = _ => DownloadOriginState.There;
         model.Advance(8 * Day);

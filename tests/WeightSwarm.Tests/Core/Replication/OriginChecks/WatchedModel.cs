@@ -94,7 +94,7 @@ internal sealed class WatchedModel
 
     private void Offer(Record record)
     {
-        Assert.Equal(RecordAcceptance.Accepted, _records.Offer(record, Now));
+        Assert.Equal(AddRecordResult.Accepted, _records.Offer(record, Now));
         _views.OnAccepted(record, Now);
     }
 }

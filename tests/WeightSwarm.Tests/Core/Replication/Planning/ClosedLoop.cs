@@ -233,7 +233,7 @@ internal sealed class ClosedLoop
         }
 
         public int Number { get; }
-        public Planner Planner { get; } = new();
+        public ReplicationPlanner Planner { get; } = new();
         public bool Dead { get; set; }
         public long FreeBytes { get; set; }
         public long NextPlanMs { get; set; }

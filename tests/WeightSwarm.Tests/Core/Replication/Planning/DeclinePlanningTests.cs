@@ -17,7 +17,7 @@ public sealed class DeclinePlanningTests
         new SwarmFixture().WithCopies(copies).With(SwarmFixture.Model(0, 1)).Node(9, free: 0).Holds(9, 0);
 
     private static PlanStep GetStep(SwarmFixture swarm, int node, params ModelDeclineRule[] own) =>
-        Assert.Single(new Planner().Plan(
+        Assert.Single(new ReplicationPlanner().Plan(
             swarm.SeenBy(node), SwarmFixture.CreateSituation() with { Declines = new ModelDeclineRuleSet([.. own]) },
             SwarmFixture.Now).Steps);
 
@@ -56,12 +56,12 @@ public sealed class DeclinePlanningTests
         var own = SwarmFixture.CreateSituation(
             fetching: SliceSet.All(1)) with
         { Declines = new ModelDeclineRuleSet([_noMit]) };
-        var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
+        var step = Assert.Single(new ReplicationPlanner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
         Assert.Equal(PlanAction.Cancel, step.Action);
         var repair = SwarmFixture.CreateSituation(
             fetching: SliceSet.All(1), held: SliceSet.All(1)) with
         { Declines = own.Declines };
-        step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), repair, SwarmFixture.Now).Steps);
+        step = Assert.Single(new ReplicationPlanner().Plan(swarm.SeenBy(1), repair, SwarmFixture.Now).Steps);
         Assert.Equal(PlanAction.Fetch, step.Action);
     }
 
@@ -72,7 +72,7 @@ public sealed class DeclinePlanningTests
         var own = SwarmFixture.CreateSituation(
             held: SliceSet.All(1)) with
         { Declines = new ModelDeclineRuleSet([_noMit]) };
-        var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
+        var step = Assert.Single(new ReplicationPlanner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
         Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
 

@@ -88,7 +88,7 @@ public sealed class ProbationTests
         var swarm = FiveCopySwarm().Node(1).Node(2, free: 0).Holds(2, 0);
         for (var i = 0; i < 1000; i++) swarm.OnProbation(1000 + i);
         var step = Assert.Single(
-            new Planner().Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
+            new ReplicationPlanner().Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
         Assert.InRange(step.DueInMs, 0, Timings.Drill.U0.StepMs);
     }
 
@@ -102,7 +102,8 @@ public sealed class ProbationTests
             .Select(i => new OtherSliceHolder(SwarmFixture.Id(i), [], true, OnProbation: true))
             .Concat(Enumerable.Range(100, established).Select(i => new OtherSliceHolder(SwarmFixture.Id(i), [], true)));
         Assert.Equal(
-            relied, ReplicaReleaseRule.CountSeen(new ReplicaReleaseInputs { Target = 5, Holders = [.. holders] }));
+            relied, ReplicaDeletionProcedure.CountSeen(
+                new ReplicaDeletionInputs { Target = 5, Holders = [.. holders] }));
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ namespace WeightSwarm.Tests.Core.Replication.Planning;
 public sealed class ShardedPlanTests
 {
     private const int Bits = 3;
-    private static readonly int _bucket = Bucket.Compute(SwarmFixture.Model(0, 1).ModelId, Bits);
+    private static readonly int _bucket = CatalogueShard.Compute(SwarmFixture.Model(0, 1).ModelId, Bits);
 
     private static SwarmView CreateView(SwarmFixture swarm, Func<int, int[]> buckets, bool watched = true)
     {
@@ -45,12 +45,12 @@ public sealed class ShardedPlanTests
     {
         var swarm = CreateSwarm(9).Holds(9, 0);
         var own = SwarmFixture.CreateSituation();
-        Assert.NotEmpty(new Planner().Plan(CreateView(swarm, _ => []), own, SwarmFixture.Now).Steps);
+        Assert.NotEmpty(new ReplicationPlanner().Plan(CreateView(swarm, _ => []), own, SwarmFixture.Now).Steps);
         var others = CreateView(swarm, _ => [], watched: false);
-        Assert.Empty(new Planner().Plan(others, own, SwarmFixture.Now).Steps);
+        Assert.Empty(new ReplicationPlanner().Plan(others, own, SwarmFixture.Now).Steps);
         Assert.Empty(HealthReport.FromView(others, SwarmFixture.Now).Models);
         // A running fetch is not cancelled as if the model had left the catalogue.
-        Assert.Empty(new Planner()
+        Assert.Empty(new ReplicationPlanner()
             .Plan(others, SwarmFixture.CreateSituation(fetching: SliceSet.All(1)), SwarmFixture.Now).Steps);
     }
 
@@ -61,10 +61,10 @@ public sealed class ShardedPlanTests
     public void Plan_DoesNotWaitForUnsubscribedNodes()
     {
         var swarm = CreateSwarm(120, copies: 3).Holds(9, 0);
-        var unsubscribed = new Planner().Plan(
+        var unsubscribed = new ReplicationPlanner().Plan(
             CreateView(swarm, n => n is 1 or 9 ? [_bucket] : [(_bucket + 1) % 8]), SwarmFixture.CreateSituation(),
             SwarmFixture.Now).Steps;
-        var all = new Planner()
+        var all = new ReplicationPlanner()
             .Plan(CreateView(swarm, _ => [_bucket]), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps;
         var (waits, longer) = (Assert.Single(unsubscribed).DueInMs, Assert.Single(all).DueInMs);
         Assert.InRange(waits, 0, Timings.Drill.U1.ConfirmMs + Timings.Drill.U1.StepMs);
@@ -95,7 +95,7 @@ public sealed class ShardedPlanTests
     [Fact]
     public void Shortfall_TopRankedNodesSubscribeToFillIt()
     {
-        static int[] GetBuckets(int node) => [Bucket.GetAssigned(SwarmFixture.Id(node), Bits)];
+        static int[] GetBuckets(int node) => [CatalogueShard.GetAssigned(SwarmFixture.Id(node), Bits)];
         var nodes = Enumerable.Range(1, 60).ToList();
         var candidates = nodes.Count(n => GetBuckets(n).Contains(_bucket));
         var copies = (candidates + 3) / 2;
@@ -103,15 +103,17 @@ public sealed class ShardedPlanTests
         List<int> joined = [];
         foreach (var node in nodes.Where(n => !GetBuckets(n).Contains(_bucket)))
         {
-            var own = new OwnBucketSubscriptions(SwarmFixture.Id(node), new CatalogueShardingRules(1, 0, Bits), 0);
+            var own = new OwnCatalogueShardSubscriptions(
+                SwarmFixture.Id(node), new CatalogueShardingRules(1, 0, Bits), 0);
             own.Shard([], Timings.Real, SwarmFixture.Now);
             var view = CreateView(swarm, GetBuckets) with { Self = SwarmFixture.Id(node) };
-            if (UndersubscribedBucketSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket))
+            if (UndersubscribedShardSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket))
                 joined.Add(node);
         }
         Assert.InRange(joined.Count, 2, 3);
         Assert.Equal(
-            nodes.Where(n => !GetBuckets(n).Contains(_bucket)).OrderBy(n => Bucket.Score(SwarmFixture.Id(n), _bucket))
+            nodes.Where(n => !GetBuckets(n).Contains(_bucket))
+                .OrderBy(n => CatalogueShard.Score(SwarmFixture.Id(n), _bucket))
             .Take(2 * copies - candidates).Order(), joined);
     }
 
@@ -121,18 +123,18 @@ public sealed class ShardedPlanTests
     public void Shortfall_SubscriberStaysWhileNeeded(int candidates, bool stays)
     {
         var view = CreateView(CreateSwarm(20), n => n <= candidates ? [_bucket] : [(_bucket + 1) % 8]);
-        var own = new OwnBucketSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
+        var own = new OwnCatalogueShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
         own.Shard([_bucket], Timings.Real, SwarmFixture.Now);
-        Assert.Equal(stays, UndersubscribedBucketSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket));
+        Assert.Equal(stays, UndersubscribedShardSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket));
     }
 
     [Fact]
     public void Shortfall_FullNodeDoesNotSubscribe()
     {
         var swarm = CreateSwarm(20).Node(1, free: 1);
-        var own = new OwnBucketSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
+        var own = new OwnCatalogueShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
         own.Shard([_bucket], Timings.Real, SwarmFixture.Now);
-        Assert.Empty(UndersubscribedBucketSelector.SelectBuckets(
+        Assert.Empty(UndersubscribedShardSelector.SelectBuckets(
             CreateView(swarm, _ => [(_bucket + 1) % 8]), own, SwarmFixture.Now));
     }
 }

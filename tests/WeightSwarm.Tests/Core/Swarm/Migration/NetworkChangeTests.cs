@@ -85,7 +85,8 @@ public sealed class NetworkChangeTests
         var records = RecordDraft.SignAll(
             [charter, .. CatalogueMigration.Draft(_node.Core)], founder, network, (ulong)now.UnixMs, now.UnixMs);
         var core = new SwarmCore(
-            new CoreDependencies(network, TestRecords.Alice, TestRecords.Alice, new SimDisk(1), 1, new byte[32]), now);
+            new SwarmCoreDependencies(network, TestRecords.Alice, TestRecords.Alice, new SimDisk(1), 1, new byte[32]),
+            now);
         core.Handle(new CoreInput.RecordsRestored([.. records.Select(record => record.Bytes)]), now);
         return core;
     }

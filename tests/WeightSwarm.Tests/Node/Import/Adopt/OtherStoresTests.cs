@@ -76,7 +76,7 @@ public sealed class OtherStoresTests : IDisposable
         var weights = new GgufWriter(3, false).Start(1, 1).Text("general.license").U32(8).Text("apache-2.0")
             .Text("norm").U32(1).Size(1).U32(0).U64(0).Data(32, 4);
         _folder.Write(".lmstudio/models/org/Tiny-GGUF/tiny.gguf", weights);
-        var found = LocalModelSearch.Run([new ToolModelFolder("LM Studio", _folder.Path(".lmstudio/models"))]);
+        var found = LocalModelSearch.Run([new ExternalToolModelFolder("LM Studio", _folder.Path(".lmstudio/models"))]);
         var model = Assert.Single(found.Models);
         Assert.Equal(("org/Tiny-GGUF", "Apache-2.0", ""), (model.Name, model.Licence, model.Problem));
     }
@@ -102,7 +102,8 @@ public sealed class OtherStoresTests : IDisposable
         _folder.Write("models/a.gguf", _weights);
         Directory.CreateSymbolicLink(_folder.Path("link"), _folder.Path("models"));
         var found = LocalModelSearch.Run(
-            [new ToolModelFolder("a", _folder.Path("models")), new ToolModelFolder("b", _folder.Path("link"))]);
+            [new ExternalToolModelFolder("a", _folder.Path("models")),
+                new ExternalToolModelFolder("b", _folder.Path("link"))]);
         Assert.Equal((1, 1), (found.Models.Length, found.Stores.Length));
     }
 
@@ -135,5 +136,5 @@ public sealed class OtherStoresTests : IDisposable
         Assert.DoesNotContain(KnownModelFolders.List(_ => null, ""), store => !Path.IsPathRooted(store.Path));
     }
 
-    private LocalModelSearchResult Run() => LocalModelSearch.Run([new ToolModelFolder("x", _folder.Root)]);
+    private LocalModelSearchResult Run() => LocalModelSearch.Run([new ExternalToolModelFolder("x", _folder.Root)]);
 }

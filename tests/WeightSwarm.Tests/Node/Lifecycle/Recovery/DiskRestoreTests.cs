@@ -109,6 +109,6 @@ public sealed class DiskRestoreTests : IDisposable
         Assert.Single(DiskModelListing.List([disk], verify, _ => { }, _warnings.Add, default));
 
     private async Task<IReadOnlyList<MissingFileRange>> RestoreAsync(params string[] disks) =>
-        (await DiskRestoreHandler.RunAsync(
+        (await RestoreFromDisksHandler.RunAsync(
             new RestoreRequest { Model = "model", Folder = Target }, disks, _ => { }, _warnings.Add, default)).Missing;
 }

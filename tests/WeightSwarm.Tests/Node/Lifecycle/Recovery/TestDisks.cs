@@ -30,7 +30,7 @@ internal static class TestDisks
     {
         var content = cut == 0 ? Content : CreateContent(cut);
         var (metainfo, layout) = (content.Metainfo, ModelDiskLayout.Create(content, cut > 0));
-        var folder = DonationFolder.GetModelFolder(donation, content.Entry.ModelId);
+        var folder = DonatedFolderStructure.GetModelFolder(donation, content.Entry.ModelId);
         foreach (var piece in Enumerable.Range(0, metainfo.Pieces).Take(pieces))
         {
             var (stored, index) = (layout.GetFile(piece), metainfo.GetFileIndex(piece));

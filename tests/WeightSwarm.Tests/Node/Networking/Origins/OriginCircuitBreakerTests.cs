@@ -9,31 +9,31 @@ public sealed class OriginCircuitBreakerTests
     private static readonly Timings _real = Timings.Real;
 
     [Theory]
-    [InlineData(OriginRequestFault.Failing, 0, 0, 1_000)]
-    [InlineData(OriginRequestFault.Failing, 3, 0, 8_000)]
-    [InlineData(OriginRequestFault.Stalled, 50, 0, 900_000)]
-    [InlineData(OriginRequestFault.Busy, 0, 3_600_000, 3_600_000)]
-    [InlineData(OriginRequestFault.Busy, 0, 40 * Day, Day)]
-    [InlineData(OriginRequestFault.Gone, 0, 0, 900_000)]
-    [InlineData(OriginRequestFault.Refused, 2, 0, 3_600_000)]
-    [InlineData(OriginRequestFault.WrongContent, 30, 0, Day)]
-    [InlineData(OriginRequestFault.WrongBytes, 0, 0, Day)]
+    [InlineData(DownloadOriginErrorKind.Failing, 0, 0, 1_000)]
+    [InlineData(DownloadOriginErrorKind.Failing, 3, 0, 8_000)]
+    [InlineData(DownloadOriginErrorKind.Stalled, 50, 0, 900_000)]
+    [InlineData(DownloadOriginErrorKind.Busy, 0, 3_600_000, 3_600_000)]
+    [InlineData(DownloadOriginErrorKind.Busy, 0, 40 * Day, Day)]
+    [InlineData(DownloadOriginErrorKind.Gone, 0, 0, 900_000)]
+    [InlineData(DownloadOriginErrorKind.Refused, 2, 0, 3_600_000)]
+    [InlineData(DownloadOriginErrorKind.WrongContent, 30, 0, Day)]
+    [InlineData(DownloadOriginErrorKind.WrongBytes, 0, 0, Day)]
     public void Backoff_DoublesWithinBoundsForEachFault(
         object fault, int priorFailures, long retryAfterMs, long backoffMs) =>
         Assert.Equal(
             backoffMs, OriginCircuitBreaker.ComputeBackoffMs(
-                new OriginRequestError((OriginRequestFault)fault, "x", retryAfterMs), priorFailures, _real));
+                new DownloadOriginError((DownloadOriginErrorKind)fault, "x", retryAfterMs), priorFailures, _real));
 
     [Fact]
     public void RecordSuccess_ResetsBackoff()
     {
         var health = new OriginCircuitBreaker();
-        health.RecordFailure(CreateDiagnostic(OriginRequestFault.Failing), _real, Now, 0);
-        health.RecordFailure(CreateDiagnostic(OriginRequestFault.Failing), _real, Now + 1_000, 0);
+        health.RecordFailure(CreateDiagnostic(DownloadOriginErrorKind.Failing), _real, Now, 0);
+        health.RecordFailure(CreateDiagnostic(DownloadOriginErrorKind.Failing), _real, Now + 1_000, 0);
         Assert.Equal(2_000, health.GetRemainingBackoffMs(Now + 1_000));
         health.RecordSuccess(Now + 3_000);
         Assert.Null(health.Diagnostic);
-        health.RecordFailure(CreateDiagnostic(OriginRequestFault.Failing), _real, Now + 3_000, 0);
+        health.RecordFailure(CreateDiagnostic(DownloadOriginErrorKind.Failing), _real, Now + 3_000, 0);
         Assert.Equal(1_000, health.GetRemainingBackoffMs(Now + 3_000));
     }
 
@@ -41,19 +41,19 @@ public sealed class OriginCircuitBreakerTests
     public void RecordSuccess_DuringBackoff_ChangesNothing()
     {
         var health = new OriginCircuitBreaker();
-        health.RecordFailure(CreateDiagnostic(OriginRequestFault.WrongBytes), _real, Now, 0);
+        health.RecordFailure(CreateDiagnostic(DownloadOriginErrorKind.WrongBytes), _real, Now, 0);
         health.RecordSuccess(Now + 1);
         Assert.Equal(Day - 1, health.GetRemainingBackoffMs(Now + 1));
-        Assert.Equal(OriginRequestFault.WrongBytes, health.Diagnostic!.Fault);
+        Assert.Equal(DownloadOriginErrorKind.WrongBytes, health.Diagnostic!.Fault);
     }
 
     [Fact]
     public void RecordFailure_WithLesserFault_DoesNotShortenBackoff()
     {
         var health = new OriginCircuitBreaker();
-        health.RecordFailure(CreateDiagnostic(OriginRequestFault.WrongBytes), _real, Now, 0);
-        health.RecordFailure(CreateDiagnostic(OriginRequestFault.Gone), _real, Now, 0);
-        Assert.Equal(OriginRequestFault.WrongBytes, health.Diagnostic!.Fault);
+        health.RecordFailure(CreateDiagnostic(DownloadOriginErrorKind.WrongBytes), _real, Now, 0);
+        health.RecordFailure(CreateDiagnostic(DownloadOriginErrorKind.Gone), _real, Now, 0);
+        Assert.Equal(DownloadOriginErrorKind.WrongBytes, health.Diagnostic!.Fault);
         Assert.Equal(Day, health.GetRemainingBackoffMs(Now));
     }
 
@@ -61,9 +61,9 @@ public sealed class OriginCircuitBreakerTests
     public void RecordFailure_AddsUpToAQuarterOfJitter()
     {
         var health = new OriginCircuitBreaker();
-        health.RecordFailure(CreateDiagnostic(OriginRequestFault.Busy), _real, Now, 999);
+        health.RecordFailure(CreateDiagnostic(DownloadOriginErrorKind.Busy), _real, Now, 999);
         Assert.Equal(1_249, health.GetRemainingBackoffMs(Now));
     }
 
-    private static OriginRequestError CreateDiagnostic(OriginRequestFault fault) => new(fault, "x");
+    private static DownloadOriginError CreateDiagnostic(DownloadOriginErrorKind fault) => new(fault, "x");
 }

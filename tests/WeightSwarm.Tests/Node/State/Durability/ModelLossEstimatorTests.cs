@@ -15,7 +15,7 @@ public sealed class ModelLossEstimatorTests
         return new ModelLossEstimator(view, SwarmFixture.Now, Lifetime).Compute(view.Models[0]);
     }
 
-    private static double ComputeChainLoss(int copies, bool repaired) => new BirthDeathChain(
+    private static double ComputeChainLoss(int copies, bool repaired) => new ReplicaLossMarkovChain(
         Lifetime, repaired ? k => ReplicaRepairTimes.GetMeanDays(3, k) : ReplicaRepairTimes.Never, Math.Max(3, copies))
         .ComputeLossWithin(copies, 365);
 

@@ -265,7 +265,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         store.Membership.Join(
-            _network, new byte[] { 1, 2, 3 }, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:7"), null)]);
+            _network, new byte[] { 1, 2, 3 }, [new InviteBootstrapPeer(IPEndPoint.Parse("127.0.0.1:7"), null)]);
         store.Donations.Save(_donation);
         store.Labels.Save(new FailureDomainLabels("me", "home", 0, ""));
         store.Records.Upsert(CreateRecords(records));

@@ -28,8 +28,8 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     {
         var peers = new[]
         {
-            new InvitePeer(IPEndPoint.Parse("127.0.0.1:4000"), _nodeA),
-            new InvitePeer(IPEndPoint.Parse("[2001:db8::1]:4001"), null),
+            new InviteBootstrapPeer(IPEndPoint.Parse("127.0.0.1:4000"), _nodeA),
+            new InviteBootstrapPeer(IPEndPoint.Parse("[2001:db8::1]:4001"), null),
         };
         using (var store = StoreFiles.Open(_folder))
         {
@@ -51,8 +51,9 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     public void Join_SameNetworkAgain_KeepsTheCharterAndAddsPeers()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Membership.Join(_ours, new byte[] { 7 }, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:1"), null)]);
-        store.Membership.Join(_ours, default, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:2"), _nodeB)]);
+        store.Membership.Join(
+            _ours, new byte[] { 7 }, [new InviteBootstrapPeer(IPEndPoint.Parse("127.0.0.1:1"), null)]);
+        store.Membership.Join(_ours, default, [new InviteBootstrapPeer(IPEndPoint.Parse("127.0.0.1:2"), _nodeB)]);
         var membership = store.Membership.Get()!;
         Assert.Equal([7], membership.Charter.ToArray());
         Assert.Equal(2, membership.InvitePeers.Length);

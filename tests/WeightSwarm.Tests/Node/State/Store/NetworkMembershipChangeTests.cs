@@ -22,7 +22,7 @@ public sealed class NetworkMembershipChangeTests : IDisposable
             TestRecords.Charter(TestRecords.Founder, Policy.Default), TestRecords.Entry(TestRecords.Founder, "a/b"),
             TestRecords.NodeRecord(TestRecords.Bob, 1, 1),
         ],
-        Offers = [new PendingCatalogueOffer(CatalogueBench.CreateEntry(0), 1)],
+        Offers = [new PendingCatalogueSubmission(CatalogueBench.CreateEntry(0), 1)],
     };
 
     private readonly TempFolder _folder = new();
@@ -54,7 +54,7 @@ public sealed class NetworkMembershipChangeTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         store.Membership.Replace(_creation);
-        var invalid = new PendingCatalogueOffer(CatalogueBench.CreateEntry(1) with { Model = null! }, 1);
+        var invalid = new PendingCatalogueSubmission(CatalogueBench.CreateEntry(1) with { Model = null! }, 1);
 
         Assert.Throws<ArgumentNullException>(
             () => store.Membership.Replace(new NetworkMembershipChange(_other) { Offers = [invalid] }));

@@ -37,7 +37,7 @@ public sealed class DonationAwayTests : IDisposable
     private void AssertAway(params string[] fragments)
     {
         var status = _ledger.GetStatus(_donation.Id)!;
-        Assert.Equal((DonationState.Away, 0), (status.State, status.AvailableBytes));
+        Assert.Equal((DonatedFolderState.Away, 0), (status.State, status.AvailableBytes));
         foreach (var fragment in fragments) Assert.Contains(fragment, status.Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.TryReserve(_donation.Id, 0));
         Assert.Null(_ledger.Choose(0));
@@ -45,7 +45,8 @@ public sealed class DonationAwayTests : IDisposable
     }
 
     private void AssertPresent() => Assert.Equal(
-        (DonationState.Present, ""), (_ledger.GetStatus(_donation.Id)!.State, _ledger.GetStatus(_donation.Id)!.Reason));
+        (DonatedFolderState.Present, ""),
+        (_ledger.GetStatus(_donation.Id)!.State, _ledger.GetStatus(_donation.Id)!.Reason));
 
     [Fact]
     public void MissingFolder_IsAwayUntilItReturns()

@@ -59,7 +59,7 @@ public sealed class LowSpacePolicyTests : IDisposable
     [Fact]
     public void OtherReleaseReasons_AreNotDelayed()
     {
-        var drain = CreateDemand(SliceReleaseReason.Drain);
+        var drain = CreateDemand(SliceDeletionReason.Drain);
         Assert.Same(drain, _policy.Apply(_donation, drain, Timings.Real));
     }
 
@@ -69,12 +69,12 @@ public sealed class LowSpacePolicyTests : IDisposable
         _folder.Dispose();
     }
 
-    private SpaceReleaseRequest? AdvanceAndApply(long ms)
+    private FreeUpSpaceRequest? AdvanceAndApply(long ms)
     {
         _time.Advance(TimeSpan.FromMilliseconds(ms));
-        return _policy.Apply(_donation, CreateDemand(SliceReleaseReason.LowSpace), Timings.Real);
+        return _policy.Apply(_donation, CreateDemand(SliceDeletionReason.LowSpace), Timings.Real);
     }
 
-    private static SpaceReleaseRequest CreateDemand(SliceReleaseReason reason) =>
+    private static FreeUpSpaceRequest CreateDemand(SliceDeletionReason reason) =>
         new("/disk", reason, 1, null, ImmutableSortedDictionary<Hash256, SliceSet>.Empty);
 }

@@ -93,7 +93,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         await _rig.SeedAsync();
         await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.WriteByte(0x5a);
         var slow = SliceVerifier.Resume(
-            _rig.Get<IHeldModelSource>().List()[0], slice: 0, cursor: null, new UncachedDiskReader(), 0);
+            _rig.Get<IStoredModelSource>().List()[0], slice: 0, cursor: null, new UncachedDiskReader(), 0);
         await ReportFindingAsync(slice: 0, slow.VerifyNextPiece().Bad!);
         await _rig.WaitForStepAsync("core: verified 0");
         while (!slow.IsDone) slow.VerifyNextPiece();
@@ -129,7 +129,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     public async Task EndDrain_RestoresOnlyDrainedSlices()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.Release(0, SliceReleaseReason.Drain);
+        _rig.Release(0, SliceDeletionReason.Drain);
         _rig.Release(1);
         await _rig.WaitUntilAsync(() => _rig.GetSliceState(1) == (false, true), "slice 1 in the trash");
         Assert.Equal(1, await _rig.Queue.EndDrainAsync());
@@ -142,7 +142,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     public async Task EndDrain_LeavesUnsharedModelInTrash()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.Release(0, SliceReleaseReason.Drain);
+        _rig.Release(0, SliceDeletionReason.Drain);
         _rig.Store.Unshared.Add(_rig.Content.Entry.ModelId, rule: 1);
         Assert.Equal(0, await _rig.Queue.EndDrainAsync());
         Assert.Equal((false, true), _rig.GetSliceState(0));
@@ -156,8 +156,8 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     public async Task Resume_FromStaleStore_VerifiesBeforeAdvertisingOrDeleting()
     {
         await _rig.RecordAsync(0, 1);
-        Assert.True(_rig.Store.Trash.Put(_rig.Key, 1, SliceReleaseReason.Trim, copiesLeft: 5, unproven: false));
-        var marker = DonationMarker.Read(_rig.Donation.Path)!;
+        Assert.True(_rig.Store.Trash.Put(_rig.Key, 1, SliceDeletionReason.Trim, copiesLeft: 5, unproven: false));
+        var marker = DonatedFolderMarkerFile.Read(_rig.Donation.Path)!;
         (marker with { Generation = marker.Generation + 9 }).Write(_rig.Donation.Path);
         await _rig.ResumeAsync();
         Assert.Equal([0, 1], _rig.Store.Scrubs.ListSuspect(_rig.Key));
@@ -173,7 +173,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
         ScrubbedModel.Write(old);
         await _rig.AddAsync(old);
         Directory.Move(old, moved);
-        _rig.Queue.Post(new FetchQueue.CheckInPlace(new LocalModelKey(_rig.Content.Entry.ModelId, old)));
+        _rig.Queue.Post(new ReplicaWorkQueue.CheckInPlace(new LocalModelKey(_rig.Content.Entry.ModelId, old)));
         var warnings = _rig.Get<ReplicaWarnings>();
         await _rig.WaitUntilAsync(() => warnings.All.Count == 1, "a warning about the old location");
         await _rig.AddAsync(moved);
@@ -183,7 +183,7 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
     }
 
     private Task ReportFindingAsync(int slice, params BadPiece[] bad) =>
-        _rig.Get<IHeldModelSource>()
+        _rig.Get<IStoredModelSource>()
             .ReportFindingAsync(new SliceVerificationResult(_rig.Key, slice, [.. bad], IsComplete: true));
 }
 
@@ -221,7 +221,7 @@ public sealed class ReplicaSpaceTests : IAsyncDisposable
     {
         const int LeftoverBytes = 100_000;
         await using var rig = new ReplicaRig();
-        DonationStatus GetStatus() => rig.Get<DonationLedger>().GetStatus(rig.Donation.Id)!;
+        DonatedFolderStatus GetStatus() => rig.Get<DonationLedger>().GetStatus(rig.Donation.Id)!;
         await rig.RecordAsync(1);
         using (var file = File.OpenWrite(rig.GetFilePath("a"))) file.WriteByte(0);
         await rig.ResumeAsync();
@@ -230,7 +230,7 @@ public sealed class ReplicaSpaceTests : IAsyncDisposable
         await rig.WaitUntilAsync(() => GetStatus().ReservedBytes > 0, "a reservation for the slice");
         File.WriteAllBytes(Path.Combine(rig.Key.Folder, ".n.parts"), new byte[LeftoverBytes]);
         rig.Queue.Stop(rig.Content.Entry.ModelId, 0);
-        rig.Queue.Post(new FetchQueue.Refresh());
+        rig.Queue.Post(new ReplicaWorkQueue.Refresh());
         await rig.WaitUntilAsync(() => GetStatus().ReservedBytes == 0, "the reservation to be released");
         Assert.InRange(GetStatus().UsedBytes - before.UsedBytes, LeftoverBytes, 2 * LeftoverBytes);
     }

@@ -20,16 +20,16 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     public async Task StoredEntry_LoadsTheModel_AndOnlyAListingSharesIt()
     {
         await _rig.RecordAsync(0, 1);
-        await _rig.SetListingAsync(ModelListingState.Local);
-        Assert.Empty(_rig.Get<IHeldModelSource>().List());
+        await _rig.SetListingAsync(ModelCatalogueState.Local);
+        Assert.Empty(_rig.Get<IStoredModelSource>().List());
 
         _rig.Store.Entries.Save(_rig.Content.Entry);
         await _rig.TickAsync();
-        Assert.Equal(2, Assert.Single(_rig.Get<IHeldModelSource>().List()).Held.Count);
+        Assert.Equal(2, Assert.Single(_rig.Get<IStoredModelSource>().List()).Held.Count);
         Assert.All(await _rig.GetStepsAsync(), step => Assert.Equal("core: dropped", step));
         Assert.Equal((false, false), _rig.GetSliceState(0));
 
-        await _rig.SetListingAsync(ModelListingState.Proposed);
+        await _rig.SetListingAsync(ModelCatalogueState.Proposed);
         await _rig.WaitForStepAsync("core: held [0 1]");
         Assert.Equal((true, false), _rig.GetSliceState(0));
     }
@@ -38,10 +38,10 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     public async Task Withdrawal_StopsSeeding_OnlyIfByFounder()
     {
         await _rig.HoldAsync(0, 1);
-        await _rig.SetListingAsync(ModelListingState.WithdrawnByCurator);
+        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByCurator);
         Assert.DoesNotContain("engine: Remove", await _rig.GetStepsAsync());
 
-        await _rig.SetListingAsync(ModelListingState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByFounder);
         await _rig.TickAsync();
         await _rig.GetStepsAsync();
         _rig.AssertOrder("core: dropped", "engine: Remove");
@@ -59,7 +59,7 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
             MetainfoHash = Hash256.Compute(torrent),
             MetainfoBytes = torrent.Length,
         };
-        await _rig.SetListingAsync(ModelListingState.Catalogued, entry);
+        await _rig.SetListingAsync(ModelCatalogueState.Catalogued, entry);
         var stored = _rig.Store.Entries.Get(entry.ModelId)!;
         Assert.Equal(("other/name", _rig.Content.Entry.MetainfoHash), (stored.Model, stored.MetainfoHash));
 
@@ -79,14 +79,14 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         await using (var file = File.OpenWrite(_rig.GetFilePath("a"))) file.Write(new byte[4 * ScrubbedModel.Piece]);
         await _rig.ResumeAsync();
 
-        await _rig.SetListingAsync(ModelListingState.Catalogued, Reslice(piecesPerSlice));
+        await _rig.SetListingAsync(ModelCatalogueState.Catalogued, Reslice(piecesPerSlice));
         await _rig.WaitUntilAsync(() => !_rig.Loaded.IsScanningForStrays, "the scan");
         await _rig.GetStepsAsync();
         _rig.AssertOrder("core: held [1]", "core: dropped", $"core: held [{held}]");
         // Unsharing immediately deletes a folder that has no slices; a new entry must not make this one appear empty.
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: false);
 
-        await _rig.SetListingAsync(ModelListingState.Catalogued);
+        await _rig.SetListingAsync(ModelCatalogueState.Catalogued);
         await _rig.WaitUntilAsync(() => _rig.GetSliceState(1).Held, "the original slice");
         Assert.Equal([1], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
     }
@@ -129,13 +129,13 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
     {
         await _rig.RecordAsync();
         File.Delete(_rig.GetFilePath("b"));
-        _rig.Store.Models.Marks.Set(_rig.Key, ModelFolderMark.Scan);
+        _rig.Store.Models.Marks.Set(_rig.Key, ModelFolderFlag.Scan);
         _rig.Store.Entries.Save(_rig.Content.Entry);
-        await _rig.SetListingAsync(ModelListingState.Local);
+        await _rig.SetListingAsync(ModelCatalogueState.Local);
         await _rig.WaitUntilAsync(() => !_rig.Loaded.Held.IsEmpty, "the scan");
         await _rig.TickAsync();
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
-        Assert.Empty(_rig.Store.Models.Marks.List(ModelFolderMark.Scan));
+        Assert.Empty(_rig.Store.Models.Marks.List(ModelFolderFlag.Scan));
         Assert.DoesNotContain("core: verified 0", await _rig.GetStepsAsync());
     }
 
@@ -146,12 +146,12 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         File.Delete(_rig.GetFilePath("b"));
         var ledger = _rig.Get<DonationLedger>();
         var second = ledger.Donate(10_000_000, _rig.At("second")).Donation!;
-        var key = _rig.Key with { Folder = DonationFolder.GetModelFolder(second.Path, _rig.Key.Model) };
+        var key = _rig.Key with { Folder = DonatedFolderStructure.GetModelFolder(second.Path, _rig.Key.Model) };
         ScrubbedModel.Write(Path.Combine(key.Folder, _rig.Content.Metainfo.Name));
         using (ledger.TryReserve(_rig.Donation.Id, ledger.GetStatus(_rig.Donation.Id)!.AvailableBytes))
         {
             var local = new LocalModelFolder(key, second.Id, SliceSet.Empty, []);
-            _rig.Queue.Post(new FetchQueue.Rebuild(local, _rig.Content.Entry));
+            _rig.Queue.Post(new ReplicaWorkQueue.Rebuild(local, _rig.Content.Entry));
             await _rig.TickAsync();
             await _rig.WaitUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count > 0, "the warning");
             Assert.False(File.Exists(_rig.GetFilePath("b")));

@@ -56,7 +56,8 @@ internal sealed class ReplicaRig : IAsyncDisposable
             .AddSingleton<IVolumeInspector>(new FakeVolumes())
             .AddSingleton<ITorrentEngineFactory>(new RecordingEngineFactory(this))
             .AddSingleton(
-                provider => new ModelListingLookup(provider.GetRequiredService<SwarmInbox>(), (_, _) => Listing))
+                provider => new ModelCatalogueStatusLookup(
+                    provider.GetRequiredService<SwarmInbox>(), (_, _) => Listing))
             .BuildServiceProvider();
         _ = ServeAsync(Get<SwarmInbox>());
         Donation = Get<DonationLedger>().Donate(quota, _folder.At("donation")).Donation!;
@@ -67,14 +68,14 @@ internal sealed class ReplicaRig : IAsyncDisposable
         {
             Entry = content.Entry with { MetainfoHash = Store.Content.Put(torrent), MetainfoBytes = torrent.Length },
         };
-        Listing = new ModelListing(ModelListingState.Catalogued, Content.Entry, IsPrivate: true);
+        Listing = new ModelCatalogueStatus(ModelCatalogueState.Catalogued, Content.Entry, IsPrivate: true);
         Key = new LocalModelKey(
-            Content.Entry.ModelId, DonationFolder.GetModelFolder(Donation.Path, Content.Entry.ModelId));
+            Content.Entry.ModelId, DonatedFolderStructure.GetModelFolder(Donation.Path, Content.Entry.ModelId));
         _loop = Get<ReplicaLoop>();
     }
 
     /// <summary>The listing returned for the model; initially catalogued.</summary>
-    public ModelListing Listing { get; set; }
+    public ModelCatalogueStatus Listing { get; set; }
 
     public Donation Donation { get; }
 
@@ -89,7 +90,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     /// <summary>The currently loaded replica.</summary>
     public LocalReplica Loaded => Get<ReplicaTable>().Models[Key.Model];
 
-    public FetchQueue Queue => Get<FetchQueue>();
+    public ReplicaWorkQueue Queue => Get<ReplicaWorkQueue>();
 
     /// <summary>The recorded steps, such as "engine: Remove" and "core: lost 0".</summary>
     public IReadOnlyList<string> Steps => [.. _steps];
@@ -136,7 +137,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public async Task AddAsync(string folder)
     {
         await StartAsync();
-        await Queue.AdoptAsync(Content, folder, InPlaceFolder.ReadStamps(Content.Manifest, folder));
+        await Queue.AdoptAsync(Content, folder, InPlaceSeedingFolder.ReadStamps(Content.Manifest, folder));
     }
 
     /// <summary>Connects the engine to a seeder that has the complete model.</summary>
@@ -150,7 +151,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Releases a slice, as the planner does when enough other nodes hold it.</summary>
-    public void Release(int slice, SliceReleaseReason reason = SliceReleaseReason.Trim) => Queue.MoveToTrash(
+    public void Release(int slice, SliceDeletionReason reason = SliceDeletionReason.Trim) => Queue.MoveToTrash(
         new CoreOutput.MoveToTrash(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
 
     /// <summary>Returns a slice's state as seen by the rest of the daemon.</summary>
@@ -166,7 +167,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
         () =>
         {
             ((JumpingTime)Get<TimeProvider>()).Advance(1_000);
-            Queue.Post(new FetchQueue.Refresh());
+            Queue.Post(new ReplicaWorkQueue.Refresh());
             return _steps.Contains(step);
         },
         step);
@@ -175,15 +176,15 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public Task TickAsync(long afterMs = 1_000)
     {
         ((JumpingTime)Get<TimeProvider>()).Advance(afterMs);
-        Queue.Post(new FetchQueue.Refresh());
+        Queue.Post(new ReplicaWorkQueue.Refresh());
         return Queue.ReconcileAsync();
     }
 
     /// <summary>Changes the model's listing and waits until the replica loop has applied it.</summary>
-    public Task SetListingAsync(ModelListingState state, Entry? entry = null)
+    public Task SetListingAsync(ModelCatalogueState state, Entry? entry = null)
     {
-        Listing = new ModelListing(
-            state, state == ModelListingState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
+        Listing = new ModelCatalogueStatus(
+            state, state == ModelCatalogueState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
         return ResumeAsync();
     }
 

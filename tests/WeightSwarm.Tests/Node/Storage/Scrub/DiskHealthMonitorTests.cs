@@ -22,7 +22,7 @@ public sealed class DiskHealthMonitorTests : IDisposable
     private readonly NodeStore _store;
     private readonly DonationLedger _ledger;
     private readonly DiskHealthMonitor _monitor;
-    private readonly HeldModel _model;
+    private readonly StoredModelSnapshot _model;
 
     public DiskHealthMonitorTests()
     {

@@ -206,15 +206,15 @@ public sealed class ScrubLoopTests : IDisposable
         Assert.Null(failure.Reason);
     }
 
-    private sealed class FakeHolder : IHeldModelSource
+    private sealed class FakeHolder : IStoredModelSource
     {
-        public List<HeldModel> Models { get; } = [];
+        public List<StoredModelSnapshot> Models { get; } = [];
         public List<SliceVerificationResult> Findings { get; } = [];
         public List<int> ReadsBefore { get; } = [];
         public Func<int> Reads { get; set; } = () => 0;
         public Action<SliceVerificationResult>? OnFinding { get; set; }
 
-        public IReadOnlyList<HeldModel> List() => [.. Models];
+        public IReadOnlyList<StoredModelSnapshot> List() => [.. Models];
 
         public Task ReportFindingAsync(SliceVerificationResult finding)
         {

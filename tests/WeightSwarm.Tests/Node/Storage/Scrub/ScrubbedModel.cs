@@ -29,7 +29,7 @@ internal static class ScrubbedModel
     }
 
     /// <summary>Describes the model as fully held in <paramref name="root"/>.</summary>
-    public static HeldModel CreateHeld(string root, Guid? donation = null)
+    public static StoredModelSnapshot CreateHeld(string root, Guid? donation = null)
     {
         var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", Piece, Files));
         Assert.Equal(Pieces, metainfo.Pieces);
@@ -52,7 +52,7 @@ internal static class ScrubbedModel
             Licence = "MIT",
             SliceLeaves = layout.SliceLeaves,
         };
-        return new HeldModel(
+        return new StoredModelSnapshot(
             new LocalModelKey(entry.ModelId, root), new ModelContent(entry, manifest, metainfo), donation,
             ModelDiskLayout.CreateUncut(metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
     }

@@ -10,7 +10,7 @@ public sealed class SliceVerifierTests : IDisposable
 
     private readonly TempFolder _folder = new();
     private readonly FaultyReader _reader = new(new UncachedDiskReader());
-    private readonly HeldModel _model;
+    private readonly StoredModelSnapshot _model;
 
     public SliceVerifierTests()
     {
@@ -132,7 +132,7 @@ public sealed class SliceVerifierTests : IDisposable
         Assert.Empty(_reader.Reads);
     }
 
-    private List<(int, PieceFault)> ReadAll(HeldModel? model = null)
+    private List<(int, PieceFault)> ReadAll(StoredModelSnapshot? model = null)
     {
         var found = new List<(int, PieceFault)>();
         foreach (var slice in Enumerable.Range(0, ScrubbedModel.Slices))

@@ -211,7 +211,7 @@ public sealed class LocationReplicaCountsTests
         swarm.Holds(2, 0).Holds(3, 0);
         var first = GetOrder(swarm)[2];
         var step = Assert.Single(
-            new Planner().Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
+            new ReplicationPlanner().Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
         Assert.Equal(PlanAction.Wait, step.Action);
         // Nodes 12 and 13 are outside the AS and two copies are needed, so this node has the second turn, delayed by
         // two passes.
@@ -219,7 +219,7 @@ public sealed class LocationReplicaCountsTests
         var minWait = Timings.Drill.GetAcquireDelays(step.Urgency).StepMs + (2 * Timings.Drill.PlanMs);
         Assert.InRange(wait, minWait, minWait + Timings.Drill.GetAcquireDelays(step.Urgency).StepMs);
 
-        var planner = new Planner();
+        var planner = new ReplicationPlanner();
         planner.Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now);
         var later = new Instant(
             SwarmFixture.NowMs + Timings.Drill.GetAcquireDelays(step.Urgency).ConfirmMs, SwarmFixture.Now.UnixMs);
@@ -236,7 +236,7 @@ public sealed class LocationReplicaCountsTests
         swarm.Holds(2, 0).Holds(3, 0);
         var first = GetOrder(swarm)[0];
         var step = Assert.Single(
-            new Planner().Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
+            new ReplicationPlanner().Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
         var waits = Timings.Drill.GetAcquireDelays(step.Urgency);
         Assert.InRange(step.DueInMs, 0, waits.ConfirmMs + waits.StepMs - 1);
     }
@@ -279,7 +279,7 @@ public sealed class LocationReplicaCountsTests
     {
         var index = new PlannerNodeTable(view, SwarmFixture.Now);
         new ModelReplicaCounter(index, view.Models[0]).Count(0, withOwnClaim: false);
-        var ranking = new FetchCandidateRanker(index, SwarmFixture.CreateSituation());
+        var ranking = new ReplicaPlacementRanker(index, SwarmFixture.CreateSituation());
         ranking.SelectGroup(view.Models[0].Entry, 0);
         for (; peeks > 1; peeks--) ranking.Peek(1);
         return ranking.Peek(1);

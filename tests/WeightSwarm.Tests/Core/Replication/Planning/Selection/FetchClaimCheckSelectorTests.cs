@@ -24,7 +24,7 @@ public sealed class FetchClaimCheckSelectorTests
         .Nodes(1, Last).Holds(1, 0).Claims(Claimant, 0, score: 1, quietMs: agoMs);
 
     private static Plan ComputePlan(SwarmView view, LocalPlannerInput? own = null) =>
-        new Planner().Plan(view, own ?? SwarmFixture.CreateSituation(), SwarmFixture.Now);
+        new ReplicationPlanner().Plan(view, own ?? SwarmFixture.CreateSituation(), SwarmFixture.Now);
 
     private static List<int> GetChallengers(SwarmFixture swarm) => [.. Enumerable.Range(1, Last)
         .Where(node => !ComputePlan(swarm.SeenBy(node), CreateSituation(node)).ClaimChecks.IsEmpty)];
@@ -78,7 +78,7 @@ public sealed class FetchClaimCheckSelectorTests
             SwarmFixture.CreateSituation() with { FreeBytes = 1 },
             SwarmFixture.CreateSituation() with { Draining = true },
             SwarmFixture.CreateSituation() with { InStartupQuiet = true },
-            SwarmFixture.CreateSituation() with { Health = LocalHealth.DegradedScore },
+            SwarmFixture.CreateSituation() with { Health = LocalNodeHealthScore.DegradedScore },
             SwarmFixture.CreateSituation() with { IsCloned = true }])
             Assert.Empty(ComputePlan(view, own).ClaimChecks);
     }

@@ -48,7 +48,7 @@ public sealed class ModelSectionsTests
     [InlineData("1 now, fewer than before.", 1, 3, 2)]
     public void History_StartsWithASummary(string summary, int copies, params int[] past)
     {
-        var page = CopyHistorySection.Render(
+        var page = ReplicaCountHistorySection.Render(
             [.. past.Select((count, at) => CreateEntry(count, daysAgo: 11 - at))], copies, target: 3, _now).ToString();
         Assert.Contains(summary, page, StringComparison.Ordinal);
     }
@@ -56,7 +56,7 @@ public sealed class ModelSectionsTests
     [Fact]
     public void History_HasAGap_WhereNothingWasRecorded()
     {
-        var page = CopyHistorySection.Render(
+        var page = ReplicaCountHistorySection.Render(
             [CreateEntry(3, daysAgo: 300), CreateEntry(2, daysAgo: 10)], 2, target: 3, _now).ToString();
         Assert.Equal(2, page.Split("class=\"line\" d=\"")[1].Split('"')[0].Count(c => c == 'M'));
     }

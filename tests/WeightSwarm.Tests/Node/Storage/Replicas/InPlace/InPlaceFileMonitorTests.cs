@@ -18,7 +18,7 @@ public sealed class InPlaceFileMonitorTests : IDisposable
     private readonly TempFolder _state = new();
     private readonly TempFolder _owner = new();
     private readonly NodeStore _store;
-    private readonly FetchQueue _queue = new();
+    private readonly ReplicaWorkQueue _queue = new();
     private readonly InPlaceChangeTracker _findings = new();
     private readonly LocalModelKey _key;
     private readonly InPlaceFileMonitor _monitor;
@@ -53,7 +53,7 @@ public sealed class InPlaceFileMonitorTests : IDisposable
     {
         _findings.Set(_key, [new FileChange(Weights, "gone")]);
         await _monitor.StartAsync(default);
-        Assert.Equal(new FetchQueue.CheckInPlace(_key), await NextAsync());
+        Assert.Equal(new ReplicaWorkQueue.CheckInPlace(_key), await NextAsync());
     }
 
     [Fact]
@@ -62,11 +62,12 @@ public sealed class InPlaceFileMonitorTests : IDisposable
         _findings.Set(_key, []);
         await _monitor.StartAsync(default);
         File.Delete(_owner.At(Weights));
-        Assert.Equal(new FetchQueue.CheckInPlace(_key), await NextAsync());
-        Assert.False(_findings.Matches(_key, InPlaceFolder.FindChanges(_owner.Root, _store.Models.Find(_key)!.Files)));
+        Assert.Equal(new ReplicaWorkQueue.CheckInPlace(_key), await NextAsync());
+        Assert.False(
+            _findings.Matches(_key, InPlaceSeedingFolder.FindChanges(_owner.Root, _store.Models.Find(_key)!.Files)));
     }
 
-    private async Task<FetchQueue.Work> NextAsync()
+    private async Task<ReplicaWorkQueue.Work> NextAsync()
     {
         using var timeout = new CancellationTokenSource(_timeout);
         return await _queue.Reader.ReadAsync(timeout.Token);

@@ -1,0 +1,64 @@
+using System.Runtime.InteropServices;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Core.Cluster.FailureDetection;
+
+/// <summary>
+/// The nodes whose liveness this node monitors. Updated incrementally when a node joins: the newcomer may take over
+/// some of them, or become one of them. Only a departure requires a full rebuild.
+/// </summary>
+internal sealed class PeerMonitoringAssignments(NodeId self)
+{
+    private readonly LivenessMonitorSelector.Member _self = new(self);
+    private readonly List<LivenessMonitorSelector.Member> _members = [];
+    // For each subject, the number of monitors ranked ahead of this node; less than LivenessMonitorSelector.PerNode.
+    private readonly SortedDictionary<NodeId, int> _ahead = [];
+    private bool _isMember;
+
+    /// <summary>The nodes that this node monitors, ordered by id.</summary>
+    public IReadOnlyCollection<NodeId> Subjects => _ahead.Keys;
+
+    public bool Contains(NodeId subject) => _ahead.ContainsKey(subject);
+
+    /// <summary>Returns the nodes assigned to monitor the given node, highest rendezvous score first.</summary>
+    public IReadOnlyList<NodeId> GetMonitors(NodeId subject) =>
+        LivenessMonitorSelector.Select(subject, CollectionsMarshal.AsSpan(_members));
+
+    public void Rebuild(IEnumerable<NodeId> nodes, IReadOnlyCollection<NodeId> reachable)
+    {
+        _members.Clear();
+        _members.AddRange(reachable.Select(n => new LivenessMonitorSelector.Member(n)));
+        _isMember = reachable.Contains(self);
+        _ahead.Clear();
+        foreach (var node in nodes) Consider(node);
+    }
+
+    /// <summary>Updates the assignments for a new or newly addressable node; false if a rebuild is needed.</summary>
+    public bool TryApply(MemberArrival arrival)
+    {
+        if (arrival.Node == self && arrival.GainedAddress) return false;
+        if (arrival.GainedAddress) AddMember(new LivenessMonitorSelector.Member(arrival.Node));
+        if (arrival.IsNew) Consider(arrival.Node);
+        return true;
+    }
+
+    private void AddMember(LivenessMonitorSelector.Member member)
+    {
+        _members.Add(member);
+        List<NodeId>? behind = null;
+        foreach (var subject in _ahead.Keys)
+            if (member.Node != subject && member.IsAhead(subject, _self))
+                (behind ??= []).Add(subject);
+        foreach (var subject in behind ?? [])
+            if (++_ahead[subject] == LivenessMonitorSelector.PerNode)
+                _ahead.Remove(subject);
+    }
+
+    private void Consider(NodeId subject)
+    {
+        if (!_isMember || subject == self) return;
+        var ahead = LivenessMonitorSelector.CountAhead(subject, _self, CollectionsMarshal.AsSpan(_members));
+        if (ahead < LivenessMonitorSelector.PerNode) _ahead[subject] = ahead;
+    }
+}

@@ -1,0 +1,12 @@
+using WeightSwarm.Core.Common.Policies;
+
+namespace WeightSwarm.Core.Cluster.Membership;
+
+/// <summary>How long to wait before a peer counts as silent. Longer when this node is unhealthy.</summary>
+internal sealed class PeerSilenceTimeout
+{
+    /// <summary>This node's local health score, from 0 (healthy) to 8.</summary>
+    public int Health { get; set; }
+
+    public long GetSilenceMs(Timings timings) => timings.ProbeMs * timings.ProbeMisses * (1 + Health);
+}

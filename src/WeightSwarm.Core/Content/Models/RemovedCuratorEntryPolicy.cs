@@ -1,0 +1,19 @@
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>Decides which entries the founder re-signs after revoking a key's right to add models.</summary>
+public static class RemovedCuratorEntryPolicy
+{
+    /// <summary>Returns the entry or withdrawal for the founder to re-sign, or null to drop it.</summary>
+    /// <param name="entry">The curator's entry.</param>
+    /// <param name="isWithinBudget">False if the entry never counted; taking it over would bypass the budget.</param>
+    /// <param name="sinceMs">When the key was stolen, Unix milliseconds; 0 if it was not.</param>
+    public static Entry? Decide(AuthoredCatalogueEntry entry, bool isWithinBudget, long sinceMs)
+    {
+        if (!isWithinBudget) return null;
+        if (sinceMs == 0 || entry.Dates.ChangedMs < sinceMs) return entry.Entry;
+        // A withdrawal written by version 0.1 has no date of addition, so every late withdrawal is undone.
+        if (!entry.Entry.Active) return entry.Entry with { Active = true };
+        // The thief may have lowered the copy count of a model added before the theft.
+        return entry.Dates.AddedMs < sinceMs ? entry.Entry with { Copies = 0 } : null;
+    }
+}

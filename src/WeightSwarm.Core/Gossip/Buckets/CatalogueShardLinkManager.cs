@@ -1,0 +1,86 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Dialling;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Buckets;
+
+/// <summary>
+/// Maintains three links to other subscribers of each catalogue shard (bucket) that this node subscribes to, in
+/// addition to the six overlay neighbours. A node with very many shards gets only one link for most of them.
+/// </summary>
+internal sealed class CatalogueShardLinkManager(
+    NodeId self, RecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
+    GossipNeighbourManager overlay, PeerAddressDirectory addresses, PeerDialler dialler, SplitMix64 random)
+{
+    private const int LinksPerBucket = 3, MaxBucketLinks = 48;
+
+    /// <summary>
+    /// Drops links that no longer serve a catalogue shard and adds missing ones, starting with the shards that have the
+    /// fewest links.
+    /// </summary>
+    /// <returns>Whether links are still missing.</returns>
+    public bool Update(Instant now)
+    {
+        foreach (var session in sessions.All)
+            if (session.Active && session.ForBucket && !overlay.ServesBucket(session.Peer)) overlay.Unlink(session);
+        if (FindLacking() is not { Count: > 0 } lacking) return false;
+        foreach (var session in sessions.All)
+            if (session.IsEstablished && TryRequestLink(session, lacking, now))
+                lacking = FindLacking();
+        return lacking.Count > 0 && Dial(lacking, now);
+    }
+
+    /// <summary>Drops all per-shard links after the node has left sharded mode.</summary>
+    public void UnlinkAll()
+    {
+        foreach (var session in sessions.All)
+        {
+            if (session.ForBucket && session.Active) overlay.Unlink(session);
+            session.ForBucket = false;
+        }
+    }
+
+    /// <summary>Requests a link to a new peer if it shares a catalogue shard that has too few links.</summary>
+    public void OnHandshakeCompleted(Session session, Instant now)
+    {
+        if (records.IsSharded && !session.WeWantLink) TryRequestLink(session, FindLacking(), now);
+    }
+
+    private bool TryRequestLink(Session session, List<(int Links, int Bucket)> lacking, Instant now)
+    {
+        if (session.WeWantLink || !lacking.Exists(l => buckets!.IsSubscribed(session.Peer, l.Bucket))) return false;
+        if (!overlay.RequestLink(session, now)) return false;
+        return session.ForBucket = true;
+    }
+
+    private bool Dial(List<(int Links, int Bucket)> lacking, Instant now)
+    {
+        var subscribers = buckets!.GetSubscribers(lacking.Select(l => l.Bucket));
+        var isLacking = false;
+        foreach (var (_, bucket) in lacking)
+        {
+            var candidates = subscribers[bucket];
+            candidates.RemoveAll(
+                n => n == self || sessions.FindByPeer(n) is not null || addresses.GetAddresses(n).Count == 0);
+            isLacking |= candidates.Count > 0;
+            if (dialler.HasFreeSlot && candidates.Count > 0)
+                dialler.Dial(candidates[(int)random.NextBelow(candidates.Count)], now);
+        }
+        return isLacking;
+    }
+
+    /// <summary>Returns the subscribed catalogue shards (buckets) that have too few peer links, fewest first.</summary>
+    private List<(int Links, int Bucket)> FindLacking()
+    {
+        if (sessions.CountWhere(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];
+        List<(int Links, int Bucket)> lacking = [];
+        foreach (var bucket in buckets!.Own.Own)
+        {
+            var links = sessions.CountWhere(s => s.WeWantLink && buckets.IsSubscribed(s.Peer, bucket));
+            if (links < LinksPerBucket) lacking.Add((links, bucket));
+        }
+        lacking.Sort();
+        return lacking;
+    }
+}

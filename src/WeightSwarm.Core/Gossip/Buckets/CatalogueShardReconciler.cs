@@ -1,0 +1,123 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Exchange;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Buckets;
+
+/// <summary>
+/// Reconciles subsets of the records (scopes) with peers. A sharded node reconciles each of its catalogue shards
+/// (buckets) with other subscribers; an unsharded node answers for whichever scope a peer asks about.
+/// </summary>
+internal sealed class CatalogueShardReconciler(
+    RecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
+    ReconciliationExchange comparisons)
+{
+    private const int MaxConcurrent = 4;
+    private const uint FirstBucketScope = 2;
+
+    private long _lastRequestMs = long.MinValue;
+
+    /// <summary>Monotonic time at which the per-shard record indexes can be dropped, unless used before then.</summary>
+    public long EndMs => _lastRequestMs == long.MinValue ? long.MaxValue : _lastRequestMs + 4 * Timings.ReconcileMs;
+
+    private Timings Timings => records.Timings;
+
+    /// <summary>
+    /// Drops the per-shard record indexes once they are unused. An unsharded node keeps them only while peers ask to
+    /// reconcile single shards.
+    /// </summary>
+    public void ForgetScopes(Instant now)
+    {
+        if (now.MonotonicMs < EndMs) return;
+        _lastRequestMs = long.MinValue;
+        records.Indexes.ForgetScopes();
+    }
+
+    /// <summary>Reconciles each subscribed catalogue shard in turn with the neighbours that share it.</summary>
+    public void Update(Instant now)
+    {
+        foreach (var session in sessions.All)
+            if (session.Active)
+                ReconcileBuckets(session, now);
+    }
+
+    /// <summary>
+    /// Handles a reconciliation message for a different set of records than the node normally reconciles, such as one
+    /// catalogue shard.
+    /// </summary>
+    public ProtocolViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
+    {
+        session.UsedMs = now.MonotonicMs;
+        if (message.Scope > ReconcileLimits.MaxScope)
+            return new ProtocolViolationReport(
+                ProtocolViolation.Malformed, $"a reconciliation message was rejected: scope {message.Scope}");
+        if (message.Answer)
+            return message.Scope >= FirstBucketScope ? OnAnswer(session, message, now) : null;
+        if (FindIndex(session, message.Scope, now) is not { } index)
+        {
+            // Answer an unsharded peer with no ranges, then reconcile with it scope by scope.
+            var known = session.ReconcileState;
+            if (message.Scope == AntiEntropy.AllScope && !known.RepeatScheduled &&
+                PeriodicSchedule.IsDue(known.LastMs, Timings.ReconcileMs / 10, now)) known.RepeatSoon(Timings, now);
+            comparisons.End(session, message);
+            return null;
+        }
+        var step = comparisons.CreateReconciler(index).Handle(message);
+        if (comparisons.Execute(session, message, step, now) is { } violation) return violation;
+        if (message.Scope >= FirstBucketScope && IsEqual(step)) MarkReconciled(session, GetBucket(message), now);
+        return null;
+    }
+
+    private ProtocolViolationReport? OnAnswer(Session session, V1.Reconcile message, Instant now)
+    {
+        var known = session.ReconcileState.ByBucket?.GetValueOrDefault(GetBucket(message));
+        if (known is not { Reconciler: { } reconciler }) return null;
+        var step = reconciler.Handle(message);
+        if (comparisons.Execute(session, message, step, now) is { } violation) return violation;
+        if (step.Outcome == ReconcileOutcome.Done) MarkReconciled(session, GetBucket(message), now);
+        return null;
+    }
+
+    private void ReconcileBuckets(Session session, Instant now)
+    {
+        var started = 0;
+        foreach (var bucket in buckets!.Own.Own)
+        {
+            if (!buckets.IsSubscribed(session.Peer, bucket)) continue;
+            var state = session.ReconcileState.GetBucket(bucket);
+            if (!PeriodicSchedule.IsDue(state.LastMs, Timings.ReconcileMs, now) || started++ >= MaxConcurrent) continue;
+            state.LastMs = now.MonotonicMs;
+            state.Reconciler ??= comparisons.CreateReconciler(
+                records.Indexes.GetBucket(bucket, buckets.Own.Rules.Bits));
+            comparisons.Start(session, state.Reconciler, (uint)bucket + FirstBucketScope);
+        }
+    }
+
+    private void MarkReconciled(Session session, int bucket, Instant now)
+    {
+        if (!records.IsSharded || !buckets!.Own.Has(bucket)) return;
+        session.ReconcileState.GetBucket(bucket).LastMs = now.MonotonicMs;
+        if (buckets.IsSubscribed(session.Peer, bucket)) buckets.Own.MarkReconciled(bucket);
+    }
+
+    private static bool IsEqual(ReconcileStep step) =>
+        step is { Outcome: ReconcileOutcome.Done, ToPush.Count: 0, ToWant.Count: 0 };
+
+    private static int GetBucket(V1.Reconcile message) => (int)(message.Scope - FirstBucketScope);
+
+    private RecordIndex? FindIndex(Session session, uint scope, Instant now)
+    {
+        if (scope == AntiEntropy.AllScope || buckets is null) return null;
+        if (scope >= FirstBucketScope && !buckets.Own.Has((int)(scope - FirstBucketScope))) return null;
+        _lastRequestMs = now.MonotonicMs;
+        if (scope == AntiEntropy.GlobalScope && !session.KeepsCatalogue)
+            return records.Indexes.LeasedGlobal.Get(records.GetLeaseCutoffMs(now));
+        var bits = buckets.Own.Rules.Bits;
+        return scope == AntiEntropy.GlobalScope ? records.Indexes.GetGlobal(bits)
+            : scope - FirstBucketScope < 1u << bits ? records.Indexes.GetBucket((int)(scope - FirstBucketScope), bits)
+            : null;
+    }
+}

@@ -1,0 +1,61 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Buckets;
+
+/// <summary>
+/// Decides whether this node should subscribe to catalogue shards (buckets) that have too few subscribers. A shard
+/// needs twice as many subscribers as the replica target, all online, no longer new and with space for a slice;
+/// otherwise a large model or a few departures could leave no node able to take missing slices. The nodes with space
+/// and the lowest hash score for the shard fill the gap. Each node decides for itself, with approximately the same
+/// result.
+/// </summary>
+internal static class UndersubscribedShardSelector
+{
+    /// <summary>Returns the undersubscribed catalogue shards (buckets) that this node should join or stay in.</summary>
+    public static IReadOnlyList<int> SelectBuckets(SwarmView view, OwnCatalogueShardSubscriptions own, Instant now)
+    {
+        if (!view.Nodes.TryGetValue(view.Self, out var self) || !CanTake(self, view)) return [];
+        var others = view.Nodes.Values
+            .Where(n => n.Id != view.Self && n.AbsentSinceMs is null && !n.IsOnProbation(now) && CanTake(n, view))
+            .ToList();
+        var candidates = CountCandidates(others, own.Rules.Count);
+        var wanted = 2 * view.Policy.Copies;
+        List<int> selected = [];
+        foreach (var bucket in GetBucketsInUse(view, own.Rules.Bits))
+            if (candidates[bucket] < wanted &&
+                (own.Has(bucket) || IsAmongFirst(view.Self, bucket, others, wanted - candidates[bucket])))
+                selected.Add(bucket);
+        return selected;
+    }
+
+    private static bool CanTake(NodeView node, SwarmView view) =>
+        !node.Draining && !node.AcceptsNothingNew && !node.BreaksClaims && node.FreeBytes >= view.Policy.SliceBytes;
+
+    private static SortedSet<int> GetBucketsInUse(SwarmView view, int bits) =>
+        [.. view.Models.Select(m => CatalogueShard.Compute(m.Entry.ModelId, bits))];
+
+    private static int[] CountCandidates(List<NodeView> nodes, int buckets)
+    {
+        var candidates = new int[buckets];
+        foreach (var node in nodes)
+        {
+            foreach (var bucket in node.Buckets)
+                if (bucket < buckets)
+                    candidates[bucket]++;
+            for (var bucket = 0; node.Buckets.IsEmpty && bucket < buckets; bucket++) candidates[bucket]++;
+        }
+        return candidates;
+    }
+
+    private static bool IsAmongFirst(NodeId self, int bucket, List<NodeView> others, int first)
+    {
+        var own = CatalogueShard.Score(self, bucket);
+        foreach (var other in others)
+            if (CatalogueShard.Score(other.Id, bucket) < own && !other.Buckets.Contains(bucket) && --first <= 0)
+                return false;
+        return true;
+    }
+}

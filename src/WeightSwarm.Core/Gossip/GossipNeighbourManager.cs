@@ -1,0 +1,169 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Gossip.Buckets;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>
+/// Decides which open streams are overlay links, which carry broadcasts. A node wants six neighbours from the whole
+/// membership, two of which it chose itself. A link is active only when both sides request it. A node grants up to
+/// twelve links, and twelve more to nodes that have none.
+/// </summary>
+internal sealed class GossipNeighbourManager(
+    GossipSessionTable sessions, PlumtreeBroadcaster broadcast, PeerAdmissionControl admission,
+    IMembershipQueries members,
+    CatalogueShardSubscriberTracker? buckets, RecordSet records, CoreOutputCollector outbox, SplitMix64 random)
+{
+    private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
+    private const int WantedOwnChoices = 2, MaxPerWideRange = 3;
+
+    /// <summary>Whether this node has fewer overlay links, pending or accepted, than it wants.</summary>
+    public bool WantsAnyNeighbours => sessions.RequestedLinks < WantedNeighbours;
+
+    /// <summary>Whether this node has too few neighbours in total, or too few that it dialled itself.</summary>
+    public bool WantsNeighbours => WantsAnyNeighbours || LacksOwnChoice;
+
+    /// <summary>Whether too few links go to trusted peers that this node dialled itself.</summary>
+    public bool LacksOwnChoice
+    {
+        get
+        {
+            var lacking = WantedOwnChoices;
+            foreach (var session in sessions.All)
+                if (session.WeWantLink && IsOwnChoice(session) && --lacking == 0)
+                    return false;
+            return true;
+        }
+    }
+
+    private Timings Timings => records.Timings;
+
+    /// <summary>Whether this node dialled the peer itself and the peer is past its trial period.</summary>
+    public bool IsOwnChoice(Session session) => session.Outbound && !members.IsOnProbation(session.Peer);
+
+    /// <summary>Requests links from peers that are already connected.</summary>
+    public void Update(Instant now)
+    {
+        if (sessions.Links >= WantedNeighbours && !LacksOwnChoice) return;
+        foreach (var session in sessions.All)
+            if (session.IsEstablished)
+                RequestIfWanted(session, now);
+    }
+
+    /// <summary>Returns the monotonic time at which a link can next be requested from a connected peer.</summary>
+    public long GetRequestDueMs()
+    {
+        var due = long.MaxValue;
+        var lacksOwn = LacksOwnChoice;
+        if (!WantsAnyNeighbours && !lacksOwn || sessions.Links >= WantedNeighbours && !lacksOwn) return due;
+        foreach (var session in sessions.All)
+            if (session.IsEstablished && !session.WeWantLink && WantsLinkTo(session))
+                due = Math.Min(due, PeriodicSchedule.GetNextDueMs(session.LinkRequestedMs, Timings.ReconcileMs));
+        return due;
+    }
+
+    public void RequestIfWanted(Session session, Instant now)
+    {
+        if (!session.WeWantLink && WantsLinkTo(session)) RequestLink(session, now);
+    }
+
+    /// <summary>
+    /// Requests a link, unless one was requested recently or the peer's score is too low. Returns whether the request
+    /// was sent.
+    /// </summary>
+    public bool RequestLink(Session session, Instant now)
+    {
+        if (!PeriodicSchedule.IsDue(session.LinkRequestedMs, Timings.ReconcileMs, now)) return false;
+        if (!admission.MayLink(session.Peer, now)) return false;
+        (session.WeWantLink, session.LinkRequestedMs, session.ForBucket) = (true, now.MonotonicMs, false);
+        outbox.Send(session.Id, new V1.Frame
+        {
+            Neighbour = new V1.Neighbour { Active = true, Urgent = sessions.Links == 0 },
+        });
+        return true;
+    }
+
+    /// <summary>Handles a peer's request, acceptance, rejection or termination of a link.</summary>
+    public void OnNeighbour(Session session, V1.Neighbour message, Instant now)
+    {
+        var before = session.Active;
+        session.PeerWantsLink = message.Active;
+        if (!message.Active)
+        {
+            session.WeWantLink = false;
+        }
+        else if (!session.WeWantLink)
+        {
+            // Reject explicitly, or the requester would count on this link and not look for another.
+            session.WeWantLink = session.PeerWantsLink =
+                HasCapacityFor(session, GetMaxGranted(message.Urgent)) && admission.MayLink(session.Peer, now);
+            session.ForBucket = session.WeWantLink && ServesBucket(session.Peer);
+            var answer = new V1.Neighbour { Active = session.WeWantLink };
+            outbox.Send(session.Id, new V1.Frame { Neighbour = answer });
+        }
+        if (before && !session.Active && session.Tree.Eager) broadcast.Reroute();
+        if (before || !session.Active) return;
+        session.Tree.Eager = true;
+        session.ReconcileState.RepeatSoon(Timings, now);
+    }
+
+    /// <summary>Ends a link but keeps the stream open.</summary>
+    public void Unlink(Session link)
+    {
+        link.WeWantLink = link.PeerWantsLink = false;
+        outbox.Send(link.Id, new V1.Frame { Neighbour = new V1.Neighbour() });
+        if (link.Tree.Eager) broadcast.Reroute();
+    }
+
+    /// <summary>
+    /// Replaces a random link with another. Otherwise, after a long partition, each side would keep only its internal
+    /// links, and records would cross only through reconciliation. HyParView does not detect such a split either.
+    /// </summary>
+    public void Rotate(Instant now)
+    {
+        var others = sessions.All.Where(s => s.IsEstablished && !s.WeWantLink && !s.PeerWantsLink).ToList();
+        var links = sessions.All.Where(s => s.Active).ToList();
+        if (others.Count == 0) return;
+        if (links.Count >= WantedNeighbours)
+        {
+            // Keep the minimum number of links that this node chose itself.
+            var choices = sessions.CountWhere(s => s.WeWantLink && IsOwnChoice(s));
+            var spare = links.Where(s => !IsOwnChoice(s) || choices > WantedOwnChoices).ToList();
+            if (spare.Count == 0) return;
+            Unlink(spare[(int)random.NextBelow(spare.Count)]);
+        }
+        RequestIfWanted(others[(int)random.NextBelow(others.Count)], now);
+    }
+
+    /// <summary>
+    /// Whether a link to the peer exists to exchange one of this node's catalogue shards. Such a link does not count as
+    /// one of the six neighbours.
+    /// </summary>
+    public bool ServesBucket(NodeId peer) =>
+        records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
+
+    private bool WantsLinkTo(Session session) => WantsAnyNeighbours || IsOwnChoice(session) && LacksOwnChoice;
+
+    private int GetMaxGranted(bool urgent) =>
+        records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
+
+    /// <summary>
+    /// Whether a peer's link request can be granted. New, untrusted nodes get at most half of the links, and each IPv4
+    /// /16 or IPv6 /32 only a few. An attacker with many nodes therefore cannot crowd out peers that have no
+    /// alternative.
+    /// </summary>
+    private bool HasCapacityFor(Session session, int max)
+    {
+        if (sessions.Links >= max) return false;
+        if (members.IsOnProbation(session.Peer) &&
+            sessions.CountWhere(s => s.Active && members.IsOnProbation(s.Peer)) >= max / 2) return false;
+        return IpAddressPrefix.GetWideRange(session.Remote.Address) is not { } wide ||
+            sessions.CountWhere(
+                s => s.Active && IpAddressPrefix.GetWideRange(s.Remote.Address) == wide) < MaxPerWideRange;
+    }
+}

@@ -1,0 +1,228 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Buckets;
+using WeightSwarm.Core.Gossip.Exchange;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>
+/// Broadcasts records using Plumtree (Leitão, Pereira and Rodrigues, Epidemic Broadcast Trees, SRDS 2007). Eager links
+/// carry complete records, and lazy links carry ids. A duplicate makes its link lazy; an announced record that fails to
+/// arrive makes the announcing link eager. The eager links form a self-repairing tree.
+/// </summary>
+internal sealed class PlumtreeBroadcaster(
+    GossipSessionTable sessions, RecordSet records, CatalogueShardSubscriberTracker? buckets, RecordSender sender,
+    CoreOutputCollector outbox)
+{
+    /// <summary>Maximum number of records in a push, or of ids in a message.</summary>
+    public const int MaxIds = 1024;
+
+    private const int MaxMissing = 1 << 14, MaxAnnouncers = 8;
+
+    private readonly SortedDictionary<ulong, MissingRecord> _missing = [];
+    private long _announceDueMs = long.MaxValue, _announcedMs = long.MinValue, _graftDueMs = long.MaxValue;
+
+    /// <summary>An announced record that has not arrived: when to request it, and from whom.</summary>
+    private sealed class MissingRecord(long dueMs)
+    {
+        public long DueMs { get; set; } = dueMs;
+        public List<SessionId> From { get; } = [];
+        public SessionId? RequestedFrom { get; set; }
+    }
+
+    /// <summary>
+    /// Monotonic time of the next batched announcement or request for a missing record. May be early but never late;
+    /// <see cref="long.MaxValue"/> if nothing is pending.
+    /// </summary>
+    public long NextDueMs => Math.Min(_announceDueMs, _graftDueMs);
+
+    private Timings Timings => records.Timings;
+
+    /// <summary>Forwards an accepted record. <paramref name="from"/> is null for this node's own records.</summary>
+    public void Forward(Record record, SessionId? from, Instant now)
+    {
+        var bucket = buckets is { IsNeeded: true } ? buckets.GetBucket(record) : CatalogueShard.None;
+        foreach (var session in sessions.All)
+        {
+            if (!session.Active || session.Id == from) continue;
+            if (!session.KeepsCatalogue && UnexpiredRecordIndex.HasLapsed(record, records.GetLeaseCutoffMs(now)))
+                continue;
+            if (bucket != CatalogueShard.None && !buckets!.Wants(session.Peer, bucket)) continue;
+            // Push own records to every neighbour, so that a single peer cannot censor this node. The link stays eager
+            // until it is pruned, because a peer that receives the record here first prunes its other link.
+            session.Tree.Eager |= from is null;
+            if (from is not null && IsOldRecord(record, now)) AnnounceOld(session, record, now);
+            else if (session.Tree.Eager) outbox.Push(session.Id, record);
+            else Announce(session, record, now);
+        }
+    }
+
+    /// <summary>
+    /// Whether a record is older than the allowed clock skew, and so presumably came through reconciliation. Such
+    /// records are only announced; otherwise a new node would push everything it learns to all of its neighbours.
+    /// </summary>
+    public bool IsOldRecord(Record record, Instant now) => record.IssuedMs + Timings.ClockSkewMs < now.UnixMs;
+
+    /// <summary>Cancels any pending request for a record that has arrived, new or not.</summary>
+    public void OnRecordArrived(Record record) => _missing.Remove(record.Id.Prefix);
+
+    public ProtocolViolationReport? OnIHave(Session session, V1.IHave have, Instant now)
+    {
+        if (ProtocolViolationReport.CheckLength("list of announced ids", have.Ids.Count, MaxIds) is { } tooLong)
+            return tooLong;
+        foreach (var id in have.Ids)
+        {
+            if (records.FindShort(id) is not null) continue;
+            if (!_missing.TryGetValue(id, out var missing))
+            {
+                // Leave the overflow to reconciliation.
+                if (_missing.Count >= MaxMissing) return null;
+                _missing.Add(id, missing = new MissingRecord(now.MonotonicMs + Timings.GraftMs));
+                _graftDueMs = Math.Min(_graftDueMs, missing.DueMs);
+            }
+            if (missing.From.Count < MaxAnnouncers && !missing.From.Contains(session.Id)) missing.From.Add(session.Id);
+        }
+        return null;
+    }
+
+    /// <summary>Handles a Plumtree graft: sends the requested records, and pushes future ones in full.</summary>
+    public ProtocolViolationReport? OnGraft(Session session, V1.Graft graft, Instant now)
+    {
+        if (ProtocolViolationReport.CheckLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong)
+            return tooLong;
+        MakeEager(session);
+        sender.Push(session, graft.Ids.Select(records.FindShort).OfType<Record>(), now);
+        return null;
+    }
+
+    /// <summary>
+    /// Makes a link lazy (ids only) because it delivered a duplicate. It may already be lazy on this side: the peer may
+    /// not have received the earlier prune yet, or a prune and a graft may have crossed and left the two ends in
+    /// different states.
+    /// </summary>
+    public void Prune(Session session, Instant now)
+    {
+        if (!session.Tree.Eager && !PeriodicSchedule.IsDue(session.Tree.PrunedMs, Timings.GraftMs, now)) return;
+        (session.Tree.Eager, session.Tree.PrunedMs) = (false, now.MonotonicMs);
+        outbox.Send(session.Id, new V1.Frame { Prune = new V1.Prune() });
+    }
+
+    /// <summary>
+    /// Handles a Plumtree prune message, which makes a link lazy. If concurrent records cause all eager links to be
+    /// pruned, grafts the link with the lowest latency instead of waiting until a record is missed.
+    /// </summary>
+    public void OnPrune(Session session)
+    {
+        var wasEager = session.Tree.Eager;
+        session.Tree.Eager = false;
+        if (!wasEager || !session.Active) return;
+        Session? nearest = null;
+        foreach (var other in sessions.All)
+        {
+            if (!other.Active) continue;
+            if (other.Tree.Eager) return;
+            if (other != session && (nearest is null || GetRttMs(other) < GetRttMs(nearest))) nearest = other;
+        }
+        if (nearest is not null) MakeEager(nearest);
+    }
+
+    /// <summary>
+    /// Makes a link eager, after it delivered a new record or a graft. If it was lazy, the peer may still act on an
+    /// earlier prune, so a graft is sent. Otherwise the two ends would disagree, the link would carry nothing, and the
+    /// next duplicate would prune the other link too.
+    /// </summary>
+    public void MakeEager(Session session)
+    {
+        if (session.Tree.Eager) return;
+        session.Tree.Eager = true;
+        outbox.Send(session.Id, new V1.Frame { Graft = new V1.Graft() });
+    }
+
+    /// <summary>
+    /// Makes all remaining links eager after an eager link is lost, instead of waiting for a missed record. The next
+    /// record prunes those that are redundant.
+    /// </summary>
+    public void Reroute()
+    {
+        foreach (var session in sessions.All)
+            if (session.Active)
+                MakeEager(session);
+    }
+
+    public void SendAnnouncements(Instant now)
+    {
+        if (_announceDueMs > now.MonotonicMs) return;
+        (_announceDueMs, _announcedMs) = (long.MaxValue, now.MonotonicMs);
+        foreach (var session in sessions.All)
+        {
+            if (session.Tree.PendingAnnouncements.Count == 0) continue;
+            foreach (var ids in session.Tree.PendingAnnouncements.Chunk(MaxIds))
+            {
+                var have = new V1.IHave();
+                have.Ids.AddRange(ids);
+                outbox.Send(session.Id, new V1.Frame { IHave = have });
+            }
+            session.Tree.PendingAnnouncements.Clear();
+        }
+    }
+
+    /// <summary>Requests each missing record from its announcers in turn, until it arrives or none are left.</summary>
+    /// <returns>The sessions that failed to deliver a requested record, once per record.</returns>
+    public IReadOnlyList<SessionId> GraftMissing(Instant now)
+    {
+        if (_graftDueMs > now.MonotonicMs) return [];
+        SortedDictionary<SessionId, V1.Graft> grafts = [];
+        List<SessionId> defaulters = [];
+        foreach (var (id, missing) in _missing.Where(m => m.Value.DueMs <= now.MonotonicMs).Take(MaxIds).ToList())
+        {
+            if (missing.RequestedFrom is { } asked) defaulters.Add(asked);
+            missing.From.RemoveAll(from => sessions.Find(from) is null);
+            if (missing.From.Count == 0)
+            {
+                _missing.Remove(id);
+                continue;
+            }
+            var next = missing.From[0];
+            missing.From.RemoveAt(0);
+            missing.RequestedFrom = next;
+            missing.DueMs = now.MonotonicMs + Timings.GraftRetryMs;
+            if (!grafts.TryGetValue(next, out var graft)) grafts.Add(next, graft = new V1.Graft());
+            graft.Ids.Add(id);
+        }
+        foreach (var (from, graft) in grafts)
+        {
+            var session = sessions.Find(from)!;
+            session.Tree.Eager = true;
+            session.Budget.AllowRequested(graft.Ids.Count);
+            outbox.Send(from, new V1.Frame { Graft = graft });
+        }
+        _graftDueMs = _missing.Count == 0 ? long.MaxValue : _missing.Values.Min(m => m.DueMs);
+        return defaulters;
+    }
+
+    /// <summary>
+    /// Announces the id of an old record to a peer. If there are too many such records, schedules a reconciliation for
+    /// after the burst instead.
+    /// </summary>
+    private void AnnounceOld(Session session, Record record, Instant now)
+    {
+        var isTooMuch = session.ReconcileState.RepeatScheduled || session.Tree.PendingAnnouncements.Count >= MaxIds;
+        if (isTooMuch) session.ReconcileState.RepeatSoon(Timings, now);
+        else Announce(session, record, now);
+    }
+
+    /// <summary>
+    /// Queues a record id for announcement. The first after an idle period is sent immediately; later ones are batched.
+    /// </summary>
+    private void Announce(Session session, Record record, Instant now)
+    {
+        session.Tree.PendingAnnouncements.Add(record.Id.Prefix);
+        if (_announceDueMs == long.MaxValue)
+            _announceDueMs = Math.Max(now.MonotonicMs, PeriodicSchedule.GetNextDueMs(_announcedMs, Timings.AnnounceMs));
+    }
+
+    /// <summary>Returns the round-trip time in milliseconds; unmeasured sessions sort last.</summary>
+    private static long GetRttMs(Session session) => session.RttMs < 0 ? long.MaxValue : session.RttMs;
+}

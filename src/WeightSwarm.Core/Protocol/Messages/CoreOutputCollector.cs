@@ -1,0 +1,60 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Protocol.Messages;
+
+/// <summary>Collects the outputs that the core produces while handling one input.</summary>
+internal sealed class CoreOutputCollector
+{
+    private const int PushBytes = 48 * 1024;
+    private readonly SortedDictionary<SessionId, OpenPushFrame> _open = [];
+    private readonly List<CoreOutput> _outputs = [];
+
+    /// <summary>The last frame queued for a session, if it is a push that can take more records.</summary>
+    private sealed class OpenPushFrame(V1.Push push)
+    {
+        public V1.Push Push { get; } = push;
+        public int Bytes { get; set; }
+    }
+
+    public void Add(CoreOutput output) => _outputs.Add(output);
+
+    public void Send(SessionId to, V1.Frame frame)
+    {
+        if (_open.Count > 0) _open.Remove(to);
+        Add(new CoreOutput.Send(to, frame));
+    }
+
+    public void Close(SessionId session, string reason) => Add(new CoreOutput.Close(session, reason));
+
+    /// <summary>
+    /// Pushes records in frames well below the size limit. Consecutive pushes to a session during one input share a
+    /// frame.
+    /// </summary>
+    public void Push(SessionId to, IEnumerable<Record> records)
+    {
+        foreach (var record in records) Push(to, record);
+    }
+
+    /// <inheritdoc cref="Push(SessionId, IEnumerable{Record})"/>
+    public void Push(SessionId to, Record record)
+    {
+        if (!_open.TryGetValue(to, out var open) || open.Bytes + record.Bytes.Length > PushBytes)
+        {
+            var push = new V1.Push();
+            Send(to, new V1.Frame { Push = push });
+            _open.Add(to, open = new OpenPushFrame(push));
+        }
+        open.Push.Envelopes.Add(UnsafeByteOperations.UnsafeWrap(record.Bytes));
+        open.Bytes += record.Bytes.Length;
+    }
+
+    public IReadOnlyList<CoreOutput> Drain()
+    {
+        if (_outputs.Count == 0) return [];
+        CoreOutput[] outputs = [.. _outputs];
+        _outputs.Clear();
+        _open.Clear();
+        return outputs;
+    }
+}

@@ -1,0 +1,34 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Protocol.Messages;
+
+/// <summary>The reason for deleting a stored model slice.</summary>
+public enum SliceDeletionReason
+{
+    /// <summary>The network has more replicas than its target.</summary>
+    Trim,
+    /// <summary>The volume's free space is below its reserve.</summary>
+    LowSpace,
+    /// <summary>The disk is failing, so its slices are handed over to other nodes while still readable.</summary>
+    DiskFault,
+    /// <summary>The owner reduced the quota below current usage.</summary>
+    Shrink,
+    /// <summary>The owner is emptying (draining) a donated folder or the whole node.</summary>
+    Drain,
+}
+
+/// <summary>
+/// A request to free space in one donated folder, caused by the owner or by the state of a volume. The swarm core
+/// chooses the slices, safest to delete first, and applies its normal safety checks before deleting them.
+/// </summary>
+/// <param name="Donation">The donation's name in reports.</param>
+/// <param name="Reason">Any reason but <see cref="SliceDeletionReason.Trim"/>, which the core determines
+/// itself.</param>
+/// <param name="Bytes">Bytes to free; <see cref="long.MaxValue"/> for everything.</param>
+/// <param name="DeadlineUnixMs">Time after which slices are released without waiting for proofs; null for
+/// never.</param>
+/// <param name="From">The slices stored in the donation, by model id.</param>
+public sealed record FreeUpSpaceRequest(
+    string Donation, SliceDeletionReason Reason, long Bytes, long? DeadlineUnixMs,
+    ImmutableSortedDictionary<Hash256, SliceSet> From);

@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// Divides the catalogue of a large network into shards, so that a node does not need the records of every model. These
+/// are pure functions, identical on every node; see docs/internals/protocol-buckets.md.
+/// </summary>
+internal static class CatalogueShard
+{
+    /// <summary>Maximum number of bits in a shard number, which allows 1,024 catalogue shards.</summary>
+    public const int MaxBits = 10;
+
+    /// <summary>Maximum number of catalogue shards (buckets) that one node subscribes to.</summary>
+    public const int MaxPerNode = 64;
+
+    /// <summary>The shard number of records that belong to no catalogue shard, which every node stores.</summary>
+    public const int None = -1;
+
+    private const ulong AssignmentSeed = 0x6475_7479_2D2D_7631;
+
+    /// <summary>Returns a model's shard: the top <paramref name="bits"/> (1 to 10) bits of its id's hash.</summary>
+    public static int Compute(Hash256 model, int bits = MaxBits)
+    {
+        Span<byte> id = stackalloc byte[Hash256.Size];
+        model.CopyTo(id);
+        return Compute(id, bits);
+    }
+
+    /// <summary>Returns the shard of a record's model, or <see cref="None"/> if all nodes keep the record.</summary>
+    public static int Compute(Record record, int bits)
+    {
+        ArgumentNullException.ThrowIfNull(record);
+        return record.Kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent &&
+            record.Subject.Length >= Hash256.Size ? Compute(record.Subject[..Hash256.Size], bits) : None;
+    }
+
+    /// <summary>
+    /// Returns the catalogue shard that a node always subscribes to: the one with the lowest hash score, or the first
+    /// in a tie. It depends only on the node id, so a shard keeps subscribers even if no node stores its models.
+    /// </summary>
+    public static int GetAssigned(NodeId node, int bits = MaxBits)
+    {
+        var digest = SplitMix64.Absorb(AssignmentSeed, node.Hash);
+        var (best, assigned) = (ulong.MaxValue, 0);
+        for (var bucket = 0; bucket < 1 << bits; bucket++)
+            if (Score(digest, bucket) is var score && score < best) (best, assigned) = (score, bucket);
+        return assigned;
+    }
+
+    /// <summary>Returns the hash score that ranks a node for a catalogue shard; lower is preferred.</summary>
+    public static ulong Score(NodeId node, int bucket) => Score(SplitMix64.Absorb(AssignmentSeed, node.Hash), bucket);
+
+    private static ulong Score(ulong digest, int bucket) =>
+        SplitMix64.Mix(SplitMix64.Mix(digest ^ (ulong)bucket) + digest);
+
+    private static int Compute(ReadOnlySpan<byte> model, int bits) =>
+        (int)(Hash256.Compute(model).Prefix >> (64 - bits));
+}

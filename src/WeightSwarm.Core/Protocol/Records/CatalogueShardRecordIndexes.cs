@@ -1,0 +1,35 @@
+using WeightSwarm.Core.Protocol.Reconciliation;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>A reconciliation index for each catalogue shard (bucket), and one for records in no shard.</summary>
+internal sealed class CatalogueShardRecordIndexes(int bits)
+{
+    private readonly SortedDictionary<int, RecordIndex> _buckets = [];
+
+    public RecordIndex Global { get; } = new();
+
+    public void Add(Record record) => GetIndex(record).Add(new RecordIndexItem(record.IssuedDay, record.Id));
+
+    public void Remove(Record record) => GetIndex(record).Remove(new RecordIndexItem(record.IssuedDay, record.Id));
+
+    public RecordIndex GetBucket(int bucket)
+    {
+        if (!_buckets.TryGetValue(bucket, out var index)) _buckets.Add(bucket, index = new RecordIndex());
+        return index;
+    }
+
+    /// <summary>Drops the indexes of empty catalogue shards that this node does not subscribe to.</summary>
+    public void Trim(ShardedRecordFilter filter)
+    {
+        foreach (var bucket in _buckets.Where(b => b.Value.Count == 0 && !filter.Has(b.Key)).Select(b => b.Key)
+            .ToList())
+            _buckets.Remove(bucket);
+    }
+
+    private RecordIndex GetIndex(Record record)
+    {
+        var bucket = CatalogueShard.Compute(record, bits);
+        return bucket == CatalogueShard.None ? Global : GetBucket(bucket);
+    }
+}

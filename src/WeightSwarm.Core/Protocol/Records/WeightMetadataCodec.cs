@@ -1,0 +1,68 @@
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>Converts and validates the metadata in a catalogue entry that describes the model's weights.</summary>
+internal static class WeightMetadataCodec
+{
+    private const ulong MaxCount = 1UL << 60;
+    private const int MaxHazards = 8;
+    private const int MaxHazardLength = 32;
+    private const int MaxDtypeLength = 16;
+    private const int MaxShards = 1 << 24;
+
+    public static ModelWeightMetadata Map(V1.Facts body) => new()
+    {
+        Parameters = (long)body.Parameters,
+        Dtypes = [.. body.Dtypes.Select(d => new TensorDtypeCount(d.Dtype, (long)d.Parameters, (long)d.Bytes))],
+        Architecture = body.Architecture,
+        ShardsPresent = (int)body.ShardsPresent,
+        ShardsExpected = (int)body.ShardsExpected,
+        BrokenFiles = (int)body.BrokenFiles,
+        Missing = Content.Formats.ModelWeightMetadata.LimitMissing(body.Missing),
+        Hazards = [.. body.Hazards],
+        Related = RelatedModels.Create(
+            body.Needed.Select(needed => new RequiredModel(needed.Model, [.. needed.Parts])), body.MadeFrom),
+    };
+
+    public static V1.Facts Map(ModelWeightMetadata facts)
+    {
+        var body = new V1.Facts
+        {
+            Parameters = (ulong)facts.Parameters,
+            Architecture = facts.Architecture,
+            ShardsPresent = (uint)facts.ShardsPresent,
+            ShardsExpected = (uint)facts.ShardsExpected,
+            BrokenFiles = (uint)facts.BrokenFiles,
+        };
+        body.Dtypes.AddRange(facts.Dtypes.Select(d => new V1.DtypeCount
+        {
+            Dtype = d.Dtype,
+            Parameters = (ulong)d.Parameters,
+            Bytes = (ulong)d.Bytes,
+        }));
+        body.Hazards.AddRange(facts.Hazards);
+        body.Missing.AddRange(facts.Missing);
+        body.Needed.AddRange(facts.Related.Needed.Select(
+            needed => new V1.NeededModel { Model = needed.Model, Parts = { needed.Parts } }));
+        body.MadeFrom.AddRange(facts.Related.MadeFrom);
+        return body;
+    }
+
+    public static bool IsValid(V1.Facts body) =>
+        body.Parameters <= MaxCount
+        && body.Architecture.Length <= Content.Formats.ModelWeightMetadata.MaxArchitectureLength &&
+        body.Architecture.All(c => c is > ' ' and < '\x7F') &&
+        body.Dtypes.Count <= Content.Formats.ModelWeightMetadata.MaxDtypes && body.Dtypes.All(IsValid) &&
+        body.ShardsPresent <= body.ShardsExpected && body.ShardsExpected <= MaxShards &&
+        body.BrokenFiles <= MaxShards &&
+        body.Hazards.Count <= MaxHazards && body.Hazards.All(IsLabel);
+
+    private static bool IsValid(V1.DtypeCount body) =>
+        body.Dtype.Length is > 0 and <= MaxDtypeLength && body.Dtype.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')
+        &&
+        body.Parameters <= MaxCount && body.Bytes <= MaxCount;
+
+    private static bool IsLabel(string text) =>
+        text.Length is > 0 and <= MaxHazardLength && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
+}

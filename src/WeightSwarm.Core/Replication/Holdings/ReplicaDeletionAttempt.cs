@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>The phase of the procedure by which a node safely deletes its replica of a model slice.</summary>
+public enum ReplicaDeletionPhase
+{
+    /// <summary>The node wants to delete the slice, but it is too early or too few other replicas are known.</summary>
+    Waiting,
+    /// <summary>The intent to delete is announced, and is given time to reach the slice's other nodes.</summary>
+    Announced,
+    /// <summary>The other nodes that store the slice are being asked to prove that they have it.</summary>
+    Collecting,
+    /// <summary>The node withdrew its intent to delete the slice, and will retry later.</summary>
+    BackingOff,
+}
+
+/// <summary>
+/// Immutable state of this node's attempt to delete one replica. <see cref="ReplicaDeletionProcedure"/> advances it.
+/// </summary>
+internal sealed record ReplicaDeletionAttempt
+{
+    public required Hash256 Model { get; init; }
+    public required int Slice { get; init; }
+    public required SliceDeletionReason Reason { get; init; }
+    public ReplicaDeletionPhase Phase { get; init; }
+    /// <summary>Monotonic time when the phase ends; for Waiting and BackingOff, the earliest it may end.</summary>
+    public required long DueMs { get; init; }
+    /// <summary>
+    /// This node's ticket, which orders competing attempts to delete the same slice. Set from
+    /// <see cref="ReplicaDeletionPhase.Announced"/> on.
+    /// </summary>
+    public ReplicaDeletionTicket Ticket { get; init; }
+    /// <summary>Number of overlay neighbours when this node announced its intent to delete the slice.</summary>
+    public int NeighboursAtStart { get; init; }
+    /// <summary>
+    /// Nodes that announced an earlier intent (smaller ticket) to delete the slice. Their replicas are not counted,
+    /// even if they withdraw that intent, because their earlier answers cannot be relied on.
+    /// </summary>
+    public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
+    /// <summary>Results of asking other nodes to prove that they store the slice; no entry if not asked.</summary>
+    public ImmutableSortedDictionary<NodeId, StorageChallengeOutcome> Proofs { get; init; } =
+        ImmutableSortedDictionary<NodeId, StorageChallengeOutcome>.Empty;
+    /// <summary>Nodes that were asked to prove that they store the slice and have not answered.</summary>
+    public ImmutableSortedSet<NodeId> Challenged { get; init; } = [];
+    /// <summary>Describes what the deletion is waiting for, or why it was last cancelled.</summary>
+    public string StatusText { get; init; } = "";
+
+    /// <summary>Whether this node's intent to delete the slice is currently published.</summary>
+    public bool IsPending => Phase is ReplicaDeletionPhase.Announced or ReplicaDeletionPhase.Collecting;
+}

@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>Reads from the network view the facts that decide whether a local slice may be deleted.</summary>
+internal sealed class ReplicaDeletionInputsReader(SwarmView view, NodeId self, Instant now)
+{
+    private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
+    private readonly ImmutableSortedSet<NodeId> _discredited = AuditFailingNodeFinder.Find(view.FailedAudits);
+
+    /// <summary>Returns the inputs for one slice, or null if the model is not in the network view.</summary>
+    public ReplicaDeletionInputs? Read(Hash256 model, int slice)
+    {
+        if (view.Find(model) is not { IsWatched: true } seen) return null;
+        return new ReplicaDeletionInputs
+        {
+            // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing
+            // space.
+            Target = seen.GetCataloguedTarget(view.Policy),
+            Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
+                .Select(h => ToReleaseHolder(h, model, slice))],
+            Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
+        };
+    }
+
+    public ModelView? FindModel(Hash256 model) => view.Find(model);
+
+    private OtherSliceHolder ToReleaseHolder(Holder holder, Hash256 model, int slice)
+    {
+        var known = view.Nodes.TryGetValue(holder.Node, out var node);
+        var counts = known && node!.AbsentSinceMs is null && !node.Draining && !holder.Releasing.Contains(slice)
+            && !holder.Away.Contains(slice)
+            && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model, slice));
+        var onProbation = known && (node!.IsOnProbation(now) || _discredited.Contains(holder.Node));
+        return new OtherSliceHolder(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
+    }
+
+    /// <summary>Returns a node's failure domains, as defined by the network's policy.</summary>
+    public ImmutableArray<string> GetDomains(NodeView node)
+    {
+        if (view.Policy.Domains != FailureDomainRule.Subnet) return [];
+        if (!_domains.TryGetValue(node.Id, out var domains))
+            _domains[node.Id] = domains = FailureDomains.FromNode(node);
+        return domains;
+    }
+}

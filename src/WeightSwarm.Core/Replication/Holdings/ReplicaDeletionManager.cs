@@ -1,0 +1,242 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>The conditions on this node that determine whether it may delete replicas.</summary>
+/// <param name="BlockedReason">The reason why it may not release anything, or null if it may.</param>
+/// <param name="ClockSuspect">Whether the wall clock is unreliable, in which case no deadline counts as passed.</param>
+/// <param name="MonitorsUnreachable">Whether fewer than half of its monitors are reachable.</param>
+/// <param name="Neighbours">Number of neighbours in the overlay.</param>
+internal readonly record struct ReplicaDeletionConditions(
+    string? BlockedReason, bool ClockSuspect, bool MonitorsUnreachable, int Neighbours);
+
+/// <summary>
+/// The status of one deletion of a local replica, for display. <c>DueInMs</c> is the time until the current phase may
+/// end, and <c>StatusText</c> says what the deletion is waiting for. <c>Copies</c> is the number of known replicas on
+/// other nodes, and <c>Needed</c> the number required.
+/// </summary>
+public sealed record ReplicaDeletionStatus(
+    Hash256 Model, int Slice, SliceDeletionReason Reason, ReplicaDeletionPhase Phase, long DueInMs, int Copies,
+    int Needed, string StatusText);
+
+/// <summary>
+/// Manages the deletion of this node's replicas. Starts a deletion when the owner wants space back or a replica is
+/// surplus, advances it with <see cref="ReplicaDeletionProcedure"/>, and performs the resulting actions.
+/// </summary>
+internal sealed class ReplicaDeletionManager(
+    NodeId self, CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
+    SplitMix64 random, OwnRecordPublisher publisher)
+{
+    /// <summary>Maximum number of replica deletions announced at a time, to limit the damage of a mistake.</summary>
+    public const int MaxPending = 32;
+
+    /// <summary>Maximum number of announced deletions that remove surplus replicas.</summary>
+    public const int MaxTrims = 8;
+
+    private readonly SortedDictionary<(Hash256 Model, int Slice), ReplicaDeletionAttempt> _releases = [];
+    private readonly SortedSet<(Hash256 Model, int Slice)> _staleIntents = [];
+    private readonly SliceDeletionSelector _selector = new(self, replication, random);
+    private ImmutableArray<FreeUpSpaceRequest> _demands = [];
+    private int _pending, _pendingTrims;
+
+    /// <summary>Whether there is work to do between planner passes.</summary>
+    public bool IsBusy => _releases.Count > 0 || _staleIntents.Count > 0;
+
+    /// <summary>Whether the passage of time alone can change which slices are deleted.</summary>
+    public bool MayChange => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
+
+    public void SetDemands(ImmutableArray<FreeUpSpaceRequest> demands) => _demands = demands;
+
+    /// <summary>Schedules the withdrawal of a deletion notice published before the last restart.</summary>
+    public void WithdrawStaleIntent(Hash256 model, int slice) => _staleIntents.Add((model, slice));
+
+    /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>
+    public long GetTicketMs(Hash256 model, int slice) =>
+        _releases.TryGetValue((model, slice), out var release) && release.IsPending ? release.Ticket.IssuedMs : 0;
+
+    /// <summary>Returns the status of every pending deletion, ordered by model and slice.</summary>
+    public ImmutableArray<ReplicaDeletionStatus> GetStatuses(SwarmView? view, Instant now)
+    {
+        if (view is null) return [];
+        var reader = new ReplicaDeletionInputsReader(view, self, now);
+        return [.. _releases.Values.Select(release =>
+        {
+            var facts = reader.Read(release.Model, release.Slice);
+            return new ReplicaDeletionStatus(release.Model, release.Slice, release.Reason, release.Phase,
+                Math.Max(0, release.DueMs - now.MonotonicMs), facts is null
+                    ? 0 : ReplicaDeletionProcedure.CountAvailable(facts),
+                facts?.GetRequiredReplicas(release.Reason) ?? 0, release.StatusText);
+        })];
+    }
+
+    /// <summary>Re-evaluates which model slices to delete. Runs about as often as the planner.</summary>
+    public void Plan(SwarmView view, ReplicaDeletionConditions conditions, Instant now)
+    {
+        _selector.Choose(view, _demands, conditions, now);
+        foreach (var (key, candidate) in _selector.All)
+        {
+            if (_releases.TryGetValue(key, out var known))
+            {
+                if (known.Reason == candidate.Reason || known.IsPending) continue;
+                _releases[key] = known with { Reason = candidate.Reason };
+            }
+            else
+                _releases[key] = new ReplicaDeletionAttempt
+                {
+                    Model = key.Model,
+                    Slice = key.Slice,
+                    Reason = candidate.Reason,
+                    DueMs = now.MonotonicMs + candidate.DelayMs,
+                };
+        }
+        replication.SetReleasing(_selector.GetOwnerRequested());
+    }
+
+    /// <summary>
+    /// Advances replica deletions, safest first, because only a limited number may be announced at a time. Between
+    /// planner passes, only announced deletions advance, so that thousands of waiting ones are not examined every
+    /// second.
+    /// </summary>
+    public void Update(SwarmView view, ReplicaDeletionConditions conditions, bool planned, Instant now)
+    {
+        PublishWithdrawals(view.Policy.Timings);
+        if (_releases.Count == 0 || !planned && _pending == 0) return;
+        var reader = new ReplicaDeletionInputsReader(view, self, now);
+        var rule = CreateRule(view);
+        var order = _releases.Values.Where(r => planned || r.IsPending)
+            .Select(r => (Release: r, Facts: reader.Read(r.Model, r.Slice)))
+            .OrderByDescending(r => r.Facts is { } facts
+                ? ReplicaDeletionProcedure.CountAvailable(facts) - facts.GetRequiredReplicas(r.Release.Reason)
+                : int.MinValue);
+        foreach (var (release, facts) in order.ToList())
+            Advance(release, CompleteFacts(release, facts, conditions, now), view.Policy.Timings, rule, now);
+    }
+
+    /// <summary>
+    /// Records whether another node proved that it has a slice. Immediately advances the replica deletion that asked
+    /// for the proof, while the proofs are fresh.
+    /// </summary>
+    public void OnProofReceived(
+        CoreInput.ProofEnded proof, SwarmView? view, ReplicaDeletionConditions conditions, Instant now)
+    {
+        var key = (proof.Model, proof.Slice);
+        if (view is null || !_releases.TryGetValue(key, out var release)) return;
+        if (release.Phase != ReplicaDeletionPhase.Collecting || proof.Nonce != DeriveNonce(release, proof.Holder))
+            return;
+        var received = ReplicaDeletionProcedure.RecordProof(release, proof.Holder, proof.Outcome, proof.TicketMs);
+        _releases[key] = received;
+        var facts = new ReplicaDeletionInputsReader(view, self, now).Read(proof.Model, proof.Slice);
+        Advance(received, CompleteFacts(received, facts, conditions, now), view.Policy.Timings, CreateRule(view), now);
+    }
+
+    private const string UnknownModelReason =
+        "the model is not in the catalogue, or this node has only just started to track it";
+
+    private ReplicaDeletionProcedure CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
+
+    /// <summary>
+    /// Adds this node's own state to the deletion inputs read from the network view. No node can prove that it holds a
+    /// slice of an unknown model, so such a slice is deleted only when a deadline passes.
+    /// </summary>
+    private ReplicaDeletionInputs CompleteFacts(
+        ReplicaDeletionAttempt release, ReplicaDeletionInputs? facts, ReplicaDeletionConditions conditions, Instant now)
+    {
+        var candidate = _selector.Find(release.Model, release.Slice);
+        var known = facts ?? new ReplicaDeletionInputs { Target = 1, Holders = [] };
+        return known with
+        {
+            Wanted = candidate is not null && replication.GetReleasable(release.Model).Contains(release.Slice),
+            DeadlinePassed = !conditions.ClockSuspect && candidate?.DeadlineUnixMs is { } deadline
+            && now.UnixMs >= deadline,
+            BlockedReason = conditions.BlockedReason ?? (facts is null ? UnknownModelReason : candidate?.BlockedReason),
+            MonitorsUnreachable = conditions.MonitorsUnreachable,
+            Neighbours = conditions.Neighbours,
+            MayAnnounce = _pending < MaxPending &&
+                (release.Reason != SliceDeletionReason.Trim || _pendingTrims < MaxTrims),
+        };
+    }
+
+    private void Advance(
+        ReplicaDeletionAttempt release, ReplicaDeletionInputs facts, Timings timings, ReplicaDeletionProcedure rule,
+        Instant now)
+    {
+        var key = (release.Model, release.Slice);
+        var (next, action) = rule.Advance(release, facts, now);
+        AdjustPendingCounts(release, -1);
+        AdjustPendingCounts(next, 1);
+        _releases[key] = next;
+        switch (action)
+        {
+            case ReplicaDeletionAction.Announce: PublishIntent(next, timings, new V1.ReleaseIntent()); break;
+            case ReplicaDeletionAction.Withdraw:
+                PublishIntent(next, timings, new V1.ReleaseIntent { Cancelled = true });
+                break;
+            case ReplicaDeletionAction.Challenge: SendChallenges(next, timings); break;
+            case ReplicaDeletionAction.Drop: _releases.Remove(key); break;
+            case ReplicaDeletionAction.Complete:
+                CompleteRelease(next, ReplicaDeletionProcedure.CountProven(next, facts), unproven: false, timings, now);
+                break;
+            case ReplicaDeletionAction.CompleteUnproven:
+                var left = ReplicaDeletionProcedure.CountAvailable(facts);
+                PublishIntent(next with { Ticket = new ReplicaDeletionTicket(now.UnixMs, self) }, timings,
+                    new V1.ReleaseIntent { Unproven = true, CopiesLeft = (uint)left });
+                CompleteRelease(next, left, unproven: true, timings, now);
+                break;
+        }
+    }
+
+    private void AdjustPendingCounts(ReplicaDeletionAttempt release, int by)
+    {
+        if (!release.IsPending) return;
+        _pending += by;
+        if (release.Reason == SliceDeletionReason.Trim) _pendingTrims += by;
+    }
+
+    private void SendChallenges(ReplicaDeletionAttempt release, Timings timings)
+    {
+        foreach (var holder in release.Challenged)
+            outbox.Add(new CoreOutput.RequestProof(
+                holder, release.Model, release.Slice, DeriveNonce(release, holder), timings.ProofValidityMs));
+    }
+
+    /// <summary>
+    /// Announces that this node no longer holds the slice, then moves its data to the trash. The earlier notice of the
+    /// planned deletion is left to expire, since it only makes other nodes more cautious.
+    /// </summary>
+    private void CompleteRelease(
+        ReplicaDeletionAttempt release, int copiesLeft, bool unproven, Timings timings, Instant now)
+    {
+        AdjustPendingCounts(release, -1);
+        _releases.Remove((release.Model, release.Slice));
+        replication.ReleaseSlice(release.Model, release.Slice, timings, now);
+        outbox.Add(new CoreOutput.MoveToTrash(release.Model, release.Slice, release.Reason, copiesLeft, unproven));
+    }
+
+    private void PublishIntent(ReplicaDeletionAttempt release, Timings timings, V1.ReleaseIntent body)
+    {
+        body.TicketMs = (ulong)release.Ticket.IssuedMs;
+        body.Reason = SliceDeletionSelector.FormatReason(release.Reason);
+        publisher.Publish(RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(release.Model, release.Slice), body,
+            timings.IntentTtlMs);
+    }
+
+    private void PublishWithdrawals(Timings timings)
+    {
+        foreach (var (model, slice) in _staleIntents)
+            if (GetTicketMs(model, slice) == 0)
+                publisher.Publish(RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(model, slice),
+                    new V1.ReleaseIntent { Cancelled = true }, timings.IntentTtlMs);
+        _staleIntents.Clear();
+    }
+
+    // The nonce is unpredictable to the holder, stable within an attempt, and different for each attempt.
+    private Nonce DeriveNonce(ReplicaDeletionAttempt release, NodeId holder) => Nonce.Derive(
+        secret.Span, release.Ticket.IssuedMs, release.Model, release.Slice, holder);
+}

@@ -1,0 +1,156 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>A model slice that this node has selected for deletion.</summary>
+/// <param name="Reason">The reason for the release.</param>
+/// <param name="DelayMs">Delay before the intent may be announced.</param>
+/// <param name="DeadlineUnixMs">Time after which the slice is released without proofs, or null for never.</param>
+/// <param name="BlockedReason">The reason why this slice may not be released now, or null if it may.</param>
+internal sealed record SliceDeletionCandidate(
+    SliceDeletionReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason);
+
+/// <summary>
+/// Selects the model slices to delete from this node. When the owner wants space back, the best-replicated slices go
+/// first. Slices that have exceeded their replica target plus a margin for a week are also selected, unless the model
+/// has changed or disappeared at its download origin.
+/// </summary>
+internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replication, SplitMix64 random)
+{
+    private SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> _candidates = [];
+    private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
+    private Policy? _policy;
+
+    /// <summary>Whether any slice is selected for deletion, or will be after being surplus for long enough.</summary>
+    public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0;
+
+    /// <summary>All slices selected for deletion, by model and slice number.</summary>
+    public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
+
+    public SliceDeletionCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
+
+    /// <summary>Returns the slices whose space the owner wants back, by model.</summary>
+    public SortedDictionary<Hash256, SliceSet> GetOwnerRequested() => new(_candidates
+        .Where(w => w.Value.Reason != SliceDeletionReason.Trim).GroupBy(w => w.Key.Model)
+        .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(w => w.Key.Slice))));
+
+    /// <summary>Returns the name under which a reason for deleting a slice is published to other nodes.</summary>
+    public static string FormatReason(SliceDeletionReason reason) => reason switch
+    {
+        SliceDeletionReason.Trim => "trim",
+        SliceDeletionReason.LowSpace => "low-space",
+        SliceDeletionReason.DiskFault => "disk-fault",
+        SliceDeletionReason.Shrink => "shrink",
+        _ => "drain",
+    };
+
+    /// <summary>
+    /// Recomputes which slices to delete. Slices selected earlier stay selected while the request to free space
+    /// remains.
+    /// </summary>
+    public void Choose(
+        SwarmView view, ImmutableArray<FreeUpSpaceRequest> demands, ReplicaDeletionConditions conditions, Instant now)
+    {
+        var reader = new ReplicaDeletionInputsReader(view, self, now);
+        var before = _candidates;
+        _candidates = [];
+        foreach (var demand in demands) ChooseForDemand(demand, before, reader, view.Policy.Timings);
+        ChooseTrims(view, before, reader, conditions, now);
+    }
+
+    private void ChooseForDemand(
+        FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
+        ReplicaDeletionInputsReader reader, Timings timings)
+    {
+        var candidates = demand.From
+            .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
+            .Where(key => replication.GetReleasable(key.Model).Contains(key.Slice))
+            // The owner did not set this deadline, so it must not delete a model withdrawn from the catalogue.
+            .Where(key => demand.Reason != SliceDeletionReason.LowSpace || reader.FindModel(key.Model) is not null)
+            .Select(key => (Key: key, Copies: reader.Read(key.Model, key.Slice) is { } facts
+                ? ReplicaDeletionProcedure.CountSeen(facts) - facts.Target : int.MinValue))
+            .OrderByDescending(c => before.TryGetValue(c.Key, out var candidate) && candidate.Reason == demand.Reason)
+            .ThenByDescending(c => c.Copies).ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
+        var wanted = demand.Bytes;
+        foreach (var (key, _) in candidates)
+        {
+            if (wanted <= 0) return;
+            var bytes = reader.FindModel(key.Model)?.Entry is { } entry && key.Slice < entry.Slices
+                ? entry.GetSliceBytes(key.Slice) : 1;
+            wanted -= Math.Min(bytes, wanted);
+            var delay = before.TryGetValue(key, out var known)
+                ? known.DelayMs : random.NextBelow(timings.ReleaseStepMs);
+            _candidates[key] =
+                new SliceDeletionCandidate(demand.Reason, delay, demand.DeadlineUnixMs, BlockedReason: null);
+        }
+    }
+
+    private void ChooseTrims(
+        SwarmView view, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
+        ReplicaDeletionInputsReader reader, ReplicaDeletionConditions conditions, Instant now)
+    {
+        // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
+        var since = _policy == view.Policy ? _surplusSince : [];
+        _policy = view.Policy;
+        _surplusSince = [];
+        foreach (var model in view.Models.Where(model => !model.Origin.HasChanged))
+            foreach (var slice in replication.GetReleasable(model.Entry.ModelId).Slices)
+            {
+                var key = (model.Entry.ModelId, slice);
+                if (_candidates.ContainsKey(key) || reader.Read(key.ModelId, slice) is not { } facts) continue;
+                // Ignore other nodes' intents here: the tickets decide between concurrent releases.
+                var surplus = ReplicaDeletionProcedure.CountSeen(facts) - facts.GetRequiredReplicas(
+                    SliceDeletionReason.Trim);
+                if (surplus < 0) continue;
+                _surplusSince[key] = since.TryGetValue(key, out var at) && conditions.BlockedReason is null
+                    ? at : now.MonotonicMs;
+                if (now.MonotonicMs - _surplusSince[key] < view.Policy.Timings.SurplusMs) continue;
+                var delay = before.TryGetValue(key, out var known)
+                    ? known.DelayMs : ComputeTrimDelayMs(view, model, slice, reader, surplus + 1);
+                _candidates[key] = new SliceDeletionCandidate(
+                    SliceDeletionReason.Trim, delay, DeadlineUnixMs: null,
+                    CheckEntrySettled(model, view.Policy.Timings, now));
+            }
+    }
+
+    private static string? CheckEntrySettled(ModelView model, Timings timings, Instant now)
+    {
+        var settle = model.IsFounderEntry ? timings.EntrySettleMs : timings.CuratorSettleMs;
+        return now.UnixMs - model.ChangedMs < settle
+            ? $"its catalogue entry changed less than {DurationText.FormatCompact(settle)} ago" : null;
+    }
+
+    /// <summary>
+    /// Returns how long this node waits before deleting a surplus replica. Badly placed replicas go first: those that
+    /// share a failure domain, then those last in rendezvous hash order. The first <paramref name="surplus"/> nodes
+    /// start together, and each further node one step later.
+    /// </summary>
+    private long ComputeTrimDelayMs(
+        SwarmView view, ModelView model, int slice, ReplicaDeletionInputsReader reader, int surplus)
+    {
+        var key = RendezvousHashing.GetGroupKey(model.Entry, slice);
+        var holders = model.Holders
+            .Where(h => h.Verified.Contains(slice) && view.Nodes.ContainsKey(h.Node))
+            .Select(h => view.Nodes[h.Node]).Where(n => n.Id == self || n.AbsentSinceMs is null).ToList();
+        var order = holders
+            .OrderByDescending(n => IsDuplicate(n, holders, reader))
+            .ThenByDescending(n =>
+                RendezvousHashing.ComputeScore(view.EpochSalt, key, n.Id, RendezvousHashing.GetWeight(n.DonatedBytes)))
+            .ThenBy(n => n.Id).Select(n => n.Id).ToList();
+        var slot = Math.Max(0, order.IndexOf(self) - surplus + 1);
+        return slot * view.Policy.Timings.ReleaseStepMs + random.NextBelow(view.Policy.Timings.ReleaseJitterMs);
+    }
+
+    private static bool IsDuplicate(NodeView node, List<NodeView> holders, ReplicaDeletionInputsReader reader)
+    {
+        var domains = reader.GetDomains(node);
+        return !domains.IsEmpty &&
+            holders.Any(other => other.Id != node.Id && reader.GetDomains(other).Any(domains.Contains));
+    }
+}

@@ -1,0 +1,136 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>
+/// Explains to users whether each replica of a slice counts towards the target, as "counted: reason" or "not counted:
+/// reason". It reads state left by counting that slice, so it must run before the next slice is counted.
+/// </summary>
+internal sealed class ReplicaCountExplainer(
+    PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, SliceReplicaTally count)
+{
+    public ImmutableArray<ReplicaCountVerdict> Write()
+    {
+        var verdicts = ImmutableArray.CreateBuilder<ReplicaCountVerdict>();
+        for (var i = 0; i < tally.NodeIndexes.Length; i++)
+            if (tally.Statuses[i] != ReplicaCountStatus.NotHolding)
+                verdicts.Add(ExplainCopy(i, tally.NodeIndexes[i], tally.Statuses[i]));
+        AddClaims(verdicts);
+        verdicts.Sort(static (a, b) => a.Node.CompareTo(b.Node));
+        return verdicts.ToImmutable();
+    }
+
+    private ReplicaCountVerdict ExplainCopy(int at, int node, ReplicaCountStatus status)
+    {
+        var holder = tally.Model.Holders[at];
+        var counted = status == ReplicaCountStatus.Counted;
+        var online = counted && tally.GetPresence(at, slice) <= NodePresence.Online;
+        return new ReplicaCountVerdict(holder.Node, counted, online, status switch
+        {
+            ReplicaCountStatus.Counted => "counted: " + DescribePresence(at, node, holder.Releasing.Contains(slice)),
+            ReplicaCountStatus.NoRecord => "not counted: not seen recently",
+            ReplicaCountStatus.Lost => $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
+            ReplicaCountStatus.OverGrace => $"not counted: {DescribeAbsence(at, node)}, longer than {Grace}",
+            ReplicaCountStatus.Probation => "not counted: " + DescribeProbation(node),
+            ReplicaCountStatus.FailedAudit => "not counted: failed an audit " +
+                $"{DurationText.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.GetFailedAuditMs(at, slice)))} ago",
+            _ => "not counted: " + DescribeConflict(nodes.FindCountedConflict(node, out var by), by),
+        });
+    }
+
+    private string Grace => DurationText.FormatCompact(nodes.Timings.GraceMs);
+
+    private string LostAfter => DurationText.FormatCompact(nodes.Timings.LostMs);
+
+    private string DescribeAbsence(int at, int node) =>
+        tally.IsAway(at, slice) && tally.GetAwayMs(at) > nodes.AbsentMs[node]
+            ? $"volume unavailable for {DurationText.FormatCompact(tally.GetAwayMs(at))}"
+            : $"offline for {DescribeAbsence(node)}";
+
+    private string DescribeAbsence(int node) => DurationText.FormatCompact(nodes.AbsentMs[node]);
+
+    private string DescribePresence(int at, int node, bool releasing)
+    {
+        var isHere = nodes.AbsentMs[node] == 0 && !tally.IsAway(at, slice);
+        var seen = isHere ? "present" : $"{DescribeAbsence(at, node)}, less than {Grace}";
+        return nodes.Nodes[node].Draining ? seen + "; draining, so one more copy is needed"
+            : releasing ? seen + "; its owner wants the space back, so one more copy is needed"
+            : nodes.InCorrelatedFailure[node] ? seen + "; went offline together with many other nodes"
+            : seen;
+    }
+
+    private string DescribeProbation(int node)
+    {
+        var why = nodes.Young[node]
+            ? "new node, on probation for another " +
+                $"{DurationText.FormatCompact(nodes.Nodes[node].ProbationEndMs!.Value - nodes.Now.MonotonicMs)}"
+            : "on probation because other parts on this node failed audits";
+        return $"{why}; at most {tally.ProbationMax} of {count.Counts.Target} copies may be on such nodes";
+    }
+
+    private string DescribeConflict(int domain, int by) =>
+        $"same {nodes.GetDomainName(domain)} as {nodes.Ids[by].ShortId}…";
+
+    private void AddClaims(ImmutableArray<ReplicaCountVerdict>.Builder verdicts)
+    {
+        var claims = tally.Model.Claims;
+        var urgency = ReplicaNeedRule.GetClass(count.Counts);
+        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        {
+            var node = nodes.Find(claims[i].Node);
+            var counts = IsValid(claims[i].Node);
+            var status = counts ? ClaimCountStatus.Counted : tally.EvaluateClaim(claims[i], node, urgency);
+            // A holder's stale claim adds nothing to the verdict on its replica.
+            if (node >= 0 && HasVerdict(verdicts, claims[i].Node)) continue;
+            if (!counts && status == ClaimCountStatus.Counted)
+                status = nodes.FindOccupiedConflict(node, out _) >= 0
+                    ? ClaimCountStatus.Duplicate : ClaimCountStatus.Probation;
+            verdicts.Add(
+                new ReplicaCountVerdict(claims[i].Node, false, false, ExplainClaim(claims[i], node, status, urgency)));
+        }
+    }
+
+    private static bool HasVerdict(ImmutableArray<ReplicaCountVerdict>.Builder verdicts, NodeId node)
+    {
+        foreach (var verdict in verdicts)
+            if (verdict.Node == node)
+                return true;
+        return false;
+    }
+
+    private bool IsValid(NodeId author)
+    {
+        foreach (var (claim, _) in tally.ValidClaims)
+            if (claim.Node == author)
+                return true;
+        return false;
+    }
+
+    private string ExplainClaim(SliceFetchClaim claim, int node, ClaimCountStatus status, Urgency urgency)
+    {
+        var fetched = $"fetching, {claim.ProgressPercent} % done";
+        switch (status)
+        {
+            case ClaimCountStatus.Counted: return $"in progress: {fetched}";
+            case ClaimCountStatus.NoRecord: return "download ignored: not seen recently";
+            case ClaimCountStatus.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
+            case ClaimCountStatus.Stalled:
+                var limit = DurationText.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs);
+                var none = claim.IsSuspect ? "no proven progress" : "no progress";
+                return $"download ignored: {fetched}, {none} for more than {limit}";
+            case ClaimCountStatus.Overdue:
+                var maxDuration = DurationText.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs);
+                return $"download ignored: {fetched}, not finished within {maxDuration}";
+            case ClaimCountStatus.Disproved:
+                return $"download ignored: {fetched}, but the node failed to prove it";
+            case ClaimCountStatus.Broken:
+                return "download ignored: the node left earlier downloads for others to finish";
+            case ClaimCountStatus.Probation: return "download ignored: " + DescribeProbation(node);
+            default:
+                return "download ignored: " + DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by);
+        }
+    }
+}

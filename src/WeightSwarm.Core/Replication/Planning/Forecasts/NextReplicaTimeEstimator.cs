@@ -1,0 +1,75 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Forecasts;
+
+/// <summary>An estimate of when an under-replicated model will get its next replica.</summary>
+/// <param name="Bytes">Total size of the slices with the fewest replicas.</param>
+/// <param name="BytesDone">Bytes of those slices that other nodes report as fetched.</param>
+/// <param name="StartsInMs">Expected time until a node starts fetching: 0 if one has started or is about to, negative
+/// if long overdue.</param>
+/// <param name="EndsInMs">Time until completion at the rate so far, or null if it cannot be estimated yet.</param>
+/// <param name="WaitReason">Explains to users why no node has started; empty if one has, or should have.</param>
+public sealed record NextReplicaTimeEstimate(
+    long Bytes, long BytesDone, long StartsInMs, long? EndsInMs, string WaitReason)
+{
+    /// <summary>Whether a replica is being fetched or is expected to start on time.</summary>
+    public bool IsExpected => StartsInMs >= 0;
+}
+
+/// <summary>
+/// Estimates when models get their next replica, from the rate of a running fetch if there is one, otherwise from the
+/// planner's delays. <see cref="Selection.UnplaceableSliceFinder"/> determines whether any node can store it. An
+/// instance is valid for one view at one time, and is not thread-safe.
+/// </summary>
+public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
+{
+    private readonly SliceReplicaCounter _counter = new(view, now);
+
+    /// <summary>Estimates a model's next replica; null if it has enough replicas or none to copy from.</summary>
+    public NextReplicaTimeEstimate? Estimate(ModelView model)
+    {
+        var counts = Enumerable.Range(0, model.Entry.Slices).Select(slice => _counter.Count(model, slice)).ToList();
+        var minCopies = counts.Select(count => count.Durable).DefaultIfEmpty(0).Min();
+        if (minCopies == 0 || minCopies >= model.GetTarget(view.Policy)) return null;
+        var worst = Enumerable.Range(0, counts.Count).Where(slice => counts[slice].Durable == minCopies).ToList();
+        var bytes = worst.Sum(model.Entry.GetSliceBytes);
+        var claims = model.Claims.Where(claim => !claim.IsDisproved).ToLookup(claim => claim.Slice);
+        var best = worst.SelectMany(slice => claims[slice].OrderByDescending(claim => claim.ProgressPercent).Take(1))
+            .ToList();
+        return best.Count > 0 ? EstimateFromProgress(model.Entry, best, bytes)
+            : EstimateStart(model, counts[worst[0]], bytes);
+    }
+
+    private NextReplicaTimeEstimate EstimateFromProgress(Entry entry, List<SliceFetchClaim> claims, long bytes)
+    {
+        var done = claims.Sum(claim => entry.GetSliceBytes(claim.Slice) * claim.ProgressPercent / 100);
+        var tookMs = now.MonotonicMs - claims.Min(claim => claim.StartedMs);
+        return new NextReplicaTimeEstimate(
+            bytes, done, 0, done == 0 ? null : (long)((double)tookMs * (bytes - done) / done), "");
+    }
+
+    /// <summary>
+    /// Estimates when a fetch will start, from the delays that nodes observe after startup and before they act on a
+    /// missing replica.
+    /// </summary>
+    private NextReplicaTimeEstimate EstimateStart(ModelView model, SliceReplicaCount count, long bytes)
+    {
+        var timings = view.Policy.Timings;
+        var waits = timings.GetAcquireDelays(count.Urgency);
+        var holders = model.Holders.Where(holder => !holder.Verified.IsEmpty).Select(holder => holder.Node)
+            .ToImmutableSortedSet();
+        var started = view.Nodes.Values
+            .Where(node => node is { AbsentSinceMs: null, DonatedBytes: > 0 } && !holders.Contains(node.Id))
+            .Select(node => node.StartedMs).DefaultIfEmpty(0).Min();
+        var quietUntil = started + timings.StartupQuietMs;
+        var due = Math.Max(model.AddedMs + waits.ConfirmMs, quietUntil) + waits.StepMs + 2 * timings.PlanMs;
+        // Allow for a node that has started since then and is not known yet.
+        if (now.UnixMs >= due + timings.StartupQuietMs) return new NextReplicaTimeEstimate(bytes, 0, -1, null, "");
+        return new NextReplicaTimeEstimate(bytes, 0, Math.Max(0, due - now.UnixMs), null, now.UnixMs >= due ? ""
+            : now.UnixMs < quietUntil ? "the other nodes have just started and are still discovering peers"
+            : "the other nodes are deciding which of them will copy it");
+    }
+}

@@ -1,0 +1,108 @@
+using System.Buffers.Binary;
+using System.Numerics;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Replication.Planning.Ranking;
+
+/// <summary>
+/// Weighted rendezvous hashing, which ranks the candidates for a slice without any communication. <para> Every node
+/// computes the same score for each candidate from the epoch salt, the placement group and the node id, and the lowest
+/// score ranks first. A node with twice the weight gets scores half as large, and so ranks first twice as often. Adding
+/// or removing a node changes no other score, so nodes with slightly different views agree on almost the whole ranking.
+/// </para> <para> Score = FixedPointNegativeLog2(H64(salt, group, node)) * 2^16 / weight, with ties broken by node id.
+/// The factor preserves resolution in the division. See Thaler and Ravishankar, "Using name-based mappings to increase
+/// hit rates" (1998), and for the logarithmic weighting Schindelhauer and Schomaker, "Weighted distributed hash tables"
+/// (SPAA 2005). </para> <para> H64 absorbs the 96 bytes as twelve big-endian words with SplitMix64's finaliser. Salt
+/// and group form one chain and the node id another, so that each is mixed only once per pass; the two results are then
+/// mixed together twice. It is not a cryptographic hash. As with any public order, a node that grinds ids can rank
+/// first for some slices until the salt changes. The defence against dishonest nodes is auditing, not the order.
+/// </para>
+/// </summary>
+public static class RendezvousHashing
+{
+    /// <summary>Consecutive slices placed on the same nodes, since a model is usable only with all of them.</summary>
+    public const int SlicesPerGroup = 8;
+
+    /// <summary>Slices per placement group for models larger than <see cref="LargeModelBytes"/>.</summary>
+    public const int SlicesPerLargeGroup = 32;
+
+    /// <summary>Size above which a model uses larger groups of slices that are placed together: 500 GiB.</summary>
+    public const long LargeModelBytes = 500L << 30;
+
+    private const int ScoreShift = 16;
+    private const ulong OrderSeed = 0x6F72_6465_722D_7631, NodeSeed = 0x6E6F_6465_2D76_3131;
+    private const ulong JitterSeed = 0x6A69_7474_6572_2D31;
+
+    /// <summary>
+    /// Computes a node's score for a group of slices that are placed together, from the epoch's salt,
+    /// <see cref="GetGroupKey"/> and <see cref="GetWeight"/> (at least 1). Lower is better.
+    /// </summary>
+    public static ulong ComputeScore(Hash256 salt, Hash256 groupKey, NodeId node, ulong weight) =>
+        ComputeScore(ComputeOrderDigest(salt, groupKey), ComputeNodeDigest(node), weight);
+
+    /// <summary>Computes a score from precomputed digests, for the inner loop over candidates.</summary>
+    public static ulong ComputeScore(ulong orderDigest, ulong nodeDigest, ulong weight) =>
+        (FixedPointNegativeLog2.Compute(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
+
+    /// <summary>Hashes the epoch salt, slice placement group and node id to a uniform 64-bit value (H64).</summary>
+    public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
+        SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
+
+    /// <summary>Hashes the epoch salt and a placement group's key into a digest reused for all candidates.</summary>
+    public static ulong ComputeOrderDigest(Hash256 salt, Hash256 groupKey) =>
+        SplitMix64.Absorb(SplitMix64.Absorb(OrderSeed, salt), groupKey);
+
+    /// <summary>Mixes a node id into a digest that is reused for all groups.</summary>
+    public static ulong ComputeNodeDigest(NodeId node) => SplitMix64.Absorb(NodeSeed, node.Hash);
+
+    /// <summary>Returns the key of the placement group that contains a slice.</summary>
+    public static Hash256 GetGroupKey(Entry model, int slice)
+    {
+        Span<byte> name = stackalloc byte[Hash256.Size + sizeof(int)];
+        model.ModelId.CopyTo(name);
+        BinaryPrimitives.WriteInt32BigEndian(name[Hash256.Size..], slice / GetGroupSize(model));
+        return Hash256.Compute(name);
+    }
+
+    /// <summary>Returns the number of slices per placement group of a model.</summary>
+    public static int GetGroupSize(Entry model) => model.Bytes > LargeModelBytes ? SlicesPerLargeGroup : SlicesPerGroup;
+
+    /// <summary>
+    /// Returns a node's weight: its free space in MiB, rounded down to a power of the square root of two, at least 1.
+    /// It is deliberately coarse, so that a rank moves only when free space changes by 41 %, yet 350 MB still outweighs
+    /// 200 MB. Uptime is not considered.
+    /// </summary>
+    public static ulong GetWeight(long freeBytes)
+    {
+        var mebibytes = (ulong)Math.Max(1, freeBytes >> 20);
+        var power = 1UL << BitOperations.Log2(mebibytes);
+        // 92,682 / 65,536 is the square root of two.
+        var half = (ulong)((UInt128)power * 92_682 >> 16);
+        return mebibytes > half ? Math.Max(power, half) : power;
+    }
+
+    /// <summary>
+    /// Counts the eligible candidates that rank before a node, in one pass without sorting. The indexes are positions
+    /// in node id order, and break ties.
+    /// </summary>
+    public static int GetRank(
+        ulong ownScore, int ownIndex, ReadOnlySpan<ulong> scores, ReadOnlySpan<int> indexes,
+        ReadOnlySpan<bool> eligible)
+    {
+        var rank = 0;
+        for (var i = 0; i < scores.Length; i++)
+            if (eligible[i] && (scores[i] < ownScore || (scores[i] == ownScore && indexes[i] < ownIndex)))
+                rank++;
+        return rank;
+    }
+
+    /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that is stable for a node and slice.</summary>
+    public static long GetJitterMs(ulong orderDigest, ulong nodeDigest, int slice, long boundMs)
+    {
+        if (boundMs <= 0) return 0;
+        var draw = SplitMix64.Mix(Draw(orderDigest, nodeDigest) ^ JitterSeed ^ SplitMix64.Mix((ulong)slice));
+        return (long)Math.BigMul(draw, (ulong)boundMs, out _);
+    }
+}

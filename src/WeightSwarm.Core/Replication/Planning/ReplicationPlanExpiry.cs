@@ -1,0 +1,89 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Planning;
+
+/// <summary>
+/// Computes how long a replication plan stays valid. With unchanged inputs, only time can change a plan: nodes and
+/// volumes stay offline for longer, new nodes become trusted, fetch announcements expire, and the plan's own delays
+/// elapse.
+/// </summary>
+internal static class ReplicationPlanExpiry
+{
+    /// <summary>
+    /// Returns the monotonic time until which the plan stays valid if the network view does not change; the current
+    /// time if unknown.
+    /// </summary>
+    public static long GetValidUntilMs(SwarmView view, Plan plan, Instant now)
+    {
+        foreach (var step in plan.Steps)
+            if (step.Action != PlanAction.Keep)
+                return now.MonotonicMs;
+        foreach (var model in view.Watched)
+            if (IsTimeDependent(model))
+                return now.MonotonicMs;
+        var until = long.MaxValue;
+        foreach (var node in view.Nodes.Values)
+        {
+            if (node.AbsentSinceMs is { } since)
+                until = Math.Min(until, GetNextPresenceChangeMs(since, view.Policy.Timings, now));
+            if (node.IsOnProbation(now)) until = Math.Min(until, node.ProbationEndMs!.Value);
+        }
+        return until;
+    }
+
+    /// <summary>
+    /// Returns the monotonic time of the next planner run, normally a minute away. It is sooner if an urgent fetch's
+    /// delay ends (two seconds for the first node in line to copy a last replica), or a replica stops counting as
+    /// recently seen. So that short delays do not cause many runs, runs are at least half a top-urgency delay step
+    /// apart.
+    /// </summary>
+    public static long GetNextPassMs(SwarmView view, Plan plan, Instant now)
+    {
+        var timings = view.Policy.Timings;
+        var (next, soonest) = (timings.PlanMs, timings.U0.StepMs / 2);
+        foreach (var step in plan.Steps)
+            if (step.Action == PlanAction.Wait && step.Urgency <= Urgency.U1)
+                next = Math.Min(next, Math.Max(step.DueInMs, soonest));
+        foreach (var node in view.Nodes.Values)
+            if (node.AbsentSinceMs + timings.RecentMs + 1 - now.MonotonicMs is > 0 and var inMs)
+                next = Math.Min(next, Math.Max(inMs, soonest));
+        return now.MonotonicMs + next;
+    }
+
+    /// <summary>
+    /// Whether time alone can change a model's plan: some slices are unavailable, or a node has announced a fetch and
+    /// does not yet hold that slice.
+    /// </summary>
+    private static bool IsTimeDependent(ModelView model)
+    {
+        foreach (var holder in model.Holders)
+            if (!holder.Away.IsEmpty)
+                return true;
+        foreach (var claim in model.Claims)
+            if (!Holds(model, claim))
+                return true;
+        return false;
+    }
+
+    private static bool Holds(ModelView model, SliceFetchClaim claim)
+    {
+        foreach (var holder in model.Holders)
+            if (holder.Node == claim.Node)
+                return holder.Verified.Contains(claim.Slice);
+        return false;
+    }
+
+    private static long GetNextPresenceChangeMs(long sinceMs, Timings timings, Instant now)
+    {
+        var absent = now.MonotonicMs - sinceMs;
+        var next = long.MaxValue;
+        foreach (var threshold in (ReadOnlySpan<long>)[timings.OnlineMs, timings.RecentMs, timings.GraceMs,
+            timings.LostMs])
+            if (absent <= threshold)
+                next = Math.Min(next, sinceMs + threshold + 1);
+        return next;
+    }
+}

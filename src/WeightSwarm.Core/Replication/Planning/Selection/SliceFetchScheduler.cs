@@ -1,0 +1,173 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// The second half of a planner pass: decides what to do about each deficit. <para> All candidates see a deficit at
+/// about the same time, so each waits for its turn. The first ranks in rendezvous order act immediately, each later
+/// rank one step later, and a wait ends when enough claims are seen: </para> <code>due = firstSeen + confirm + max(0,
+/// rank - need + 1) * step + jitter</code> <para>The count restarts whenever this node's turn moves forward; see
+/// <see cref="SliceFetchWaitState"/>.</para> <para> In urgent classes a step is shorter than the interval between
+/// passes, so a higher-ranked node may not have planned yet. That is normally harmless, but a crowded node
+/// (<see cref="LocationReplicaCounts"/>) delays its turn by a few passes to let less crowded ones go first
+/// (<see cref="FetchCandidateRank.PassesToYield"/>). </para> <para> Two more rules apply when space is scarce. First, a
+/// node that ranks high for a slice with few replicas reserves space for it and takes other slices only with the
+/// remainder. Second, if the needed replicas would fill more than three quarters of the available space, they are
+/// placed one layer at a time, so that no slice gets its third replica while another waits for its second. The need is
+/// then treated as one, and <see cref="ScarceSpaceAllocator"/> decides who goes first. </para> <para> First-seen times
+/// are kept only for deficits that this node can act on. When a source returns or the circuit breaker closes, all nodes
+/// therefore restart from the confirmation time, staggered rather than all together. </para>
+/// </summary>
+internal sealed class SliceFetchScheduler(
+    PlannerNodeTable nodes, LocalPlannerInput own, FetchClaimBudget budget,
+    SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes,
+    ScarceSpaceAllocator? allocation)
+{
+    /// <summary>A node further back than this in the line to fetch a slice reserves no space for it.</summary>
+    private const int LastReservingSlot = 16;
+
+    private readonly Timings _timings = nodes.Timings;
+    private long _freeBytes = own.FreeBytes;
+    private Int128 _reserved, _reservedInLevel;
+    private bool _spaceIsScarce;
+
+    /// <summary>Under-replicated slices that this node is waiting to fetch, kept for the next planner pass.</summary>
+    public SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> StillWaiting { get; } = [];
+
+    /// <summary>Returns one plan step per under-replicated slice, in order of repair priority.</summary>
+    public List<PlanStep> Decide(List<ReplicaDeficit> deficits)
+    {
+        _spaceIsScarce = IsSpaceScarce(deficits);
+        if (_spaceIsScarce && deficits.Exists(d => d.Obstacle is null && GetFreeBytes(d) >= d.Bytes))
+            allocation?.Apply(deficits);
+        deficits.Sort(ReplicaDeficit.Compare);
+        var steps = new List<PlanStep>(deficits.Count);
+        ReplicaDeficit? previous = null;
+        foreach (var deficit in deficits)
+        {
+            if (previous is not null && previous.IsBefore(deficit)) CloseLevel();
+            steps.Add(Decide(deficit));
+            previous = deficit;
+        }
+        return steps;
+    }
+
+    private bool IsSpaceScarce(List<ReplicaDeficit> deficits)
+    {
+        Int128 wanted = 0, asked = 0;
+        foreach (var deficit in deficits)
+        {
+            if (deficit.Obstacle is not null) continue;
+            var fits = GetFreeBytes(deficit) >= deficit.Bytes;
+            if (fits) asked += deficit.Bytes;
+            wanted += (Int128)deficit.Bytes * Math.Min(deficit.Tally.Need, deficit.Candidates.Others + (fits ? 1 : 0));
+        }
+        return wanted > othersUsableBytes + ReplicaPlacementRanker.GetUsableBytes(Math.Max(0, own.FreeBytes), asked);
+    }
+
+    private void CloseLevel()
+    {
+        _reserved += _reservedInLevel;
+        _reservedInLevel = 0;
+    }
+
+    private PlanStep Decide(ReplicaDeficit deficit)
+    {
+        if (deficit.Obstacle is not null) return CreateStep(PlanAction.Blocked, deficit, 0, deficit.Obstacle);
+        if (Math.Min(_freeBytes, GetFreeBytes(deficit)) < deficit.Bytes)
+            return CreateStep(PlanAction.Blocked, deficit, 0, DescribeNoSpace(deficit));
+        if (FindHoldReason(deficit.Urgency) is { } gate)
+            return CreateStep(PlanAction.Wait, deficit, _timings.PlanMs, gate);
+        return WaitOrTake(deficit);
+    }
+
+    /// <summary>Returns the free space for the slice. All slices of a model must share one donated folder.</summary>
+    private long GetFreeBytes(ReplicaDeficit deficit) =>
+        own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
+
+    private string DescribeNoSpace(ReplicaDeficit deficit)
+    {
+        if (GetFreeBytes(deficit) < Math.Min(_freeBytes, deficit.Bytes))
+            return "no space in the donation that holds this model: the part needs " +
+                $"{ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(GetFreeBytes(deficit))} free there";
+        var (_, others, full) = deficit.Candidates;
+        if (others == 0 && full > 0) return $"no node has space: all {full + 1} nodes that could take it are full";
+        return $"no space: the part needs {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_freeBytes)} free";
+    }
+
+    private string? FindHoldReason(Urgency urgency)
+    {
+        if (own.IsCloned) return "another node is using this node's key";
+        if (own.InStartupQuiet) return "just started: still discovering peers";
+        if (own.Health >= LocalNodeHealthScore.DegradedScore)
+            return "this machine is busy or its network is slow: copying is paused";
+        return own.CircuitBreakerOpen && urgency > Urgency.U1
+            ? "many nodes went offline together: only urgent copies are made" : null;
+    }
+
+    private PlanStep WaitOrTake(ReplicaDeficit deficit)
+    {
+        var key = (deficit.Model.ModelId, deficit.Slice);
+        var now = nodes.Now.MonotonicMs;
+        var waits = _timings.GetAcquireDelays(deficit.Urgency);
+        var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
+        var slot = Math.Max(0, deficit.Candidates.Rank - turns + 1);
+        var turn = slot + GetStepsToYield(deficit.Candidates, waits);
+        var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
+            .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now);
+        StillWaiting[key] = seen;
+        var confirmed = seen.GetSinceMs(deficit.Urgency) + waits.ConfirmMs;
+        var due = seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs) + turn * waits.StepMs + deficit.JitterMs;
+        if (slot <= LastReservingSlot) _reservedInLevel += deficit.Bytes;
+        if (now < confirmed)
+            return CreateStep(PlanAction.Wait, deficit, due - now,
+                $"waiting {DurationText.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");
+        if (now < due) return CreateStep(PlanAction.Wait, deficit, due - now, DescribeTurn(deficit.Candidates));
+        return TakeIfAllowed(deficit, slot, key);
+    }
+
+    /// <summary>
+    /// Returns how many extra turns this node waits for nodes in locations with fewer replicas. It counts turns rather
+    /// than time, so that the wait restarts once no such node is left.
+    /// </summary>
+    private int GetStepsToYield(FetchCandidateRank candidates, ReplicaFetchDelays waits) =>
+        (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);
+
+    private static string DescribeTurn(FetchCandidateRank candidates)
+    {
+        if (candidates.Rank == 0)
+            return candidates.PassesToYield == 0 ? "first in line, about to start"
+                : "first in line; space is scarce, so waiting to see what other nodes fetch";
+        var share = candidates.Share is { } full ? $" because {full.Describe()}" : "";
+        return $"number {candidates.Rank + 1} in line{share}: starts if the nodes ahead do not";
+    }
+
+    private PlanStep TakeIfAllowed(ReplicaDeficit deficit, int slot, (Hash256, int) key)
+    {
+        if (_freeBytes - _reserved < deficit.Bytes)
+            return CreateStep(
+                PlanAction.Wait, deficit, _timings.PlanMs, "free space is reserved for parts with fewer copies");
+        if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
+            return CreateStep(PlanAction.Wait, deficit, _timings.PlanMs,
+                $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");
+        _freeBytes -= deficit.Bytes;
+        if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;
+        StillWaiting.Remove(key);
+        return CreateStep(PlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));
+    }
+
+    private static string DescribeNeed(SliceReplicaTally tally)
+    {
+        var c = tally.Counts;
+        var correlated = c.Correlated == 0 ? "" : $" ({c.Correlated} of them offline in a mass outage)";
+        return $"{Plural.Format(c.Durable, "copy", "copies")} of {c.Target}, {c.Recent} seen recently{correlated}, " +
+            $"{c.Online} online, {c.Claims} in progress: {tally.Need} more needed";
+    }
+
+    private static PlanStep CreateStep(PlanAction action, ReplicaDeficit deficit, long dueInMs, string reason) => new(
+        action, deficit.Model.ModelId, deficit.Slice, deficit.Urgency, deficit.Bytes, deficit.Score, dueInMs, reason);
+}

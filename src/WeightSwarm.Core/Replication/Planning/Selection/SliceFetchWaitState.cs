@@ -1,0 +1,61 @@
+using WeightSwarm.Core.Common.Policies;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// The planner's only state between passes, for one slice. <c>U0</c> to <c>U3</c> are when the slice was first seen to
+/// need replicas at each urgency (null if never). <c>Slot</c> is this node's place in the queue to fetch it, and
+/// <c>SlotsFromMs</c> is when it last moved up, which restarts its wait. Times are monotonic milliseconds.
+/// </summary>
+internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
+{
+    public static SliceFetchWaitState None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
+
+    /// <summary>
+    /// Returns when nodes start taking turns to fetch the slice: after the confirmation delay, or when this node last
+    /// moved up the queue, if later. It moves up when a node ahead leaves or its announced fetch expires. Restarting
+    /// the wait then stops many overdue nodes from fetching at once.
+    /// </summary>
+    public long GetTurnsStartMs(Urgency urgency, long confirmMs) =>
+        Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
+
+    /// <summary>
+    /// Returns when the slice was first seen to need replicas at the given urgency, which must have been recorded.
+    /// </summary>
+    public long GetSinceMs(Urgency urgency) => (urgency switch
+    {
+        Urgency.U0 => U0,
+        Urgency.U1 => U1,
+        Urgency.U2 => U2,
+        _ => U3,
+    })!.Value;
+
+    /// <summary>
+    /// The most replicas (stored or being fetched) seen while space was scarce. Each increase restarts this node's
+    /// wait, so that all nodes see one replica before the next is placed.
+    /// </summary>
+    public int Copies { get; init; }
+
+    /// <summary>
+    /// Returns a copy updated with the slice's urgency and this node's place in the queue, keeping the time that
+    /// urgency was first seen. <paramref name="copies"/> counts stored and incoming replicas if space is scarce;
+    /// otherwise it is 0.
+    /// </summary>
+    public SliceFetchWaitState WithObservation(Urgency urgency, int slot, int copies, long nowMs)
+    {
+        var isNew = Slot != int.MaxValue && (slot < Slot || copies > Copies);
+        var seen = this with
+        {
+            Slot = slot,
+            SlotsFromMs = isNew ? nowMs : SlotsFromMs,
+            Copies = Math.Max(copies, Copies),
+        };
+        return urgency switch
+        {
+            Urgency.U0 => seen with { U0 = U0 ?? nowMs },
+            Urgency.U1 => seen with { U1 = U1 ?? nowMs },
+            Urgency.U2 => seen with { U2 = U2 ?? nowMs },
+            _ => seen with { U3 = U3 ?? nowMs },
+        };
+    }
+}

@@ -1,0 +1,130 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip;
+using WeightSwarm.Core.Gossip.Buckets;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Holdings;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>
+/// Manages this node's subscriptions to catalogue shards. In a network of more than
+/// <see cref="CatalogueShardingRules.Above"/> nodes, each node subscribes only to the shards of the models relevant to
+/// it, plus one assigned shard. Smaller networks are not sharded.
+/// </summary>
+internal sealed class CatalogueShardSubscriptionManager(
+    NodeId self, OwnCatalogueShardSubscriptions subscriptions, RecordSet records, SwarmViewBuilder views,
+    SwarmViewUpdater updater,
+    GossipCoordinator gossip, ReplicationState replication, NodeRecordPublisher node, LocalNodeHealthMonitor trust,
+    SwarmViewProvider view)
+{
+    private ImmutableSortedSet<Hash256> _wanted = [];
+    private IReadOnlyList<int> _underserved = [];
+    private long _underservedCheckedMs;
+
+    /// <summary>Time (monotonic) of the next update, or <see cref="long.MaxValue"/> for never.</summary>
+    public long NextDueMs { get; private set; } = long.MaxValue;
+
+    /// <summary>The catalogue shards (buckets) that this node subscribes to, ascending, or null for all.</summary>
+    public IReadOnlyCollection<int>? Own => subscriptions.IsSharded ? [.. subscriptions.Own] : null;
+
+    private Timings Timings => records.Timings;
+
+    public int GetBucket(Hash256 model) => CatalogueShard.Compute(model, subscriptions.Rules.Bits);
+
+    /// <summary>Sets the models that this node must keep regardless of other replicas.</summary>
+    public void SetWantedModels(ImmutableSortedSet<Hash256> models) => _wanted = models;
+
+    /// <summary>Schedules an update for the next tick if an input may change which models are relevant.</summary>
+    public void OnInput(CoreInput input, Instant now)
+    {
+        if (subscriptions.IsSharded && input is CoreInput.SlicesHeld or CoreInput.TrashHeld or CoreInput.ModelsWanted)
+            NextDueMs = now.MonotonicMs;
+    }
+
+    /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
+    public string? ExplainUntracked(Hash256 model)
+    {
+        var bucket = GetBucket(model);
+        if (subscriptions.IsWatched(bucket)) return null;
+        if (subscriptions.Has(bucket))
+            return "this node has only just started to track this model and does not know yet who holds it";
+        var others = views.Members.Nodes.Values.Count(n => n.Buckets.Count == 0 || n.Buckets.Contains((uint)bucket));
+        return "tracked by other nodes: the network is too large for every node to track every model, and this " +
+            $"model is in bucket {bucket}, which {Plural.Format(others, "node tracks", "nodes track")}";
+    }
+
+    /// <summary>Subscribes to the catalogue shards this node needs and connects to their other subscribers.</summary>
+    public void Update(Instant now)
+    {
+        // Creating thousands of keys in a few subnets must not be enough to shard the network.
+        var members = views.Members.Nodes.Count - views.Members.Admission.OverLimitCount;
+        if (subscriptions.ShouldShard(members, views.Members.ShardedCount)) StartSharding(now);
+        else if (subscriptions.ShouldUnshard(members)) StopSharding(now);
+        if (now.MonotonicMs < NextDueMs) return;
+        FindUnderservedBuckets(now);
+        if (subscriptions.Renew(GetWantedBuckets(), Timings, now)) Resubscribe(now);
+        var wasBusy = subscriptions.IsActive;
+        if (subscriptions.UpdateWatched(Timings, now)) views.SetWatchedBuckets(subscriptions.Watched);
+        if (wasBusy && !subscriptions.IsActive) gossip.UnlinkBuckets();
+        var lacksLinks = gossip.UpdateBuckets(now);
+        NextDueMs = subscriptions.IsActive
+            ? now.MonotonicMs + Timings.ReconcileMs / (lacksLinks ? 50 : 10) : long.MaxValue;
+    }
+
+    /// <summary>
+    /// Returns the catalogue shards (buckets) to subscribe to, by priority: those of models that this node holds, those
+    /// of models that it must keep, then those with too few nodes able to store replicas.
+    /// </summary>
+    private IEnumerable<int> GetWantedBuckets() =>
+        replication.RelevantModels.Concat(_wanted).Select(GetBucket).Concat(_underserved);
+
+    /// <summary>
+    /// Finds the catalogue shards (buckets) with too few nodes able to store replicas, once other nodes have had time
+    /// to publish their subscriptions.
+    /// </summary>
+    private void FindUnderservedBuckets(Instant now)
+    {
+        if (!subscriptions.IsSharded || trust.IsQuiet(now)
+            || now.MonotonicMs - _underservedCheckedMs < Timings.ReconcileMs) return;
+        (_underserved, _underservedCheckedMs) =
+            (UndersubscribedShardSelector.SelectBuckets(view.Get(), subscriptions, now), now.MonotonicMs);
+    }
+
+    private void StartSharding(Instant now)
+    {
+        (_underserved, _underservedCheckedMs) = ([], now.MonotonicMs);
+        subscriptions.Shard(GetWantedBuckets(), Timings, now);
+        KeepOwnBuckets(now);
+        OnScopeChanged(now);
+    }
+
+    private void StopSharding(Instant now)
+    {
+        subscriptions.Unshard(now);
+        records.KeepAll();
+        OnScopeChanged(now);
+    }
+
+    private void OnScopeChanged(Instant now)
+    {
+        NextDueMs = now.MonotonicMs;
+        node.OnBucketsChanged();
+        views.SetWatchedBuckets(subscriptions.Watched);
+        gossip.OnScopeChanged(now);
+    }
+
+    private void Resubscribe(Instant now)
+    {
+        KeepOwnBuckets(now);
+        node.OnBucketsChanged();
+        views.SetWatchedBuckets(subscriptions.Watched);
+    }
+
+    private void KeepOwnBuckets(Instant now) =>
+        updater.Restrict(new ShardedRecordFilter(self, subscriptions.Rules.Bits, subscriptions.Own), now);
+}

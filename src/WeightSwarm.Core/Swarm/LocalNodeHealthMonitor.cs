@@ -1,0 +1,68 @@
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>
+/// Decides whether this node can trust its view of the network. The view is unreliable just after startup or system
+/// sleep, and while the node's own health is degraded.
+/// </summary>
+internal sealed class LocalNodeHealthMonitor(
+    RecordSet records, ClockMonitor clocks, FailureDetector watch, Instant start)
+{
+    private readonly LocalNodeHealthScore _health = new();
+
+    /// <summary>Whether every replica stored before the restart has been found or written off.</summary>
+    public bool HasRecovered { get; set; }
+
+    /// <summary>Whether too few of the monitored peers are responding. Any incoming frame may change this.</summary>
+    public bool HearsTooFew => _health.IsIsolated;
+
+    /// <summary>
+    /// Monotonic end time of the quiet period, during which this node reports no peer as down. A quiet period follows
+    /// startup and each jump of the wall clock, as after system sleep.
+    /// </summary>
+    public long QuietUntilMs =>
+        Math.Max(start.MonotonicMs, clocks.JumpedMs ?? start.MonotonicMs) + Timings.StartupQuietMs;
+
+    private Timings Timings => records.Timings;
+
+    public bool IsQuiet(Instant now) => now.MonotonicMs < QuietUntilMs;
+
+    /// <summary>
+    /// Whether startup recovery or the quiet period after startup is still running. Until both end, this node does not
+    /// retract its pre-restart announcements of the slices it stores.
+    /// </summary>
+    public bool IsRecovering(Instant now) => !HasRecovered || IsQuiet(now);
+
+    /// <summary>Returns the local health score, from 0 (healthy) to 8.</summary>
+    public int GetHealth(Instant now) => _health.GetScore(now, Timings);
+
+    public bool IsDegraded(Instant now) => GetHealth(now) >= LocalNodeHealthScore.DegradedScore;
+
+    public string? ExplainDegraded(Instant now) => !IsDegraded(now) ? null
+        : $"this node is degraded (local health score {GetHealth(now)} of 8) because {_health.Reason}: it reports no " +
+            "peer as offline, accepts no new parts and releases none";
+
+    /// <summary>Explains why the wall clock may be wrong, or returns null if there is no sign of that.</summary>
+    public string? ExplainClockSuspect(Instant now) => clocks.GetSuspectReason(now, Timings);
+
+    public void OnLagged(long byMs, Instant now) => _health.OnLag(byMs, now, Timings);
+
+    /// <summary>Updates the local health score from the share of monitored nodes that are responding.</summary>
+    public void UpdateReach(Instant now)
+    {
+        var (reached, watched) = watch.CountResponding(now, Timings);
+        _health.UpdateResponding(reached, watched, now, Timings);
+    }
+
+    /// <summary>
+    /// Returns when (monotonic) the health score next changes by itself, or now if the liveness timeouts do not reflect
+    /// the current score yet.
+    /// </summary>
+    public long GetNextDueMs(Instant now) =>
+        watch.Health == GetHealth(now) ? _health.GetNextDueMs(now, Timings) : now.MonotonicMs;
+}

@@ -1,0 +1,130 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm.Migration;
+
+/// <summary>
+/// The steps needed to get this node's submitted models into the catalogue. The node either adds them itself or
+/// proposes them to the curators (the keys allowed to add models).
+/// </summary>
+public sealed class CatalogueSubmissionPlan
+{
+    private readonly List<Hash256> _finished = [];
+    private readonly List<PendingCatalogueSubmission> _refused = [];
+    private readonly List<Entry> _catalogue = [], _propose = [], _retract = [];
+
+    private CatalogueSubmissionPlan() { }
+
+    /// <summary>Models to drop from the submission queue: catalogued, withdrawn or no longer shared.</summary>
+    public IReadOnlyList<Hash256> Finished => _finished;
+    /// <summary>Submitted models that were rejected, and whose rejection is not yet saved locally.</summary>
+    public IReadOnlyList<PendingCatalogueSubmission> Refused => _refused;
+    /// <summary>Catalogue entries that this node is authorised to sign itself, without proposing them.</summary>
+    public IReadOnlyList<Entry> Catalogue => _catalogue;
+    /// <summary>Catalogue entries to propose, in this order, to the nodes that may add models.</summary>
+    public IReadOnlyList<Entry> Propose => _propose;
+    /// <summary>This node's proposals to retract, after those in <see cref="Propose"/> are signed.</summary>
+    public IReadOnlyList<Entry> Retract => _retract;
+
+    /// <summary>
+    /// Computes the steps for the queued submissions (oldest first). The core must already have the network's rules.
+    /// <paramref name="shared"/> lists the models that this node stores and still shares. The plan is empty while the
+    /// wall clock may be wrong.
+    /// </summary>
+    public static CatalogueSubmissionPlan Compute(
+        SwarmCore core, IEnumerable<PendingCatalogueSubmission> offers, IReadOnlySet<Hash256> shared, bool isFounder)
+    {
+        var plan = new CatalogueSubmissionPlan();
+        if (core.ClockSuspectReason is not null && !core.IsClockConfirmed) return plan;
+        var records = core.Records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
+        var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodies.GetModel);
+        var live = records.Where(r => r.Kind == RecordKind.Proposal && r.Author == core.Self)
+            .OrderBy(r => r.Seq).ToList();
+        var budget = GetFreeBudget(core);
+        List<PendingCatalogueSubmission> open = [];
+        foreach (var offer in offers)
+        {
+            var (entry, model) = (offer.Entry, offer.Entry.ModelId);
+            var proposal = live.Find(r => RecordBodies.GetModel(r) == model);
+            if (IsDecided(core, offer)) plan._finished.Add(model);
+            else if (!shared.Contains(model))
+            {
+                plan._finished.Add(model);
+                if (proposal is not null && offer.RejectionReason is null) plan._retract.Add(entry);
+            }
+            else if (offer.RejectionReason is not null) continue;
+            else if (refusals[model].MaxBy(r => r.IssuedMs) is { } refusal && refusal.IssuedMs > offer.OverridesMs)
+            {
+                plan._refused.Add(offer with { RejectionReason = RecordBodies.ReadRefusal(refusal).Reason });
+                // A renewal that crossed with the rejection makes the proposal look open to curators.
+                if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
+            }
+            // Becoming a curator does not automatically accept the node's own open proposals.
+            else if (isFounder || proposal is null && entry.Bytes <= budget && MayCurate(core, entry))
+            {
+                plan._catalogue.Add(entry);
+                budget -= entry.Bytes;
+            }
+            else open.Add(offer);
+        }
+        plan.ChooseProposals(open, live, core.Now.UnixMs);
+        return plan;
+    }
+
+    /// <summary>Whether a model that this node submitted has since been catalogued or withdrawn.</summary>
+    public static bool IsDecided(SwarmCore core, PendingCatalogueSubmission offer) =>
+        core.View?.Find(offer.Entry.ModelId) is not null
+        || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
+
+    /// <summary>Creates catalogue submissions that ignore all earlier rejections and withdrawals.</summary>
+    public static IReadOnlyList<PendingCatalogueSubmission> CreateOverriding(
+        SwarmCore core, IEnumerable<Entry> entries, long nowMs)
+    {
+        var refusedMs = core.Records.Where(r => IsRefusalForSelf(core, r))
+            .ToLookup(RecordBodies.GetModel, r => r.IssuedMs);
+        return [.. entries.Select(entry =>
+            new PendingCatalogueSubmission(
+                entry, nowMs, refusedMs[entry.ModelId].Append(GetWithdrawnMs(core, entry.ModelId)).Max()))];
+    }
+
+    // Every node keeps an author's newest 16 proposals, decided or not. So that a new proposal displaces a decided one,
+    // any older open proposals are signed again first.
+    private void ChooseProposals(List<PendingCatalogueSubmission> open, List<Record> live, long nowMs)
+    {
+        var liveModels = new SortedSet<Hash256>(live.Select(RecordBodies.GetModel));
+        var announced = open.Where(offer => liveModels.Contains(offer.Entry.ModelId)).ToList();
+        var added = open.Where(offer => !liveModels.Contains(offer.Entry.ModelId))
+            .Take(CatalogueProposal.MaxPerProposer - announced.Count).ToList();
+        var toDisplace = live.Count + added.Count - CatalogueProposal.MaxPerProposer;
+        foreach (var record in live)
+        {
+            var model = RecordBodies.GetModel(record);
+            if (announced.Find(offer => offer.Entry.ModelId == model) is { } offer)
+            {
+                if (toDisplace > 0 || IsOutdated(record, offer, nowMs)) _propose.Add(offer.Entry);
+            }
+            else if (toDisplace-- > 0) _retract.RemoveAll(entry => entry.ModelId == model);
+        }
+        _propose.AddRange(added.Select(offer => offer.Entry));
+    }
+
+    private static bool IsOutdated(Record proposal, PendingCatalogueSubmission offer, long nowMs) =>
+        proposal.IssuedMs + proposal.TtlMs - nowMs < RecordSet.ProposalTtlMs / 2
+        || proposal.IssuedMs < offer.OverridesMs && offer.OverridesMs <= nowMs
+        || !RecordBodies.MapEntry(RecordBodies.MapProposal(proposal).Entry).Equals(RecordBodies.MapEntry(offer.Entry));
+
+    private static bool MayCurate(SwarmCore core, Entry entry) =>
+        core.Charter!.IsCurator(core.Self, entry.Model, core.Now.UnixMs)
+        && core.FindWithdrawal(entry.ModelId) is not { ByFounder: true };
+
+    private static bool IsRefusalForSelf(SwarmCore core, Record record) =>
+        record.Kind == RecordKind.Refusal && RecordBodies.GetProposer(record) == core.Self;
+
+    private static long GetWithdrawnMs(SwarmCore core, Hash256 model) =>
+        core.GetEntries(model).Where(e => !e.Entry.Active).Select(e => e.Dates.ChangedMs).DefaultIfEmpty().Max();
+
+    private static long GetFreeBudget(SwarmCore core) =>
+        core.Charter!.FindCurator(core.Self) is { BudgetBytes: > 0 } curator
+        ? curator.BudgetBytes - (core.Curation.Accounts.GetValueOrDefault(core.Self)?.Bytes ?? 0) : long.MaxValue;
+}

@@ -1,0 +1,62 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm.Migration;
+
+/// <summary>Computes what a network loses when this node leaves, and the records that announce it.</summary>
+public static class LeaveNetworkPlanner
+{
+    /// <summary>Returns the models with a slice that this node holds and that no other online node can serve.</summary>
+    public static IReadOnlyList<Entry> FindLastCopies(SwarmCore core)
+    {
+        if (core.View is not { } view) return [];
+        var held = core.Held;
+        return [.. view.Models
+            .Where(model => held.TryGetValue(model.Entry.ModelId, out var slices)
+                && slices.Slices.Any(slice => !IsHeldElsewhere(view, model, slice)))
+            .Select(model => model.Entry)];
+    }
+
+    /// <summary>Drafts retractions of this node's stored slices, fetches, model proposals and addresses.</summary>
+    public static IEnumerable<RecordDraft> DraftRetractions(SwarmCore core)
+    {
+        if (core.Charter?.Policy.Timings.LeaseTtlMs is not { } leaseMs) return [];
+        // Peers rate-limit proposals, so none is spent on a model that is already decided.
+        var open = core.Proposals.Where(p => p.Proposer == core.Self && p.RejectionReason is null)
+            .Select(p => p.Entry.ModelId).ToList();
+        return core.Records.Where(record => record.Author == core.Self)
+            .Where(record => record.Kind != RecordKind.Proposal || open.Contains(RecordBodies.GetModel(record)))
+            .Select(record => DraftRetraction(record, leaseMs)).OfType<RecordDraft>();
+    }
+
+    // An empty holding gets a full lease, so that a node which is offline now cannot bring the old one back.
+    private static RecordDraft? DraftRetraction(Record record, long leaseMs)
+    {
+        var (kind, subject) = (record.Kind, record.Subject.ToArray());
+        return kind switch
+        {
+            RecordKind.Holding => new(kind, subject, new V1.Holding(), leaseMs),
+            RecordKind.Claim => new(kind, subject, new V1.Claim { Cancelled = true }, record.TtlMs),
+            RecordKind.Renewal => new(kind, subject, LeaseRenewalCodec.Write([]), leaseMs),
+            RecordKind.Node => new(kind, subject, DescribeLeaving(record), RecordSet.RetractionTtlMs),
+            RecordKind.Proposal =>
+                new(kind, subject, V1.Proposal.Parser.ParseFrom(record.Body), RecordSet.RetractionTtlMs),
+            _ => null,
+        };
+    }
+
+    private static V1.Node DescribeLeaving(Record record)
+    {
+        var node = RecordBodies.ReadNode(record).Clone();
+        (node.Draining, node.DonatedBytes, node.FreeBytes) = (true, 0, 0);
+        node.Endpoints.Clear();
+        return node;
+    }
+
+    private static bool IsHeldElsewhere(SwarmView view, ModelView model, int slice) => model.Holders.Any(holder =>
+        holder.Node != view.Self && holder.Verified.Contains(slice) && !holder.Away.Contains(slice)
+        && view.Nodes.TryGetValue(holder.Node, out var node) && node.AbsentSinceMs is null
+        && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
+}

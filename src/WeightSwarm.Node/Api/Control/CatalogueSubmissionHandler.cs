@@ -1,0 +1,94 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>network offer</c>, which submits local models to the network's catalogue.</summary>
+internal sealed class CatalogueSubmissionHandler(
+    NetworkMembershipService network, CatalogueSubmissionQueue queue, ReplicaWorkQueue replica, SwarmInbox inbox,
+    NodeStore store, ReplicaTable table, Clock clock)
+{
+    /// <summary>Queues the selected models for submission, and lists them with the other eligible ones.</summary>
+    /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
+    public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        var models = CatalogueSubmissionSelector.Load(store, table);
+        var offers = LoadOffers();
+        var named = CatalogueSubmissionSelector.SelectNamed(models, selection);
+        // A refused model is offered again only if it is named explicitly.
+        var others = CatalogueSubmissionSelector.SelectAll(models, selection)
+            .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
+        var added = await inbox.QueryNetworkAsync(core => CreateOffers(core, named, others), cancellation);
+        if (added.Count > 0)
+        {
+            await queue.AddAsync(added, cancellation);
+            await replica.ReconcileAsync();
+            offers = LoadOffers();
+        }
+        var (selected, isFounder) = (added.Select(offer => offer.Entry.ModelId).ToHashSet(), network.IsFounder);
+        // HasReconciled depends on the core's time, which does not advance while the core is idle.
+        inbox.Post(new CoreInput.Tick());
+        return await inbox.QueryNetworkAsync(core => new OffersReply
+        {
+            CaughtUp = core.Charter is not null && (core.HasReconciled || isFounder),
+            Models =
+            {
+                models.Where(m => selected.Contains(m.Entry.ModelId) || !m.IsUnshared && IsUnlisted(core, m.Entry))
+                    .Select(model => Describe(core, model, offers.GetValueOrDefault(model.Entry.ModelId))),
+            },
+        }, cancellation);
+    }
+
+    private Dictionary<Hash256, PendingCatalogueSubmission> LoadOffers() =>
+        store.Offers.List().ToDictionary(offer => offer.Entry.ModelId);
+
+    private List<PendingCatalogueSubmission> CreateOffers(
+        SwarmCore core, IReadOnlyList<Entry> named, IEnumerable<Entry> others)
+    {
+        if (named.FirstOrDefault(entry => core.FindWithdrawal(entry.ModelId) is not null) is { } withdrawn)
+            throw new ControlException(
+                ControlExit.Refused, "withdrawn",
+                $"{withdrawn.Model} was withdrawn from this network; to bring it back, 'add' a folder with its files, "
+                    + "which `weightswarm restore MODEL DIR` creates");
+        var nowMs = clock.Now.UnixMs;
+        return
+        [
+            .. CatalogueSubmissionPlan.CreateOverriding(core, named, nowMs),
+            .. others.Where(entry => IsUnlisted(core, entry))
+                .Select(entry => new PendingCatalogueSubmission(entry, nowMs)),
+        ];
+    }
+
+    private static bool IsUnlisted(SwarmCore core, Entry entry) => core.FindEntryRecord(entry.ModelId) is null;
+
+    private static OfferInfo Describe(
+        SwarmCore core, CatalogueSubmissionCandidate model, PendingCatalogueSubmission? offer) => new()
+        {
+            Name = model.Entry.Model,
+            Revision = model.Entry.Revision,
+            InfoHashV2 = model.Entry.ModelId.ToString(),
+            Bytes = (ulong)model.Entry.Bytes,
+            Slices = (uint)model.Entry.Slices,
+            SlicesHeld = (uint)model.Slices,
+            State = core.View?.Find(model.Entry.ModelId) is not null ? "catalogued"
+            : offer is null ? "not-offered" : offer.RejectionReason is null ? "offered" : "refused",
+            Restriction = model.Restriction switch
+            {
+                CatalogueSubmissionRestriction.Private => "private",
+                CatalogueSubmissionRestriction.Withdrawn => "withdrawn",
+                _ => "",
+            },
+        };
+}

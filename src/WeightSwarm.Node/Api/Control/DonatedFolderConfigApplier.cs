@@ -1,0 +1,108 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>
+/// Applies the donated folders listed in the configuration. A change made by a CLI command overrides the configuration
+/// until the two agree again. Deleting a folder from the configuration does not stop its use: only a command does.
+/// </summary>
+internal sealed partial class DonatedFolderConfigApplier(
+    LiveSettings settings, DonatedSpaceHandler donations, DonationLedger ledger, NodeStore store,
+    BackgroundFailureHandler failure, ILogger<DonatedFolderConfigApplier> log)
+    : BackgroundLoop(failure), IDiagnosticSource
+{
+    // A disk may be plugged in, or a folder made accessible to the service, later on.
+    private static readonly TimeSpan _retryInterval = TimeSpan.FromMinutes(5);
+
+    private readonly ConcurrentDictionary<string, string> _problems = new();
+
+    /// <summary>Returns why a configured donated folder was not applied; empty if it was or soon will be.</summary>
+    public string GetProblem(string path) =>
+        _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
+
+    /// <summary>Returns the size last donated at a path by a CLI command (0 if withdrawn); null if none.</summary>
+    public long? GetCommandOverride(string path)
+    {
+        var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
+        if (known is null) return made is null ? null : 0;
+        if (known.Returning) return 0;
+        return made?.Id == known.Id && made.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
+    }
+
+    /// <summary>Returns the path in a donated folder's configuration section; empty for the default folder.</summary>
+    public static string GetPath(IEnumerable<SettingValue> section) =>
+        section.FirstOrDefault(value => value.Setting == SettingTable.DonationPath)?.Values[0] as string ?? "";
+
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult(_problems.Where(problem => IsPending(problem.Key)).Select(problem => new Diagnostic(
+            DiagnosticKinds.DonationNotMade, problem.Key,
+            $"The configured donation of {(problem.Key.Length == 0 ? "the default folder" : problem.Key)} cannot be " +
+            $"applied yet: {problem.Value}",
+            "It is retried every five minutes and on `weightswarm config reload`")));
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        using var changed = new SemaphoreSlim(0);
+        void OnChanged() => changed.Release();
+        settings.Changed += OnChanged;
+        try
+        {
+            while (true)
+            {
+                var sections = settings.Latest.GetItems(SettingTable.DonationSize.Section).ToList();
+                foreach (var removed in _problems.Keys.Except(sections.Select(GetPath)))
+                    _problems.TryRemove(removed, out _);
+                foreach (var section in sections) await ApplyAsync(section, stopping);
+                await changed.WaitAsync(_problems.IsEmpty ? Timeout.InfiniteTimeSpan : _retryInterval, stopping);
+            }
+        }
+        finally
+        {
+            settings.Changed -= OnChanged;
+        }
+    }
+
+    // A command such as `donate --take-over` can settle a problem before the next retry.
+    private bool IsPending(string path) => GetCommandOverride(path) is null;
+
+    private async Task ApplyAsync(IReadOnlyList<SettingValue> section, CancellationToken stopping)
+    {
+        var path = GetPath(section);
+        var bytes = (long)section.First(value => value.Setting == SettingTable.DonationSize).Values[0];
+        try
+        {
+            if (GetCommandOverride(path) is { } commanded && commanded != bytes)
+            {
+                _problems.TryRemove(path, out _);
+                return;
+            }
+            // Donating a failing disk again must be a person's decision.
+            if (ledger.Find(path)?.Drain is not null) return;
+            if (ledger.Find(path)?.QuotaBytes != bytes)
+            {
+                // The folder is missing if its disk is not mounted; do not create it on another disk.
+                if (path.Length > 0 && !Directory.Exists(path))
+                    throw ControlException.Usage(
+                        "no-folder", $"the folder {path} does not exist: create it, or mount its disk");
+                await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);
+            }
+            if (ledger.Find(path) is { } made)
+                store.ConfiguredDonations.Save(path, new ConfiguredDonatedFolder(made.Id, bytes));
+            _problems.TryRemove(path, out _);
+        }
+        catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
+        {
+            if (GetProblem(path) != e.Message) LogProblem(path, e.Message);
+            _problems[path] = e.Message;
+        }
+    }
+
+    [LoggerMessage(2211, LogLevel.Error, "The configured donation of '{Path}' cannot be applied yet: {Problem}")]
+    private partial void LogProblem(string path, string problem);
+}

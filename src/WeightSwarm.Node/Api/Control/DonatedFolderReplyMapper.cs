@@ -1,0 +1,47 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+internal static class DonatedFolderReplyMapper
+{
+    public static DonationInfo Map(DonatedFolderStatus status, ReplicaTable replica)
+    {
+        var info = Map(status);
+        var (held, heldBytes, trash, trashBytes) = replica.CountSlices(status.Donation.Id);
+        (info.SlicesHeld, info.BytesHeld) = ((uint)held, (ulong)heldBytes);
+        (info.SlicesTrash, info.TrashBytes) = ((uint)trash, (ulong)trashBytes);
+        return info;
+    }
+
+    private static DonationInfo Map(DonatedFolderStatus status) => new()
+    {
+        Path = status.Donation.Path,
+        QuotaBytes = (ulong)status.Donation.QuotaBytes,
+        ReserveBytes = (ulong)status.Donation.ReserveBytes,
+        UsedBytes = (ulong)status.UsedBytes,
+        VolumeFreeBytes = (ulong)status.VolumeFreeBytes,
+        State = status.State switch
+        {
+            DonatedFolderState.Present => "present",
+            DonatedFolderState.Away => "away",
+            DonatedFolderState.Draining => "draining",
+            _ => "returning",
+        },
+        Reason = status.Reason,
+        DeadlineMs = (ulong)(status.Donation.DeadlineMs ?? 0),
+    };
+
+    public static ControlException ToError(DonateResult result) => result.Outcome switch
+    {
+        DonateOutcome.NotFound => new ControlException(ControlExit.NotFound, "no-such-donation", result.Message),
+        DonateOutcome.BadPath => new ControlException(ControlExit.Usage, "bad-path", result.Message),
+        DonateOutcome.TooLargeForVolume => new ControlException(ControlExit.NoSpace, "too-large", result.Message),
+        DonateOutcome.SmallerThanContents => new ControlException(ControlExit.Refused, "too-small", result.Message),
+        DonateOutcome.NotWritable or DonateOutcome.Away =>
+            new ControlException(ControlExit.Failure, "not-writable", result.Message),
+        _ => new ControlException(ControlExit.Refused, "refused", result.Message),
+    };
+}

@@ -1,0 +1,151 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>donate</c>, <c>donations</c> and <c>drain</c>.</summary>
+internal sealed class DonatedSpaceHandler(
+    SwarmInbox inbox, Clock clock, NetworkMembershipService network, DonationLedger ledger, ReplicaTable table,
+    NodeStore store, ReplicaWorkQueue replica, OrphanedDonatedFolderImporter takeOver)
+{
+    private const ulong MaxDeadlineS = 10L * 365 * 86_400;
+    private const uint FullShare = 10_000;
+    private const long Megabyte = 1_000_000;
+
+    public async Task<DonationsReply> DonateAsync(DonateRequest request, CancellationToken cancellation)
+    {
+        var sandbox = ServiceSandbox.Detect();
+        var bytes = request.Share == 0 ? (long)Math.Min(request.Bytes, long.MaxValue) : ComputeShareBytes(request);
+        if (bytes > 0 && sandbox.ExplainNotPersistent(request.Path) is { } notPersistent)
+            throw ControlException.NotWritable(notPersistent);
+        if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
+            throw ControlException.Usage(
+                "bad-take-over", "--take-over keeps all models in the folder, so it requires a size above 0 and " +
+                "cannot be used with --deadline");
+        // The replica manager must know which withdrawals preceded this request.
+        if (bytes == 0) await replica.ReconcileAsync().WaitAsync(cancellation);
+        List<string> warnings = [];
+        var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
+            : ledger.Donate(bytes, request.Path, ComputeDeadline(request.DeadlineS));
+        if (result.Accepted)
+        {
+            var reply = await GetDonationsAsync(cancellation);
+            if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
+            reply.Warnings.AddRange(warnings);
+            if (request.TakeOver && result.Outcome == DonateOutcome.Created)
+                reply.Notes.Add($"{result.Message}. Its models count once they are verified: see `weightswarm ls`");
+            if (bytes > 0)
+                reply.Notes.AddRange(
+                    await inbox.QueryAsync(core => FailureDomainWarnings.Build(core?.View), cancellation));
+            return reply;
+        }
+        // A folder hidden by the sandbox causes misleading errors (too small, wrong owner, missing), so check that
+        // first.
+        var isKnown = result.Outcome is DonateOutcome.Away or DonateOutcome.Overlaps
+            or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
+        if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
+            throw ControlException.NotWritable(notWritable);
+        throw DonatedFolderReplyMapper.ToError(result);
+    }
+
+    public Task<DonationsReply> GetDonationsAsync(DonationsRequest request, CancellationToken cancellation) =>
+        GetDonationsAsync(cancellation);
+
+    public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
+    {
+        if (network.Network is null) throw SwarmInbox.NoNetwork();
+        var known = store.Drain.Get();
+        if (request.Action == DrainAction.Start)
+            network.SetDrain(
+                new NodeDrainRequest(known?.SinceMs ?? clock.Now.UnixMs, ComputeDeadline(request.DeadlineS)));
+        else if (request.Action == DrainAction.Cancel && known is not null) network.SetDrain(null);
+        // A second cancel restores the slices that were still moving to the trash during the first.
+        var restored = request.Action == DrainAction.Cancel ? await replica.EndDrainAsync().WaitAsync(cancellation) : 0;
+        var reply = await BuildDrainReplyAsync(cancellation);
+        reply.SlicesBack = (uint)restored;
+        return reply;
+    }
+
+    public IEnumerable<DonationInfo> ListDonations() => ledger.GetStatus().Select(status =>
+    {
+        var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };
+        return DonatedFolderReplyMapper.Map(status with { Donation = donation }, table);
+    });
+
+    /// <summary>Converts a share of the free space to bytes, rounded down to whole megabytes for readability.</summary>
+    private long ComputeShareBytes(DonateRequest request)
+    {
+        if (request.Share > FullShare)
+            throw ControlException.Usage(
+                "bad-share", $"a share of {request.Share}/10000 is more than 100 % of the free space");
+        var free = ledger.GetMaxQuota(request.Path);
+        var bytes = (long)((Int128)free * request.Share / FullShare) / Megabyte * Megabyte;
+        // The contents of a folder that is taken over come on top of the share, since they are not free space.
+        if (request.TakeOver && ledger.Find(request.Path) is null)
+        {
+            var path = ExistingDonatedFolder.Locate(request.Path.Length == 0 ? ledger.DefaultPath : request.Path);
+            var used = DonatedFolderStructure.CountBytes(path, CancellationToken.None);
+            bytes = Math.Max(used, (bytes + used) / Megabyte * Megabyte);
+        }
+        if (bytes > 0) return bytes;
+        var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
+        throw new ControlException(
+            ControlExit.NoSpace, "no-room", $"nothing can be donated in {folder}: all free space on its volume is " +
+            "reserved or already donated. Free some space there, or choose another disk");
+    }
+
+    private async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)
+    {
+        var reply = new DonationsReply();
+        reply.Donations.AddRange(ListDonations());
+        reply.Releases.AddRange(await inbox.QueryAsync(ReplicaDeletionReplyMapper.Map, cancellation));
+        reply.Releases.AddRange(ReplicaDeletionReplyMapper.ListUnlisted(table));
+        reply.Trash.AddRange(await ListTrashAsync(cancellation));
+        return reply;
+    }
+
+    private async Task<DrainReply> BuildDrainReplyAsync(CancellationToken cancellation)
+    {
+        var (drain, donations) = (store.Drain.Get(), await GetDonationsAsync(cancellation));
+        var reply = new DrainReply
+        {
+            Draining = drain is not null,
+            SinceMs = (ulong)(drain?.SinceMs ?? 0),
+            DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(drain?.DeadlineMs) ?? 0),
+            SlicesLeft = (uint)donations.Donations.Sum(d => d.SlicesHeld),
+            BytesLeft = (ulong)donations.Donations.Sum(d => (long)d.BytesHeld),
+            SlicesInPlace = (uint)table.CountInPlace(),
+        };
+        reply.Donations.AddRange(donations.Donations);
+        reply.Releases.AddRange(donations.Releases);
+        reply.Trash.AddRange(donations.Trash);
+        return reply;
+    }
+
+    private async Task<IEnumerable<TrashInfo>> ListTrashAsync(CancellationToken cancellation)
+    {
+        var trashMs = await inbox.QueryAsync(
+            core => (core?.Charter?.Policy.Timings ?? Timings.Real).TrashMs, cancellation);
+        return store.Trash.List()
+            .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
+            .GroupBy(item => (item.Key, item.Reason))
+            .Select(group =>
+                ReplicaDeletionReplyMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
+    }
+
+    private long? ComputeDeadline(ulong seconds)
+    {
+        if (seconds > MaxDeadlineS)
+            throw ControlException.Usage(
+                "bad-deadline", $"a deadline of {seconds} seconds exceeds the limit of ten years");
+        return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
+    }
+}

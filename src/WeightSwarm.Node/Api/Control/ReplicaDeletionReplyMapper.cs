@@ -1,0 +1,98 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps pending replica deletions and the contents of the trash to control API replies.</summary>
+internal static class ReplicaDeletionReplyMapper
+{
+    /// <summary>Lists pending replica deletions, merging consecutive slices that are in the same state.</summary>
+    public static IReadOnlyList<ReleaseInfo> Map(SwarmCore? core) => Merge(
+        from report in core?.Releases ?? []
+        let entry = core!.View?.Find(report.Model)?.Entry
+        // After a withdrawal or a change of the slice size, the core keeps a release until its next plan.
+        where report.Slice < entry?.Slices
+        select Map(report, entry));
+
+    /// <summary>Lists the deletions that the owner must confirm because the model is not in the catalogue.</summary>
+    public static IReadOnlyList<ReleaseInfo> ListUnlisted(ReplicaTable table) => Merge(
+        from replica in table.Models.Values.OrderBy(replica => replica.Entry.ModelId)
+        let blocked = replica.BlockedRelease
+        where blocked is not null
+        let remedy = "not in the catalogue, and may be the last copy; to delete it anyway: "
+            + $"`weightswarm unshare {replica.Entry.ModelId.ToString()[..12]} --now`"
+        from slice in blocked.Slices.Slices
+        select Map(
+            new ReplicaDeletionStatus(
+                replica.Entry.ModelId, slice, blocked.Reason, ReplicaDeletionPhase.Waiting, 0, 0, 1, remedy),
+            replica.Entry));
+
+    private static List<ReleaseInfo> Merge(IEnumerable<ReleaseInfo> slices)
+    {
+        List<ReleaseInfo> lines = [];
+        foreach (var line in slices)
+        {
+            if (lines.Count > 0 && Continues(lines[^1], line))
+            {
+                lines[^1].LastSlice = line.LastSlice;
+                lines[^1].Bytes += line.Bytes;
+                lines[^1].DueInMs = Math.Max(lines[^1].DueInMs, line.DueInMs);
+            }
+            else lines.Add(line);
+        }
+        return lines;
+    }
+
+    public static TrashInfo MapTrash(IReadOnlyList<TrashedSlice> slices, Entry? entry, long trashMs) => new()
+    {
+        Model = entry?.Model ?? slices[0].Key.Model.ToString(),
+        Revision = entry?.Revision ?? "",
+        Folder = slices[0].Key.Folder,
+        Slices = (uint)slices.Count,
+        Bytes = (ulong)(entry is null ? 0 : slices.Sum(s => entry.GetSliceBytes(s.Slice))),
+        Reason = FormatReason(slices[0].Reason),
+        Unproven = (uint)slices.Count(s => s.Unproven),
+        FewestCopies = (uint)slices.Min(s => s.CopiesLeft),
+        EmptiedMs = (ulong)(slices.Min(s => s.TrashedMs) + trashMs),
+    };
+
+    private static ReleaseInfo Map(ReplicaDeletionStatus report, Entry? entry) => new()
+    {
+        Model = entry?.Model ?? report.Model.ToString(),
+        Revision = entry?.Revision ?? "",
+        FirstSlice = (uint)report.Slice,
+        LastSlice = (uint)report.Slice,
+        Bytes = (ulong)(entry?.GetSliceBytes(report.Slice) ?? 0),
+        Reason = FormatReason(report.Reason),
+        Phase = report.Phase switch
+        {
+            ReplicaDeletionPhase.Waiting => "waiting",
+            ReplicaDeletionPhase.Announced => "announced",
+            ReplicaDeletionPhase.Collecting => "collecting",
+            _ => "backing-off",
+        },
+        Copies = (uint)report.Copies,
+        Needed = (uint)report.Needed,
+        DueInMs = (ulong)report.DueInMs,
+        WaitsFor = report.StatusText,
+    };
+
+    private static bool Continues(ReleaseInfo line, ReleaseInfo next) =>
+        line.Model == next.Model && line.Revision == next.Revision && line.LastSlice + 1 == next.FirstSlice &&
+        (line.Reason, line.Phase, line.Copies, line.Needed, line.WaitsFor) ==
+        (next.Reason, next.Phase, next.Copies, next.Needed, next.WaitsFor);
+
+    private static string FormatReason(SliceDeletionReason reason) => reason switch
+    {
+        SliceDeletionReason.Trim => "trim",
+        SliceDeletionReason.LowSpace => "low-space",
+        SliceDeletionReason.DiskFault => "disk-fault",
+        SliceDeletionReason.Shrink => "shrink",
+        _ => "drain",
+    };
+}

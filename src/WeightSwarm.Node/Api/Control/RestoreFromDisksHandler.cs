@@ -1,0 +1,64 @@
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>restore --from</c> in the caller's process, with the same result type as the daemon.</summary>
+public static class RestoreFromDisksHandler
+{
+    /// <summary>
+    /// Restores a model from the given disks into a folder, or verifies that folder. If some data is on none of the
+    /// disks, returns the missing ranges and a result without the restore's details.
+    /// </summary>
+    /// <exception cref="ControlException">The request cannot be carried out.</exception>
+    /// <exception cref="IOException">The target's disk fails.</exception>
+    public static async Task<(RestoreResult Result, IReadOnlyList<MissingFileRange> Missing)> RunAsync(
+        RestoreRequest request, IReadOnlyList<string> disks, Action<Export.Restore.RestoreProgress> report,
+        Action<string> warn, CancellationToken cancellation)
+    {
+        if (!Path.IsPathRooted(request.Folder))
+            throw ControlException.Usage("bad-path", $"'{request.Folder}' is not an absolute path to restore to");
+        var globs = request.Files.Select(ParseGlob).ToImmutableArray();
+        var restorer = OfflineDiskRestorer.Open(request.Model, disks, report, warn, cancellation);
+        var result = new RestoreResult { Model = ModelReplyMapper.Map(null, restorer.Entry), Folder = request.Folder };
+        if (request.Verify)
+        {
+            var (verdicts, proof) = await restorer.VerifyAsync(request.Folder, globs, cancellation);
+            result.Proof = proof is null ? null : CommitProofMapper.Map(proof);
+            result.Verdicts.AddRange(verdicts.Select(Describe));
+            return (result, []);
+        }
+        try
+        {
+            var (outcome, missing) = await restorer.RestoreAsync(request.Folder, globs, cancellation);
+            if (outcome is null) return (result, missing);
+            (result.Files, result.Bytes) = ((uint)outcome.Files, (ulong)outcome.Bytes);
+            result.FilesKept = (uint)outcome.Kept;
+            result.Made.AddRange(outcome.Created);
+            result.Proof = outcome.Proof is null ? null : CommitProofMapper.Map(outcome.Proof);
+            return (result, []);
+        }
+        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
+        {
+            throw new ControlException(
+                ControlExit.NoSpace, "no-space",
+                $"the volume of {request.Folder} is full; free some space and run the same command to resume");
+        }
+    }
+
+    private static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
+        ? new FileGlob(pattern)
+        : throw ControlException.Usage(
+            "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
+
+    private static RestoredFile Describe(FileVerificationResult verdict) => new()
+    {
+        Path = verdict.File.Path,
+        Bytes = (ulong)verdict.File.Bytes,
+        State = RestoreHandler.FormatOutcome(verdict.Outcome),
+        Detail = verdict.Detail,
+    };
+}

@@ -1,0 +1,22 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Explains the state of a model that the catalogue does not list.</summary>
+public static class UncataloguedModelMessages
+{
+    /// <summary>Explains why a model is not in the catalogue, without a final full stop; empty if it is.</summary>
+    public static string Explain(ModelInfo model) => model.State switch
+    {
+        "withdrawn" when model.Seeded => "withdrawn by its curator: still shared, but no new copies are made",
+        "withdrawn" => "withdrawn by the founder: kept here, but not shared",
+        "proposed" => "proposed: shared, but no copies are made unless a curator accepts it",
+        "local" => "local: kept here, but not shared; `weightswarm network offer MODEL` offers it to the network",
+        _ => "",
+    };
+
+    /// <summary>Warns that this may be the last copy. For a withdrawn model, also says how to delete it.</summary>
+    public static string FormatWarning(ModelInfo model) =>
+        "Yours may be the last copy." + (model.State != "withdrawn" ? ""
+        : $" To remove it anyway: `weightswarm unshare {model.InfoHashV2[..12]} --now`");
+}

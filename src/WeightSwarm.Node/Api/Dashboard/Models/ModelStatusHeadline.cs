@@ -1,0 +1,55 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Dashboard.Sections;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>Renders the one-sentence status at the top of a model's page.</summary>
+internal static class ModelStatusHeadline
+{
+    /// <param name="show">The result of <c>show</c>.</param>
+    /// <param name="health">The result of <c>health</c>; null if only other nodes monitor the model.</param>
+    public static Html Render(ShowReply show, ModelHealth? health)
+    {
+        var slash = show.Model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
+        return Html.Of($"""
+            <section class="answer model-answer {GetCssClass(health?.Risk)}" aria-labelledby="answer">
+            <p class="small"><a href="/">All models</a></p>
+            <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
+            {(health is null ? Html.Of($"<p class=\"lead\">Other nodes track this model's copies.</p>") : Html.Of($"""
+                <p class="lead">{DescribeHealth(health)}</p>
+                {CopyCountDiagram.Render(ModelCopyCounts.FromHealth(health, show.Read))}
+                """))}
+            <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}.</p>
+            </section>
+            """);
+    }
+
+    private static string GetCssClass(string? risk) => risk switch
+    {
+        "lost" or "critical" => "danger",
+        "endangered" or "thin" => "care",
+        _ => "well",
+    };
+
+    private static string DescribeHealth(ModelHealth health)
+    {
+        var (counted, wanted) = (health.Counted, health.TargetCopies);
+        var state = health.Risk switch
+        {
+            "lost" => "Some parts have no usable copy left.",
+            "critical" => "Only one copy is left.",
+            "safe" => wanted == 1 ? "The one required copy exists." : $"All {wanted} required copies exist.",
+            _ => $"{counted} of {wanted} required copies exist.",
+        };
+        var next = health.Fetching == 1 ? " Another is being made." : health.Fetching > 1 ? " More are being made."
+            : counted >= wanted || health.WantedByNobody.Length == 0 ? ""
+            : $" No node is making another: {health.WantedByNobody}.";
+        return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next;
+    }
+
+    private static string DescribeLocalShare(ModelInfo model) =>
+        model.SlicesHeld == 0 ? "none of it is on this machine"
+        : model.SlicesHeld == model.Slices ? "all of it is on this machine"
+        : $"{model.SlicesHeld} of {model.Slices} parts are on this machine";
+}

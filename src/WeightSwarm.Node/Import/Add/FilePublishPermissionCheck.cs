@@ -1,0 +1,65 @@
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// Keeps the daemon from publishing its own secrets, or files that the requesting user cannot read. The check applies
+/// to the scanned inodes, and hashing rejects any other inode, so replacing a link afterwards cannot bypass it.
+/// </summary>
+internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore store, LiveSettings settings)
+{
+    /// <summary>Checks each scanned file against the requesting user (null for the daemon's own downloads).</summary>
+    /// <exception cref="ControlException">A file must not be published, or has changed.</exception>
+    internal void Check(FolderScanResult scan, UnixUser? caller)
+    {
+        var stateFolder = ModelLocation.Resolve(state.FolderPath);
+        var donations = store.Donations.List().Select(donation => donation.Path).ToList();
+        // Compare by inode, to catch hard links and bind mounts.
+        var secrets = Directory.EnumerateFiles(stateFolder).Append(settings.AtStartup.Input.File)
+            .Select(FileChangeStamp.Read).OfType<FileChangeStamp>().Select(stamp => (stamp.Device, stamp.Inode))
+            .ToHashSet();
+        var searchable = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var file in scan.Files)
+        {
+            var real = Posix.RealPath(file.FullPath);
+            if (FileChangeStamp.Read(real) is not { } now
+                || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
+                throw new ControlException(
+                    ControlExit.VerificationFailed, "changed",
+                    $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
+            if (file.Bytes == 0) continue;
+            if (secrets.Contains((now.Device, now.Inode)) || IsBelow(real, stateFolder)
+                && !donations.Exists(donation => IsBelow(real, ModelLocation.Resolve(donation))))
+                throw CreateRejection(
+                    "daemon-file", file, real, "belongs to the daemon's state or configuration, which hold its secrets",
+                    "move it elsewhere if it is yours");
+            if (caller is not null && caller.Id != FileOwner.CurrentUserId && !MayRead(caller, real, searchable))
+                throw CreateRejection(
+                    "not-yours", file, real, $"is not readable by user {caller.Id}, who ran the command",
+                    "run the command as a user who can read it");
+        }
+    }
+
+    private static bool MayRead(UnixUser caller, string real, HashSet<string> searchable)
+    {
+        for (var folder = Path.GetDirectoryName(real); folder is not null && searchable.Add(folder);)
+        {
+            if (!caller.CanSearch(folder)) return false;
+            folder = Path.GetDirectoryName(folder);
+        }
+        return caller.CanRead(real);
+    }
+
+    private static bool IsBelow(string path, string folder) =>
+        path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
+
+    private static ControlException CreateRejection(
+        string code, ScannedFile file, string real, string problem, string remedy) =>
+        new(ControlExit.Refused, code,
+            $"'{file.FullPath}'{(real == file.FullPath ? "" : $" points to '{real}', which")} {problem}. Nothing was " +
+            $"published: leave it out with --exclude {ShellText.Quote(file.Path)}, or {remedy}");
+}

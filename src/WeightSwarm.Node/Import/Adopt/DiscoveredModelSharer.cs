@@ -1,0 +1,91 @@
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// Starts sharing a model from another program's model folder, under the matching catalogue entry or a new one. The
+/// files are read once and never written, moved or copied.
+/// </summary>
+internal sealed class DiscoveredModelSharer(
+    ModelAdder adder, LocalModelCatalogueMatcher survey, PartialModelSharer parts, NodeStore store, StateFolder state)
+{
+    /// <summary>
+    /// Starts sharing a model; the result is on disk on return. The caller must be able to read the files. A non-empty
+    /// licence overrides the model's own. If cancelled, nothing is shared.
+    /// </summary>
+    /// <exception cref="ControlException">The model cannot be shared; nothing was changed.</exception>
+    public async Task<AddModelResult> AdoptAsync(
+        DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
+        Action<string> phase, CancellationToken cancellation)
+    {
+        var coverage = await survey.FindBestCoverageAsync(model, cancellation);
+        if (coverage is not null && await survey.IsHeldAsync(coverage.Entry, cancellation))
+            return new AddModelResult(coverage.Entry, true, [], coverage.Files.Keys) { AlreadyHeld = true };
+        if (coverage is { IsComplete: false })
+            return await parts.AdoptAsync(
+                coverage, model.IsPlain ? model.Path : "DIR", progress, phase, cancellation);
+        if (coverage is not null && !MatchesCataloguedLayout(coverage, model))
+            return await AddViaLinksAsync(
+                MapPaths(coverage),
+                new AddModelRequest("", coverage.Entry.Model, "", coverage.Entry.Revision, 0) { Caller = caller },
+                progress, phase, cancellation);
+        // A commit's folder that differs from the catalogued one is damaged. A folder without a commit has its own
+        // selection of files, and passing a licence makes that a separate revision.
+        if (licence.Length == 0 && (!model.IsPlain || model.Revision.Length == 0)) licence = model.Licence;
+        if (model.IsPlain)
+            return await adder.AddAsync(
+                new AddModelRequest(model.Path, "", licence, "", 0) { Caller = caller }, progress, phase, cancellation);
+        if (model.Name.Length == 0)
+            throw ControlException.Usage(
+                "no-name",
+                $"cannot tell which model '{model.Path}' is: add it with 'weightswarm add PATH --name ORG/MODEL'");
+        var revision = model.Revision;
+        // Ollama's revision names the weights only, and a tag can get another template for the same weights.
+        if (coverage is null && model.Source.Length > 0 && await survey.HasDifferentFilesAsync(model, cancellation))
+            revision += $"-{ComputeRevisionSuffix(model)}";
+        var request = new AddModelRequest("", model.Name, licence, revision, 0)
+        {
+            Source = model.Source,
+            Caller = caller,
+        };
+        return await AddViaLinksAsync(
+            model.Files.ToImmutableSortedDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal),
+            request, progress, phase, cancellation);
+    }
+
+    private static string ComputeRevisionSuffix(DiscoveredModel model) =>
+        Hash256.Compute(Encoding.ASCII.GetBytes(string.Concat(model.Files.Select(file => file.Sha256))))
+            .ToString()[..8];
+
+    /// <summary>Whether the local layout matches the catalogue's, so the folder can be shared directly.</summary>
+    private static bool MatchesCataloguedLayout(LocallyAvailableModelFiles coverage, DiscoveredModel model) =>
+        model.IsPlain
+        && coverage.Entry.Files == model.Files.Length && coverage.Files.All(file => file.Key == file.Value.Path);
+
+    private static ImmutableSortedDictionary<string, string> MapPaths(LocallyAvailableModelFiles coverage) =>
+        coverage.Content.Manifest.Files.ToImmutableSortedDictionary(
+            file => file.Path, file => coverage.Files.GetValueOrDefault(file.Path)?.FullPath ?? "",
+            StringComparer.Ordinal);
+
+    /// <summary>Adds the model through a folder of links, which gives each file the path it has in the model.</summary>
+    private async Task<AddModelResult> AddViaLinksAsync(
+        ImmutableSortedDictionary<string, string> files, AddModelRequest request, IProgress<FileHashProgress> progress,
+        Action<string> phase, CancellationToken cancellation)
+    {
+        var folder = ModelSymlinkFolders.Create(state, files);
+        try
+        {
+            return await adder.AddAsync(request with { Path = folder }, progress, phase, cancellation);
+        }
+        finally
+        {
+            if (!store.Models.List().Any(local => local.Key.Folder == folder))
+                ModelSymlinkFolders.Remove(state, folder);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Compares the catalogue entries for a git commit with the commit's file list on Hugging Face. A matching revision
+/// does not prove that an entry is complete: a cache with a single file of a commit is also catalogued under that
+/// commit.
+/// </summary>
+internal sealed class GitCommitCatalogueMatcher(
+    SwarmInbox inbox, ModelMetadataProvider contents, CatalogueKeySelector keys, CatalogueService catalogue)
+{
+    /// <summary>Adds to the plan the entry that has all of its files, if any, and those that lack some.</summary>
+    /// <exception cref="ControlException">This node has no network.</exception>
+    internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        var entries = await inbox.QueryNetworkAsync(
+            core => (core.View?.Models ?? []).Select(model => model.Entry)
+                .Where(entry => entry.Active && entry.Model == plan.Name.ToString()
+                    && GitCommitProofVerifier.GetCommitId(entry.Revision) == plan.Model.Commit
+                    && (entry.Revision == plan.Revision || HasSameSize(entry, plan.Model)))
+                .Select(entry => (
+                    Entry: entry, Holders: ModelSourcePeers.GetHolders(core, entry.ModelId),
+                    IsAvailable: ModelSourcePeers.GetSlicesWithoutSource(core, entry.ModelId).IsEmpty))
+                .OrderByDescending(found => found.IsAvailable).ToList(),
+            cancellation);
+        foreach (var (entry, holders, isAvailable) in entries)
+        {
+            var (content, _) = await contents.GetAsync(entry, holders, cancellation);
+            var isSame = content is null
+                ? HasSameSize(entry, plan.Model) : HasAll(entry, content.Manifest, plan.Model.Files);
+            if (isSame && !plan.IsPreserved)
+                plan = plan with { Known = entry, IsPreserved = isAvailable && content is not null };
+            else if (!isSame && content is not null && entry.Revision == plan.Model.Commit && plan.IsCompleteCommit)
+                plan = plan with { Partial = plan.Partial.Add(entry) };
+        }
+        return plan.Known is not null || plan.Partial.IsEmpty ? plan : plan with
+        {
+            Notes = plan.Notes.Add(
+                $"the catalogue has only {plan.Partial.Max(entry => entry.Files)} of this commit's " +
+                $"{plan.Model.Files.Length} files; the complete commit is added as a separate entry"),
+        };
+    }
+
+    /// <summary>
+    /// Marks each matching catalogue entry that this node authored as having either the entire commit or only some of
+    /// its files. Returns the plan with its existing entry updated.
+    /// </summary>
+    internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        foreach (var entry in plan.Partial) await RecordAsync(entry, Extent.Selection, cancellation);
+        if (plan is not { IsPreserved: true, Known: { Extent: Extent.Unknown or Extent.Unconfirmed } known })
+            return plan;
+        var extent = plan.IsCompleteCommit ? Extent.Commit : Extent.Selection;
+        return plan with { Known = await RecordAsync(known, extent, cancellation) };
+    }
+
+    private async Task<Entry> RecordAsync(Entry entry, Extent extent, CancellationToken cancellation)
+    {
+        if (entry.Extent == extent) return entry;
+        using var key = await keys.FindForModelAsync(entry.Model, cancellation);
+        if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id))
+            return entry;
+        entry = entry with { Extent = extent };
+        await catalogue.WriteAsync(key, entry, cancellation);
+        return entry;
+    }
+
+    private static bool HasSameSize(Entry entry, HuggingFaceModel model) =>
+        entry.Files == model.Files.Length && entry.Bytes == model.Bytes;
+
+    private static bool HasAll(Entry entry, Manifest manifest, ImmutableArray<HuggingFaceFile> wanted)
+    {
+        var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
+        // An entry already compared with the commit's file list can lack only small files that contained a secret.
+        var wasCompared = entry.Extent == Extent.Commit
+            || entry.Extent == Extent.Selection && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
+        return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
+            ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())
+            : wasCompared && entry.Files < wanted.Length && file.Bytes <= SecretScanner.MaxSearchedBytes);
+    }
+}

@@ -1,0 +1,92 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using OfferSelection = WeightSwarm.V1.OfferSelection;
+
+namespace WeightSwarm.Node.Lifecycle.Networks;
+
+/// <summary>
+/// A local model that the owner may submit to a network's catalogue. <c>Slices</c> counts its verified slices on this
+/// node. <c>Restriction</c> says why choosing "all models" would skip it.
+/// </summary>
+internal sealed record CatalogueSubmissionCandidate(
+    Entry Entry, int Slices, CatalogueSubmissionRestriction Restriction, bool IsUnshared);
+
+/// <summary>Lists this node's models and finds those that the owner chose to submit to a catalogue.</summary>
+internal static class CatalogueSubmissionSelector
+{
+    /// <summary>Lists all local models, ordered by name.</summary>
+    public static IReadOnlyList<CatalogueSubmissionCandidate> Load(NodeStore store, ReplicaTable table)
+    {
+        var (restrictions, unshared) = (store.Offers.GetRestrictions(), store.Unshared.List());
+        return [.. store.Entries.List().OrderBy(entry => entry.Model, StringComparer.Ordinal).Select(entry =>
+            new CatalogueSubmissionCandidate(
+                entry, table.Models.GetValueOrDefault(entry.ModelId)?.Held.Count ?? 0,
+                restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
+    }
+
+    /// <summary>Returns the models, marked private or withdrawn as they will be after leaving the network.</summary>
+    public static IReadOnlyList<CatalogueSubmissionCandidate> ApplyDeparture(
+        IReadOnlyList<CatalogueSubmissionCandidate> models, SwarmCore? core)
+    {
+        if (core?.View is not { } view) return models;
+        var inherited = view.Policy.IsPrivate ? CatalogueSubmissionRestriction.Private
+            : CatalogueSubmissionRestriction.None;
+        return [.. models.Select(model => model with
+        {
+            Restriction = core.FindWithdrawal(model.Entry.ModelId) is not null
+                ? CatalogueSubmissionRestriction.Withdrawn
+                : view.Find(model.Entry.ModelId) is not null || model.Restriction == CatalogueSubmissionRestriction.None
+                    ? inherited
+                : model.Restriction,
+        })];
+    }
+
+    /// <summary>
+    /// Returns the catalogue entries of the models that the owner named. A named model may be submitted even if it is
+    /// private or withdrawn.
+    /// </summary>
+    /// <exception cref="ControlException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
+    public static IReadOnlyList<Entry> SelectNamed(
+        IReadOnlyList<CatalogueSubmissionCandidate> models, OfferSelection selection) =>
+        [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
+
+    /// <summary>Returns the catalogue entries of the models that the owner's choice of "all" includes.</summary>
+    public static IEnumerable<Entry> SelectAll(
+        IReadOnlyList<CatalogueSubmissionCandidate> models, OfferSelection selection) => models
+        .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
+            && (model.Restriction == CatalogueSubmissionRestriction.None
+                || model.Restriction == CatalogueSubmissionRestriction.Private && selection.IncludePrivate))
+        .Select(model => model.Entry);
+
+    private static CatalogueSubmissionCandidate Find(IReadOnlyList<CatalogueSubmissionCandidate> models, string name)
+    {
+        var entries = models.Select(model => model.Entry).ToList();
+        var found = ModelReferenceResolver.Find(name, entries);
+        if (found.IsEmpty)
+            throw new ControlException(
+                ControlExit.NotFound, "no-such-model",
+                $"this node holds no model '{name}'; " +
+                $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
+                    + "`weightswarm ls` lists its models");
+        if (found.Length > 1)
+            throw ControlException.Usage(
+                "ambiguous",
+                $"'{name}' is ambiguous and matches " +
+                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; " +
+                $"name one of these");
+        return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
+        {
+            { IsUnshared: true } => throw new ControlException(
+                ControlExit.Refused, "unshared",
+                $"{found[0].Model} was unshared; find its rule with `weightswarm declined`, and remove that with "
+                    + "`weightswarm accept N`"),
+            { Slices: 0 } => throw new ControlException(
+                ControlExit.Incomplete, "not-held",
+                $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),
+            var model => model,
+        };
+    }
+}

@@ -1,0 +1,92 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// One model's folders (absolute paths) on any number of donated disks, identified by info-hash. Their recovery
+/// metadata is untrusted: reads are bounded, and each metadata file is taken from the first disk on which it matches
+/// the hash in the catalogue entry. Signatures are not checked.
+/// </summary>
+internal sealed record ModelFoundOnDisks(Hash256 Id, IReadOnlyList<string> Folders)
+{
+    /// <summary>The model's readable catalogue entries on the disks; empty without recovery metadata.</summary>
+    public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
+
+    /// <summary>Reads a folder's unsigned catalogue entry, and the signed one in case that is damaged.</summary>
+    public static IEnumerable<Entry> ReadEntries(string folder) =>
+        Read(folder, RecoveryMetadataFiles.Entry, RecordEnvelopeCodec.MaxBytes)
+            .Select(bytes => RecordBodies.ParseEntry(bytes))
+            .Concat(Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Select(ParseEnvelope))
+            .OfType<Entry>();
+
+    /// <summary>Loads the first consistent entry, manifest and .torrent, or returns null and the reason.</summary>
+    public (ModelContent? Content, string Problem) Load()
+    {
+        var problem = "its recovery metadata is missing or unreadable";
+        foreach (var entry in Entries)
+        {
+            if (ReadTorrent(entry) is not { } torrent)
+                problem = $"{RecoveryMetadataFiles.Torrent} is missing or damaged";
+            else if (ReadManifest(entry, torrent) is not { } manifest)
+                problem =
+                    $"{RecoveryMetadataFiles.Manifest} and {RecoveryMetadataFiles.Checksums} are missing or damaged";
+            else if (ModelMetadataProvider.Check(entry, manifest, torrent) is ({ } content, _)) return (content, "");
+            else problem = "its entry, manifest and .torrent are invalid or do not agree";
+        }
+        return (null, problem);
+    }
+
+    /// <summary>Whether the model is from a private network: a folder has a signed entry but no network id.</summary>
+    public bool IsFromPrivateNetwork() => Folders.Any(folder =>
+        Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Any()
+        && !Read(folder, RecoveryMetadataFiles.Network, RecordEnvelopeCodec.MaxBytes).Any());
+
+    public byte[]? ReadTorrent(Entry entry) =>
+        Find(RecoveryMetadataFiles.Torrent, entry.MetainfoBytes, entry.MetainfoHash);
+
+    public byte[]? ReadProof(Entry entry) =>
+        entry.ProofHash is { } hash ? Find(RecoveryMetadataFiles.Proof, GitCommitProof.MaxBytes, hash) : null;
+
+    private byte[]? ReadManifest(Entry entry, byte[] torrent) =>
+        Find(RecoveryMetadataFiles.Manifest, Manifest.MaxBytes, entry.ManifestHash)
+        ?? Folders.SelectMany(folder => Read(folder, RecoveryMetadataFiles.Checksums, Manifest.MaxBytes))
+            .Select(checksums => RebuildManifest(torrent, checksums))
+            .FirstOrDefault(manifest => manifest?.Hash == entry.ManifestHash)?.ToBytes().ToArray();
+
+    private static Manifest? RebuildManifest(byte[] torrent, byte[] checksums)
+    {
+        if (Metainfo.Parse(torrent).Metainfo is not { } metainfo) return null;
+        using var lines = new StreamReader(new MemoryStream(checksums), Encoding.UTF8);
+        var hashes = new Hash256[metainfo.Files.Length];
+        for (var i = 0; i < hashes.Length; i++)
+            if (lines.ReadLine() is not { } line || !Hash256.TryParseHex(line.Split(' ', 2)[0], out hashes[i]))
+                return null;
+        return Manifest.Create(metainfo, hashes);
+    }
+
+    private byte[]? Find(string name, long maxBytes, Hash256 hash) =>
+        Folders.SelectMany(folder => Read(folder, name, maxBytes))
+            .FirstOrDefault(bytes => Hash256.Compute(bytes) == hash);
+
+    private static IEnumerable<byte[]> Read(string folder, string name, long maxBytes) =>
+        DonatedFolderStructure.MetadataNames
+        .Select(metadata => BoundedFileReader.TryRead(Path.Combine(folder, metadata, name), maxBytes)).OfType<byte[]>();
+
+    private static Entry? ParseEnvelope(byte[] bytes)
+    {
+        try
+        {
+            return RecordBodies.ParseEntry(V1.Envelope.Parser.ParseFrom(bytes).Body.Span);
+        }
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>
+/// Reports donated folders that cannot be used normally, and whether the node is draining (handing over all its
+/// replicas).
+/// </summary>
+internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore store) : IDiagnosticSource
+{
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<Diagnostic>>(
+            [.. ledger.GetStatus().Select(CheckDonation).OfType<Diagnostic>(), .. CheckDrain()]);
+
+    private IEnumerable<Diagnostic> CheckDrain()
+    {
+        if (store.Drain.Get() is { } order)
+            yield return new Diagnostic(
+                DiagnosticKinds.Draining, "", "This node is draining and takes no new copies",
+                "`weightswarm drain show` shows the progress, and `weightswarm drain cancel` stops it")
+            {
+                SinceMs = order.SinceMs,
+            };
+    }
+
+    private static Diagnostic? CheckDonation(DonatedFolderStatus status) => status.Fault is { } fault
+        ? CheckDonation(status, fault) : status.State == DonatedFolderState.Present
+        ? CheckFreeSpace(status) ?? CheckBacklog(status) : null;
+
+    private static Diagnostic? CheckBacklog(DonatedFolderStatus status)
+    {
+        const long Megabyte = 1_000_000;
+        if (status.MetadataBacklogBytes <= status.MetadataAvailableBytes) return null;
+        var path = status.Donation.Path;
+        var needed = status.UsedBytes + status.ReservedBytes + status.MetadataBacklogBytes;
+        return new Diagnostic(
+            DiagnosticKinds.DiskFull, path,
+            $"The donation {path} has no space for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
+            "metadata, which is needed to restore its models without this node",
+            needed <= status.Donation.QuotaBytes ? "Free some space on its volume, outside the donated folder"
+                : $"Increase its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellText.Quote(path)}`");
+    }
+
+    private static Diagnostic? CheckDonation(DonatedFolderStatus status, DonatedFolderFault fault)
+    {
+        var path = status.Donation.Path;
+        var (kind, condition) = fault.Cause switch
+        {
+            DonatedFolderFaultCause.Away => (DiagnosticKinds.DonationUnavailable, "unavailable"),
+            DonatedFolderFaultCause.ReadOnly => (DiagnosticKinds.DiskReadOnly, "unavailable"),
+            DonatedFolderFaultCause.NotPermitted => (DiagnosticKinds.WrongOwner, "unavailable"),
+            DonatedFolderFaultCause.Unreadable => (DiagnosticKinds.DiskFails, "unavailable"),
+            DonatedFolderFaultCause.Failing => (DiagnosticKinds.DiskFails, "being drained"),
+            DonatedFolderFaultCause.NoSparseFiles => (DiagnosticKinds.DiskUnsuited, "unusable"),
+            // Failed writes are reported by the writer.
+            _ => (null, ""),
+        };
+        return kind is null ? null
+            : new Diagnostic(kind, path, $"The donation {path} is {condition}: {fault.Description}",
+                SentenceFormatter.Capitalise(fault.Remedy))
+            {
+                SinceMs = status.Donation.Drain?.SinceMs ?? 0,
+            };
+    }
+
+    /// <summary>Reports a folder that is below its quota but cannot grow without using the owner's reserve.</summary>
+    private static Diagnostic? CheckFreeSpace(DonatedFolderStatus status)
+    {
+        var (path, reserve) = (status.Donation.Path, status.Donation.ReserveBytes);
+        return status.VolumeFreeBytes > reserve || status.UsedBytes >= status.Donation.QuotaBytes ? null
+            : new Diagnostic(
+                DiagnosticKinds.DiskFull, path, $"The donation {path} takes no new copies: its volume has " +
+                $"{ByteSize.Format(status.VolumeFreeBytes)} free, and {ByteSize.Format(reserve)} is reserved for you",
+                $"Free some space there, or donate less with `weightswarm donate SIZE {ShellText.Quote(path)}`");
+    }
+}

@@ -1,0 +1,52 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Monitoring.OriginChecks;
+
+/// <summary>Fetches the first piece of a model's largest file from a plain web server and verifies its hash.</summary>
+internal sealed class DownloadUrlChecker(DownloadOriginTracker origins, Clock clock)
+{
+    private const int BufferBytes = 64 << 10;
+
+    /// <summary>Returns the state of a model's download URL, judged by fetching a single torrent piece.</summary>
+    public async Task<OriginProbeResult> ProbeAsync(Origin origin, Metainfo metainfo, CancellationToken cancellation)
+    {
+        var file = metainfo.Files.MaxBy(file => file.Bytes)!;
+        return (await FetchAsync(origin, metainfo, file, cancellation))?.Fault switch
+        {
+            null => new OriginProbeResult(DownloadOriginState.There),
+            DownloadOriginErrorKind.Gone => new OriginProbeResult(DownloadOriginState.Gone),
+            DownloadOriginErrorKind.Refused => new OriginProbeResult(DownloadOriginState.Gated),
+            DownloadOriginErrorKind.WrongContent or DownloadOriginErrorKind.WrongBytes =>
+                new OriginProbeResult(DownloadOriginState.Replaced, file.Path),
+            DownloadOriginErrorKind.NotAllowed => new OriginProbeResult(DownloadOriginState.Unknown),
+            _ => new OriginProbeResult(DownloadOriginState.Unreachable),
+        };
+    }
+
+    private async Task<DownloadOriginError?> FetchAsync(
+        Origin origin, Metainfo metainfo, MetainfoFile file, CancellationToken cancellation)
+    {
+        using var client = new OriginHttpClient(() => origins.Rule);
+        var (response, error) = await new OriginRangeDownloader(client, clock).OpenAsync(
+            new DownloadOriginFileUrls(origin, _ => (file.Path, file.Bytes)), file: 0,
+            new ByteRange(0, Math.Min(file.Bytes, metainfo.PieceLength) - 1), origins.Timings, cancellation);
+        using (response)
+        {
+            if (response is null || !metainfo.IsHybrid) return error;
+            using var verifier = new StreamingPieceVerifier(metainfo, file, offset: 0);
+            for (var buffer = new byte[BufferBytes]; verifier.Offset <= response.Last;)
+            {
+                var wanted = buffer.AsMemory(0, (int)Math.Min(BufferBytes, response.Last + 1 - verifier.Offset));
+                var (read, diagnostic) = await response.ReadAsync(wanted, origins.Timings, clock, cancellation);
+                if (diagnostic is not null) return diagnostic;
+                verifier.Append(buffer.AsSpan(0, read));
+            }
+            return verifier.BadPiece is null
+                ? null : new DownloadOriginError(
+                    DownloadOriginErrorKind.WrongBytes, "the server returned different data");
+        }
+    }
+}

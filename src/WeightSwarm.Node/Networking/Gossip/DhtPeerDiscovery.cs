@@ -1,0 +1,122 @@
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Discovers other nodes of the network through the mainline DHT (BEP 5). Announces the gossip port under the SHA-1 of
+/// the network id, and passes addresses announced by others to the core. Anyone can announce anything, so an address is
+/// only a dial candidate until a member key responds there. Disabled on loopback.
+/// </summary>
+internal sealed partial class DhtPeerDiscovery(
+    DaemonOptions options, TorrentEngineHost engine, SwarmInbox inbox, GossipServer server, ReachabilityTracker reach,
+    Clock clock, BackgroundFailureHandler failure, ILogger<DhtPeerDiscovery> log) : BackgroundLoop(failure)
+{
+    private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;
+    private const string NodesCounter = "dht.dht_nodes";
+
+    private static readonly TimeSpan
+        _lookupTimeout = TimeSpan.FromSeconds(8), _pollInterval = TimeSpan.FromSeconds(1),
+        _idlePollInterval = TimeSpan.FromSeconds(10), _saveTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly HashSet<IPEndPoint> _found = [];
+    private readonly OriginAddressPolicy _rule = CreateAddressRule(options);
+    private DhtLookupSchedule _schedule = new();
+    private NetworkId? _network;
+    private bool _justBootstrapped = true;
+
+    public static byte[] GetDhtKey(NetworkId network) => Sha1.Compute(network.Hash.ToArray());
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        if (options.IsLoopbackOnly)
+        {
+            await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
+            return;
+        }
+        try
+        {
+            await DiscoverAsync(stopping);
+        }
+        finally
+        {
+            await SaveStateAsync();
+        }
+    }
+
+    private async Task DiscoverAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var (network, alone) = await inbox.QueryAsync(
+                core => (core?.Network, core is not null && !core.Peers.Any()), stopping);
+            if (network != _network)
+            {
+                (_network, _schedule) = (network, new DhtLookupSchedule());
+                _found.Clear();
+            }
+            var port = reach.Current.ExternalPort ?? server.Port;
+            if (network is { } id && _schedule.IsDue(clock.Now.MonotonicMs, alone, port))
+                await RunRoundAsync(GetDhtKey(id), port, stopping);
+            await Task.Delay(alone || network is null ? _pollInterval : _idlePollInterval, clock.Time, stopping);
+        }
+    }
+
+    private async Task RunRoundAsync(byte[] key, int port, CancellationToken stopping)
+    {
+        var nodes = await CountDhtNodesAsync(stopping);
+        // The bootstrap nodes may have been resolved before this machine had a network connection.
+        if (nodes == 0 && !_justBootstrapped) await engine.Engine.BootstrapDhtAsync(stopping);
+        _justBootstrapped = false;
+        await engine.Engine.DhtAnnounceAsync(key, port, stopping);
+        var results = await engine.Engine.DhtLookupAsync(key, _lookupTimeout, stopping);
+        if (await inbox.QueryAsync(core => core?.Network, stopping) != _network) return;
+        var usable = results.Where(IsUsable).Take(MaxAddressesPerRound).ToList();
+        if (usable.Count > 0) inbox.Post(new CoreInput.AddressesDiscovered(usable));
+        foreach (var address in usable.Where(_ => _found.Count < MaxRemembered)) _found.Add(address);
+        nodes = await CountDhtNodesAsync(stopping);
+        reach.SetDht(nodes, _found.Count);
+        _schedule.OnRoundCompleted(clock.Now.MonotonicMs, nodes);
+        LogRound(nodes, usable.Count);
+        await SaveStateAsync();
+    }
+
+    /// <summary>Saves the engine's DHT state, so that the node can start when no bootstrap node responds.</summary>
+    private async Task SaveStateAsync()
+    {
+        try
+        {
+            using var timeout = new CancellationTokenSource(_saveTimeout, clock.Time);
+            // Do not overwrite the state of an earlier run with an empty routing table.
+            if (await CountDhtNodesAsync(timeout.Token) == 0) return;
+            DhtStateFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(timeout.Token));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException
+            or TorrentEngineException or ObjectDisposedException)
+        {
+            LogNotSaved(e.Message);
+        }
+    }
+
+    private async Task<long> CountDhtNodesAsync(CancellationToken stopping) =>
+        (await engine.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
+
+    private bool IsUsable(IPEndPoint address) => address.Port > 0 && _rule.Allows(address.Address);
+
+    /// <summary>
+    /// Creates the filter for addresses found in the DHT. It stops strangers from making this node dial its owner's
+    /// LAN, unless the owner configured the DHT, which is then trusted.
+    /// </summary>
+    private static OriginAddressPolicy CreateAddressRule(DaemonOptions options) =>
+        new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
+
+    [LoggerMessage(1020, LogLevel.Debug, "DHT lookup: {Nodes} nodes known, {Found} addresses found for this network")]
+    private partial void LogRound(long nodes, int found);
+
+    [LoggerMessage(1022, LogLevel.Information, "Could not save the DHT state: {Problem}")]
+    private partial void LogNotSaved(string problem);
+}

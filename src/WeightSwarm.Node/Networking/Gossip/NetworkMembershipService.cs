@@ -1,0 +1,160 @@
+using System.Security.Cryptography;
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Manages this node's network membership; the node has none until it creates or joins a network. Creates the swarm
+/// core (the protocol state machine) for the event loop at that point and at each daemon start. Starts after the
+/// servers, once the ports are known.
+/// </summary>
+internal sealed class NetworkMembershipService(
+    DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmInbox inbox,
+    GossipServer server, AdvertisedEndpoints endpoints, GossipStreamTable sessions, GossipAdmissionControl gate)
+    : IHostedService, IDisposable
+{
+    private readonly SemaphoreSlim _membershipLock = new(1, 1);
+    private readonly long _startedMs = clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>The network this node has created or joined; null if none.</summary>
+    public NetworkId? Network => store.Membership.Get()?.Network;
+
+    /// <summary>Whether this node holds the founder's key of its network.</summary>
+    public bool IsFounder => Network is { } network && File.Exists(state.GetFounderKeyPath(network));
+
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (store.Membership.Get() is { } membership) await StartCoreAsync(membership.Network, membership.InvitePeers);
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void Dispose() => _membershipLock.Dispose();
+
+    /// <summary>
+    /// Keeps the node in its current network until the result is disposed of, so that nothing meant for one network is
+    /// published in the next. Exclusive, and not re-entrant.
+    /// </summary>
+    public async Task<IDisposable> LockAsync(CancellationToken cancellation)
+    {
+        await _membershipLock.WaitAsync(cancellation);
+        return new Unlock(_membershipLock);
+    }
+
+    /// <summary>
+    /// Switches networks: announces this node's departure, stores the change and starts a swarm core for the new
+    /// network. If the change cannot be stored, or the daemon is killed before it is, the node resumes its old network.
+    /// The caller holds <see cref="LockAsync"/>.
+    /// </summary>
+    internal async Task ReplaceAsync(NetworkMembershipChange change)
+    {
+        await inbox.StopCoreAsync(core => RecordDraft.SignAll(
+            LeaveNetworkPlanner.DraftRetractions(core), key, core.Network,
+            store.Sequence.Next(core.ClockSuspectReason is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
+        try
+        {
+            await sessions.CloseAllAsync("this node is leaving the network", clock.Time);
+            store.Membership.Replace(change);
+            gate.ClearBans();
+        }
+        finally
+        {
+            if (store.Membership.Get() is { } membership)
+                await StartCoreAsync(membership.Network, membership.InvitePeers);
+        }
+    }
+
+    /// <summary>
+    /// Starts draining (handing this node's replicas over to other nodes), or cancels that if the request is null.
+    /// Stores the change durably and announces it immediately.
+    /// </summary>
+    public void SetDrain(NodeDrainRequest? order)
+    {
+        store.Drain.Save(order);
+        RefreshDescription();
+    }
+
+    /// <summary>Sets this node's owner and location. Stores the change durably and announces it immediately.</summary>
+    public void SetLabels(FailureDomainLabels labels)
+    {
+        store.Labels.Save(labels);
+        RefreshDescription();
+    }
+
+    /// <summary>Announces that this node's description has changed.</summary>
+    public void RefreshDescription() => inbox.Post(new CoreInput.DescriptionChanged(BuildDescription()));
+
+    /// <summary>Creates an invite containing the addresses of this node and some peers.</summary>
+    /// <exception cref="ControlException">The node belongs to no network.</exception>
+    public async Task<NetworkInvite> CreateInviteAsync(CancellationToken cancellation)
+    {
+        var addresses = await inbox.QueryAsync(
+            core => core?.Nodes.Keys.OrderBy(n => n != core.Self)
+                .SelectMany(n => PeerAddresses.GetGossipAddresses(core, n)).ToList(),
+                cancellation);
+        if (Network is not { } network || addresses is null) throw SwarmInbox.NoNetwork();
+        if (!options.ListensOnAllAddresses) addresses.Insert(0, new IPEndPoint(options.Listen, server.Port));
+        return new NetworkInvite(network, [.. addresses.Distinct().Take(4)]);
+    }
+
+    /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
+    public static ControlException NoCharter() => new(
+        ControlExit.Refused, "no-charter",
+        "this node has not received the network rules yet: see `weightswarm peers`, and try again once it has " +
+        "connected to another node");
+
+    /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>
+    public static ControlException NetworkChanged(string model) => new(
+        ControlExit.Incomplete, "network-changed",
+        $"this node left its network while {model} was being added; to publish it in another network, run the same " +
+        "'add' there, which resumes the work");
+
+    private Task StartCoreAsync(NetworkId network, ImmutableArray<InviteBootstrapPeer> peers)
+    {
+        var core = new SwarmCore(
+            new SwarmCoreDependencies(
+                network, key, new EcdsaVerifier(), store.Sequence,
+                    BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)),
+                RandomNumberGenerator.GetBytes(32)),
+            clock.Now);
+        var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
+        return inbox.StartCoreAsync(core,
+        [
+            new CoreInput.DescriptionChanged(BuildDescription()),
+            new CoreInput.PeersRestored(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
+            new CoreInput.AuditsRestored(store.Audits.Load()),
+            new CoreInput.RecordsRestored([.. LoadRecordsCharterFirst()]),
+            new CoreInput.Bootstrap([.. peers.Select(p => p.EndPoint).Concat(known).Distinct()]),
+        ]);
+    }
+
+    private IEnumerable<ReadOnlyMemory<byte>> LoadRecordsCharterFirst()
+    {
+        if (store.Membership.Get() is { Charter.IsEmpty: false } membership) yield return membership.Charter;
+        foreach (var record in store.Records.LoadAll()) yield return record.Envelope;
+    }
+
+    private NodeSelfDescription BuildDescription()
+    {
+        var labels = store.Labels.Get();
+        return new NodeSelfDescription(
+            endpoints.Current, labels.Operator, labels.Site, store.Drain.Get() is not null, DaemonVersion.Text,
+            _startedMs)
+        {
+            Declines = [.. store.Declines.Load().Select(kept => kept.Rule)],
+            Asn = labels.Asn,
+            Country = labels.Country,
+        };
+    }
+
+    private sealed class Unlock(SemaphoreSlim semaphore) : IDisposable
+    {
+        public void Dispose() => semaphore.Release();
+    }
+}

@@ -1,0 +1,67 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>The status of a model in this node's current network.</summary>
+internal enum ModelCatalogueState
+{
+    /// <summary>The network does not know the model, or there is no network.</summary>
+    Local,
+    Catalogued,
+    /// <summary>This node has proposed the model.</summary>
+    Proposed,
+    WithdrawnByCurator,
+    WithdrawnByFounder,
+}
+
+/// <summary>A model's status in the network, its entry (null if local) and whether torrents are private.</summary>
+internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, Entry? Entry, bool IsPrivate)
+{
+    /// <summary>
+    /// Whether nodes seed the model. They still do after a curator (a key allowed to add models) withdraws it, because
+    /// that key alone must not be able to make a model unavailable.
+    /// </summary>
+    public bool IsSeeded => State is not (ModelCatalogueState.Local or ModelCatalogueState.WithdrawnByFounder);
+
+    public bool IsWithdrawn =>
+        State is ModelCatalogueState.WithdrawnByCurator or ModelCatalogueState.WithdrawnByFounder;
+
+    /// <summary>Returns a model's status in the network. Must be called on the swarm core's thread.</summary>
+    public static ModelCatalogueStatus Find(SwarmCore? core, Hash256 model)
+    {
+        if (core?.View is not { } view) return default;
+        var isPrivate = view.Policy.IsPrivate;
+        if (view.Find(model) is { } found)
+            return new ModelCatalogueStatus(ModelCatalogueState.Catalogued, found.Entry, isPrivate);
+        // A withdrawal comes first, because the record of a proposal outlives its acceptance.
+        if (core.FindWithdrawal(model) is var (entry, byFounder))
+            return new ModelCatalogueStatus(
+                byFounder ? ModelCatalogueState.WithdrawnByFounder
+                    : ModelCatalogueState.WithdrawnByCurator, entry, isPrivate);
+        return core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, model.ToArray())) is { } proposal
+            ? new ModelCatalogueStatus(
+                ModelCatalogueState.Proposed, RecordBodies.MapProposal(proposal).Entry, isPrivate)
+            : default;
+    }
+
+    /// <summary>
+    /// Whether the local replica may be seeded and announced. The network must seed the model, and must slice it in the
+    /// same way as the local catalogue entry, <paramref name="local"/>.
+    /// </summary>
+    public bool Shares(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
+}
+
+/// <summary>Looks up the status of models in the network, from any thread except the swarm core's.</summary>
+internal sealed class ModelCatalogueStatusLookup(SwarmInbox inbox, Func<SwarmCore?, Hash256, ModelCatalogueStatus> find)
+{
+    public Task<ModelCatalogueStatus> FindAsync(Hash256 model, CancellationToken cancellation) =>
+        inbox.QueryAsync(core => find(core, model), cancellation);
+
+    public Task<(Hash256 Model, ModelCatalogueStatus Listing)[]> FindAsync(
+        IReadOnlyCollection<Hash256> models, CancellationToken cancellation) =>
+        inbox.QueryAsync(core => models.Select(model => (model, find(core, model))).ToArray(), cancellation);
+}

@@ -1,0 +1,86 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// A reason not to submit a local model to a network's catalogue unless the owner selects that model explicitly. The
+/// values are persisted.
+/// </summary>
+internal enum CatalogueSubmissionRestriction
+{
+    /// <summary>No restriction: the model is included when the owner submits all local models to a network.</summary>
+    None = 0,
+    /// <summary>The model comes from a private network.</summary>
+    Private = 1,
+    /// <summary>The model was withdrawn from the catalogue of the network that it came from.</summary>
+    Withdrawn = 2,
+}
+
+/// <summary>Durable, thread-safe queue of local models to submit to the current network's catalogue.</summary>
+internal sealed class CatalogueSubmissionStore
+{
+    private readonly Database _database;
+
+    internal CatalogueSubmissionStore(Database database) => _database = database;
+
+    /// <summary>Whether the queue has no submissions, either pending or rejected.</summary>
+    public bool IsEmpty => _database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
+
+    /// <summary>Lists the queued submissions, oldest first.</summary>
+    public IReadOnlyList<PendingCatalogueSubmission> List() =>
+    [
+        .. _database.Read(session => session.Query(
+            "SELECT entry, offered_ms, overrides_ms, refusal FROM offer ORDER BY position",
+            row => RecordBodies.ParseEntry(row.ReadBytes(0)) is { } entry
+                ? new PendingCatalogueSubmission(
+                    entry, row.GetInt64(1), row.GetInt64(2), row.IsDBNull(3) ? null : row.GetString(3))
+                : null)).OfType<PendingCatalogueSubmission>(),
+    ];
+
+    /// <summary>Lists the models submitted to the catalogue that still have files on this node.</summary>
+    public IReadOnlyList<Hash256> ListHeld() => _database.Read(session => session.Query(
+        "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.ReadHash(0)));
+
+    /// <summary>Queues models for the catalogue. A model that is already queued is updated in place.</summary>
+    public void Save(IEnumerable<PendingCatalogueSubmission> offers) => _database.Write(session =>
+    {
+        Save(session, offers);
+        return true;
+    });
+
+    public void Remove(IEnumerable<Hash256> models) => _database.Write(session =>
+    {
+        session.ExecuteEach("DELETE FROM offer WHERE model = $model", models, model => [("$model", model.ToArray())]);
+        return true;
+    });
+
+    public IReadOnlyDictionary<Hash256, CatalogueSubmissionRestriction> GetRestrictions() =>
+        _database.Read(session => session.Query(
+        "SELECT model, restriction FROM offer_restriction",
+        row => (row.ReadHash(0), (CatalogueSubmissionRestriction)row.GetInt32(1))))
+        .ToDictionary();
+
+    public void Restrict(Hash256 model, CatalogueSubmissionRestriction restriction) => _database.Write(session =>
+    {
+        Restrict(session, [new(model, restriction)]);
+        return true;
+    });
+
+    internal static void Restrict(
+        SqlSession session, IEnumerable<KeyValuePair<Hash256, CatalogueSubmissionRestriction>> models) =>
+        session.ExecuteEach(
+            "INSERT OR REPLACE INTO offer_restriction (model, restriction) VALUES ($model, $restriction)", models,
+            model => [("$model", model.Key.ToArray()), ("$restriction", (int)model.Value)]);
+
+    internal static void Save(SqlSession session, IEnumerable<PendingCatalogueSubmission> offers) =>
+        session.ExecuteEach(
+        "INSERT INTO offer (model, entry, offered_ms, overrides_ms, refusal) " +
+        "VALUES ($model, $entry, $offered, $overrides, $refusal) ON CONFLICT DO UPDATE SET entry = excluded.entry, " +
+        "offered_ms = excluded.offered_ms, overrides_ms = excluded.overrides_ms, refusal = excluded.refusal",
+        offers,
+        offer => [
+            ("$model", offer.Entry.ModelId.ToArray()), ("$entry", RecordBodies.MapEntry(offer.Entry).ToByteArray()),
+            ("$offered", offer.OfferedMs), ("$overrides", offer.OverridesMs), ("$refusal", offer.RejectionReason)]);
+}

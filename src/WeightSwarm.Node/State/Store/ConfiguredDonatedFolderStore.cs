@@ -1,0 +1,27 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// A donated folder's id and quota as set by the configuration file. If the current values differ, they were changed
+/// through the CLI.
+/// </summary>
+internal sealed record ConfiguredDonatedFolder(Guid Id, long Bytes);
+
+/// <summary>Records which donated folders were set up by the configuration file. Thread-safe.</summary>
+internal sealed class ConfiguredDonatedFolderStore
+{
+    private const string Prefix = "configured-donation:";
+
+    private readonly Database _database;
+
+    internal ConfiguredDonatedFolderStore(Database database) => _database = database;
+
+    /// <summary>Returns the donated folder set up for a path in the configuration; null if none yet.</summary>
+    public ConfiguredDonatedFolder? Get(string path) =>
+        _database.Read(session => session.GetMetaText(Prefix + path))?.Split(' ') is { } parts
+            ? new ConfiguredDonatedFolder(Guid.Parse(parts[0]), long.Parse(parts[1], CultureInfo.InvariantCulture))
+            : null;
+
+    /// <summary>Durably records that the configuration file set up a donated folder.</summary>
+    public void Save(string path, ConfiguredDonatedFolder donation) => _database.Write(session =>
+        session.SetMeta(Prefix + path, string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}")));
+}

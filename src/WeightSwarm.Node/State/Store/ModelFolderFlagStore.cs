@@ -1,0 +1,58 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>A durable flag or value attached to a local model's folder. The names are persisted.</summary>
+internal enum ModelFolderFlag
+{
+    /// <summary>The folder may contain complete slices that the database does not list, and must be scanned.</summary>
+    Scan,
+    /// <summary>The owner requested the folder's deletion, which has not finished.</summary>
+    Delete,
+    /// <summary>The owner took back the donated space, so this catalogued model must move to other nodes.</summary>
+    Handover,
+    /// <summary>A bitmap of the slices that became incomplete when the model's slice size changed.</summary>
+    Partial,
+    /// <summary>The model's original slice size in pieces, recorded when the slice size first changes.</summary>
+    Cut,
+}
+
+/// <summary>
+/// Stores each <see cref="ModelFolderFlag"/> of a local model's folder until that folder is removed from the database.
+/// Thread-safe.
+/// </summary>
+internal sealed class ModelFolderFlagStore(Database database)
+{
+    public bool Has(LocalModelKey key, ModelFolderFlag mark) => GetNumber(key, mark) is not null;
+
+    public void Set(LocalModelKey key, ModelFolderFlag mark) => database.Write(session => Set(session, key, mark, 1));
+
+    public void Clear(LocalModelKey key, ModelFolderFlag mark) => database.Write(session => Clear(session, key, mark));
+
+    public long? GetNumber(LocalModelKey key, ModelFolderFlag mark) =>
+        database.Read(session => GetNumber(session, key, mark));
+
+    public SliceSet GetPartial(LocalModelKey key) => database.Read(session => GetPartial(session, key));
+
+    public void SetPartial(LocalModelKey key, SliceSet slices) => database.Write(session => slices.IsEmpty
+        ? Clear(session, key, ModelFolderFlag.Partial) : Set(session, key, ModelFolderFlag.Partial, slices.ToBitmap()));
+
+    public IReadOnlyList<LocalModelKey> List(ModelFolderFlag mark) => database.Read(session => session.Query(
+        $"SELECT key FROM meta WHERE key GLOB 'folder:{mark}:*'", row => row.GetString(0).Split(':', 4)))
+        .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));
+
+    internal static int Set(SqlSession session, LocalModelKey key, ModelFolderFlag mark, object value) =>
+        session.SetMeta(GetKey(key, mark), value);
+
+    internal static int Clear(SqlSession session, LocalModelKey key, ModelFolderFlag mark) =>
+        session.SetMeta(GetKey(key, mark), null);
+
+    internal static long? GetNumber(SqlSession session, LocalModelKey key, ModelFolderFlag mark) =>
+        session.GetMeta(GetKey(key, mark));
+
+    internal static SliceSet GetPartial(SqlSession session, LocalModelKey key) =>
+        session.GetMetaBytes(GetKey(key, ModelFolderFlag.Partial)) is { } bitmap
+            ? SliceSet.FromBitmap(bitmap, 8 * bitmap.Length) : SliceSet.Empty;
+
+    private static string GetKey(LocalModelKey key, ModelFolderFlag mark) => $"folder:{mark}:{key.Model}:{key.Folder}";
+}

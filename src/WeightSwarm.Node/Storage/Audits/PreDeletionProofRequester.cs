@@ -1,0 +1,42 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Asks other nodes to prove that they store a slice, which this node requires before it deletes its own replica.
+/// </summary>
+internal sealed partial class PreDeletionProofRequester(
+    ReplicaTable replica, MerkleLeafChallenger challenger, SwarmInbox inbox, BackgroundFailureHandler failure,
+    ILogger<PreDeletionProofRequester> log)
+    : ProofChallengeSender<CoreOutput.RequestProof>(inbox, failure)
+{
+    public const int LeavesPerProof = 3;
+
+    protected override async Task<CoreInput> RunChallengeAsync(
+        CoreOutput.RequestProof request, CancellationToken cancellation)
+    {
+        var verdict = await ChallengeAsync(request, cancellation);
+        if (verdict.Fault.Length > 0) LogFault(request.Holder.ShortId, request.Slice, verdict.Fault);
+        return new CoreInput.ProofEnded(
+            request.Holder, request.Model, request.Slice, request.Nonce, verdict.Outcome, verdict.TicketMs);
+    }
+
+    private async Task<ChallengeVerdict> ChallengeAsync(CoreOutput.RequestProof request, CancellationToken cancellation)
+    {
+        if (replica.GetContent(request.Model) is not { } content)
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the manifest is not stored locally");
+        var challenge = new PossessionChallenge(request.Nonce, request.Model, request.Slice, LeavesPerProof);
+        var (verdict, _) = await challenger.ChallengeAsync(
+            request.Holder, challenge, SliceMerkleLeafMap.Create(content.Manifest, content.Entry),
+            TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
+        return verdict;
+    }
+
+    [LoggerMessage(3010, LogLevel.Information, "{Holder} gave no valid proof of possession for slice {Slice}: {Fault}")]
+    private partial void LogFault(string holder, int slice, string fault);
+}

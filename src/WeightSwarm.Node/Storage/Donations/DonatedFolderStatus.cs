@@ -1,0 +1,51 @@
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>Whether a donated folder can be used now.</summary>
+internal enum DonatedFolderState
+{
+    /// <summary>The folder exists and belongs to this node.</summary>
+    Present,
+    /// <summary>The folder is unreachable or has been replaced. Its data may still be intact.</summary>
+    Away,
+    /// <summary>The folder is available, and its space is being given back to its owner.</summary>
+    Returning,
+    /// <summary>The folder is available, and is being emptied because its disk failed.</summary>
+    Draining,
+}
+
+/// <summary>The current status of a donated folder.</summary>
+/// <param name="Donation">The donation.</param>
+/// <param name="State">Whether it can be used.</param>
+/// <param name="Fault">The reason that it is away, draining or backing off; otherwise null.</param>
+/// <param name="UsedBytes">Allocated bytes; while away, the last measured value.</param>
+/// <param name="ReservedBytes">Bytes still to be written for slices being fetched.</param>
+/// <param name="VolumeTotalBytes">Size of the volume; 0 while away.</param>
+/// <param name="VolumeFreeBytes">Free space available to this process; 0 while away.</param>
+/// <param name="AvailableBytes">Space available for new slices; 0 unless present.</param>
+internal sealed record DonatedFolderStatus(
+    Donation Donation, DonatedFolderState State, DonatedFolderFault? Fault, long UsedBytes, long ReservedBytes,
+    long VolumeTotalBytes, long VolumeFreeBytes, long AvailableBytes)
+{
+    /// <summary>The fault and its remedy as text; empty if there is none.</summary>
+    public string Reason => Fault?.ToString() ?? "";
+
+    /// <summary>
+    /// Whether the donation is available but accepts no new data regardless of free space, because a write failed
+    /// recently or its volume does not support sparse files.
+    /// </summary>
+    public bool IsSuspended { get; init; }
+
+    /// <summary>
+    /// Bytes of recovery metadata that have not been written yet for lack of space. They get free space before any
+    /// slice does.
+    /// </summary>
+    public long MetadataBacklogBytes { get; init; }
+
+    /// <summary>Space for recovery metadata within the quota and reserve, even while slices are refused.</summary>
+    public long MetadataAvailableBytes { get; init; }
+
+    /// <summary>The donation's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
+    public ulong Volume { get; init; }
+}

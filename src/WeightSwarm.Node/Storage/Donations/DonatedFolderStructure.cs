@@ -1,0 +1,98 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>The paths that the daemon uses in a donated folder. It owns nothing else there.</summary>
+public static class DonatedFolderStructure
+{
+    internal const string TorrentFile = "model.torrent";
+
+    /// <summary>Returns the folder in which a model is stored (its save folder): DONATION/models/MODEL-ID.</summary>
+    public static string GetModelFolder(string donation, Hash256 model) =>
+        Path.Combine(GetModelsFolder(donation), model.ToString());
+
+    /// <summary>
+    /// Returns the folder for a model's recovery metadata. It is next to the data folder (named after the torrent) in
+    /// <see cref="GetModelFolder"/>, and never has the same name.
+    /// </summary>
+    public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
+        saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>The names that <see cref="GetMetadataFolder"/> chooses from.</summary>
+    internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
+
+    /// <summary>Returns the folder that contains one subfolder per stored model.</summary>
+    public static string GetModelsFolder(string donation) => Path.Combine(donation, "models");
+
+    /// <summary>Returns the trash folder, where data that the node no longer keeps waits to be deleted.</summary>
+    public static string GetTrashFolder(string donation) => Path.Combine(donation, "trash");
+
+    /// <summary>Returns the folder where corrupt data is kept temporarily.</summary>
+    public static string GetQuarantineFolder(string donation) => Path.Combine(donation, "quarantine");
+
+    /// <summary>
+    /// Returns the path of the README with recovery instructions. Its name is distinctive so that it does not clash
+    /// with the owner's files.
+    /// </summary>
+    internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
+
+    /// <summary>The folders whose contents count against the donated space quota.</summary>
+    internal static string[] ListDataFolders(string donation) =>
+        [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
+
+    internal static IEnumerable<(Hash256 Model, string Folder)> ListModels(string donation)
+    {
+        if (!Directory.Exists(GetModelsFolder(donation))) yield break;
+        foreach (var folder in Directory.GetDirectories(GetModelsFolder(donation)))
+            if (Hash256.TryParseHex(Path.GetFileName(folder), out var model))
+                yield return (model, folder);
+    }
+
+    /// <summary>Whether a folder was donated to any node, even if its marker file is damaged or lost.</summary>
+    public static bool IsDonation(string folder) =>
+        File.Exists(DonatedFolderMarkerFile.GetPath(folder)) || ListModels(folder).Any();
+
+    /// <summary>Whether a folder, whatever its name, holds a stored model's recovery metadata.</summary>
+    internal static bool HasMetadata(string folder) =>
+        MetadataNames.Any(name => File.Exists(Path.Combine(folder, name, TorrentFile)));
+
+    /// <summary>Whether a file name is slice-NNNNN, as in <see cref="DonatedFolderLayout.SliceFiles"/>.</summary>
+    internal static bool IsSliceFile(string name) =>
+        name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
+
+    /// <summary>
+    /// Returns the allocated bytes of models, trash and quarantine. Sparse files count only their allocated blocks,
+    /// hard links count once, and symbolic links are not followed. Entries deleted during the scan are skipped.
+    /// </summary>
+    public static long CountBytes(string donation, CancellationToken cancellation)
+    {
+        long total = 0;
+        var linked = new HashSet<(ulong, ulong)>();
+        var folders = new Stack<string>(ListDataFolders(donation));
+        while (folders.TryPop(out var folder))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (FileMetadata.Read(folder) is not { Kind: FileKind.Folder } own) continue;
+            total += own.AllocatedBytes;
+            foreach (var path in ListEntries(folder))
+            {
+                if (FileMetadata.Read(path) is not { } facts) continue;
+                if (facts.Kind == FileKind.Folder) folders.Push(path);
+                else if (facts.Links < 2 || linked.Add((facts.Device, facts.Inode))) total += facts.AllocatedBytes;
+            }
+        }
+        return total;
+    }
+
+    private static string[] ListEntries(string folder)
+    {
+        try
+        {
+            return Directory.GetFileSystemEntries(folder);
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return [];
+        }
+    }
+}

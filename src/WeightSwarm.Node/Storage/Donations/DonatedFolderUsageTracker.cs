@@ -1,0 +1,119 @@
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>
+/// Tracks a donated folder's disk usage: measured once, then updated on each write and delete. Thread-safe.
+/// </summary>
+internal sealed class DonatedFolderUsageTracker(Guid donation)
+{
+    private readonly Lock _lock = new();
+    private long _used;
+    private long _reserved;
+    private long _addedDuringCount;
+    private int _activeCounts;
+    private TimeSpan _backoff, _backoffUntil;
+
+    internal Guid Donation { get; } = donation;
+
+    /// <summary>Whether disk usage has been measured since startup and the folder's last outage.</summary>
+    internal bool Counted { get; private set; }
+
+    /// <summary>The device that the folder was last seen on in this run; null if it has not been seen.</summary>
+    internal ulong? Device { get; private set; }
+
+    /// <summary>How model files are laid out in this donated folder; null until detected.</summary>
+    internal DonatedFolderLayout? Form { get; set; }
+
+    /// <summary>Bytes of recovery metadata that still have to be written to the donated folder.</summary>
+    internal long MetadataBacklogBytes { get; set; }
+
+    internal long UsedBytes
+    {
+        get { lock (_lock) return Math.Max(0, _used); }
+    }
+
+    internal long ReservedBytes
+    {
+        get { lock (_lock) return _reserved; }
+    }
+
+    /// <summary>
+    /// Backs off after a failed write, doubling the delay each time. Failures during a backoff come from earlier writes
+    /// and are ignored.
+    /// </summary>
+    internal void BackOff(TimeSpan now, TimeSpan initial, TimeSpan max)
+    {
+        lock (_lock)
+        {
+            if (now < _backoffUntil) return;
+            _backoff = _backoff == TimeSpan.Zero ? initial : Backoff.Next(_backoff, max);
+            _backoffUntil = now + _backoff;
+        }
+    }
+
+    /// <summary>Resets the backoff after a successful write.</summary>
+    internal void ResetBackoff()
+    {
+        lock (_lock) _backoff = _backoffUntil = TimeSpan.Zero;
+    }
+
+    /// <summary>Returns the remaining backoff; zero or negative if there is none.</summary>
+    internal TimeSpan GetRemainingBackoff(TimeSpan now)
+    {
+        lock (_lock) return _backoffUntil - now;
+    }
+
+    internal void Adjust(long used, long reserved)
+    {
+        lock (_lock)
+        {
+            _used += used;
+            _reserved += reserved;
+            if (_activeCounts > 0) _addedDuringCount += Math.Max(0, used);
+        }
+    }
+
+    /// <summary>Records which device the folder is on. If that changed, disk usage is measured again.</summary>
+    internal void SetDevice(ulong device)
+    {
+        lock (_lock)
+        {
+            if (Device != device) (Counted, Form) = (false, null);
+            Device = device;
+        }
+    }
+
+    /// <summary>Forces the disk usage to be measured again. Called when the folder is unavailable.</summary>
+    internal void Invalidate()
+    {
+        lock (_lock) (Counted, Form) = (false, null);
+    }
+
+    /// <summary>
+    /// Measures disk usage. Bytes added during the scan are added on top because the scan may have missed them: a
+    /// temporary overestimate is safer than an underestimate.
+    /// </summary>
+    internal long Recount(string path, CancellationToken cancellation)
+    {
+        lock (_lock)
+            if (_activeCounts++ == 0)
+                _addedDuringCount = 0;
+        long? counted = null;
+        try
+        {
+            counted = DonatedFolderStructure.CountBytes(path, cancellation);
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _activeCounts--;
+                if (counted is { } bytes)
+                {
+                    _used = bytes + _addedDuringCount;
+                    Counted = true;
+                }
+            }
+        }
+        return UsedBytes;
+    }
+}

@@ -1,0 +1,80 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>An existing donated folder that the user wants this node to reuse, as found on disk.</summary>
+/// <param name="Path">Absolute, links resolved.</param>
+/// <param name="Marker">Null if it is missing or damaged.</param>
+/// <param name="UsedBytes">The size of its contents, by blocks.</param>
+/// <param name="CutFiles">See <see cref="DonatedFolderMarkerFile.CutFiles"/>.</param>
+/// <param name="Rejection">The reason that no node could take it over as it is; otherwise null.</param>
+internal sealed record ExistingDonatedFolder(
+    string Path, DonatedFolderMarkerFile? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
+{
+    /// <summary>Finds the donated folder at a path: the path itself, or the system service's subfolder.</summary>
+    public static string Locate(string path)
+    {
+        var real = DonatedFolderPaths.Resolve(path);
+        var nested = System.IO.Path.Combine(real, ServiceSandbox.Subfolder);
+        return Directory.Exists(nested) && !DonatedFolderStructure.IsDonation(real)
+            ? DonatedFolderPaths.Resolve(nested) : real;
+    }
+
+    /// <summary>
+    /// Inspects an existing donated folder before this node reuses it, checking every directory entry. Reads no model
+    /// data and changes nothing.
+    /// </summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public static ExistingDonatedFolder Inspect(string given, CancellationToken cancellation)
+    {
+        var path = Locate(given);
+        ExistingDonatedFolder Reject(DonateResult rejection) => new(path, null, 0, false, rejection);
+        if (Directory.Exists(path) && CheckEntry(path, path) is { } inaccessible) return Reject(inaccessible);
+        if (!DonatedFolderStructure.IsDonation(path))
+            return Reject(DonateResult.Reject(
+                DonateOutcome.NotFound,
+                $"{path} is not a donated folder, so there is nothing to take over: check that its disk is mounted. " +
+                $"`weightswarm ls --wide --from {ShellText.Quote(path)}` finds donations below it"));
+        var hasSliceFiles = false;
+        var pending = new Stack<string>(DonatedFolderStructure.ListDataFolders(path));
+        while (pending.TryPop(out var entry))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (CheckEntry(entry, path) is { } rejection) return Reject(rejection);
+            hasSliceFiles |= DonatedFolderStructure.IsSliceFile(System.IO.Path.GetFileName(entry));
+            if (!Directory.Exists(entry)) continue;
+            foreach (var child in Directory.EnumerateFileSystemEntries(entry)) pending.Push(child);
+        }
+        var marker = TryReadMarker(path);
+        return new ExistingDonatedFolder(
+            path, marker, DonatedFolderStructure.CountBytes(path, cancellation), marker?.CutFiles ?? hasSliceFiles,
+            null);
+    }
+
+    private static DonateResult? CheckEntry(string entry, string donation)
+    {
+        if (FileMetadata.Read(entry) is not { } facts) return null;
+        // The daemon would write through a link, to wherever the disk's last owner pointed it.
+        if (facts.Kind is not (FileKind.File or FileKind.Folder))
+            return DonateResult.Reject(
+                DonateOutcome.NotOurs,
+                $"{entry} is a link or a special file, which a donation never contains: move it out of {donation}");
+        if (Posix.GetWriteError(entry) is not { } reason) return null;
+        var fault = DonatedFolderValidator.CreateNotWritableFault(
+            donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
+        return DonateResult.Reject(
+            DonateOutcome.Away, $"{fault}. `weightswarm restore --from` works without write access");
+    }
+
+    private static DonatedFolderMarkerFile? TryReadMarker(string path)
+    {
+        try
+        {
+            return DonatedFolderMarkerFile.Read(path) is { Node: not null } marker ? marker : null;
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Dedup;
+
+/// <summary>Makes read-only exported files writable while a slice in them is fetched or repaired.</summary>
+internal sealed class ExportedFileWriteProtector(IdenticalFileFinder identical)
+{
+    /// <summary>Makes a slice's files writable. Call before asking the BitTorrent engine for its pieces.</summary>
+    public static void Unprotect(LocalReplica replica, int slice)
+    {
+        foreach (var file in DeduplicationCandidateFile.ListForSlice(replica, slice))
+            FileWriteProtection.TryClear(file.Path);
+    }
+
+    /// <summary>
+    /// Makes a slice's exported files (those with a hard link outside the donated folder) read-only. Call once the
+    /// slice is stored.
+    /// </summary>
+    public void Protect(LocalReplica replica, int slice)
+    {
+        foreach (var file in DeduplicationCandidateFile.ListForSlice(replica, slice))
+        {
+            if (file.Stat() is not { Links: > 1 and var links }) continue;
+            var others = identical.FindHardLinks(file);
+            if (links > 1 + others.Count && !others.Append(file).Any(IsBeingFetched))
+                FileWriteProtection.TrySet(file.Path);
+        }
+    }
+
+    private static bool IsBeingFetched(DeduplicationCandidateFile file) =>
+        file.Slices.Any(slice => file.Replica[slice] is SliceState.Scanning or SliceState.Fetching);
+}

@@ -1,0 +1,102 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Deletes a model from all donated folders at the owner's request, without proof of other replicas. First stops
+/// advertising it and stores the request, so missing data is never advertised and the deletion resumes after a crash or
+/// when a disk comes back. Files are only unlinked, so other hard links keep their data.
+/// </summary>
+internal sealed partial class DeleteModelOperation(
+    NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
+    IdenticalFileFinder identical, LocalModelSeeder locals, DonatedVolumeMonitor volumes, LocalReplicaLoader loader,
+    Clock clock, SliceImporter importer, ILogger<DeleteModelOperation> log)
+{
+    private const long RetryMs = 60_000;
+
+    private long _retryAtMs = long.MinValue;
+
+    /// <summary>
+    /// Deletes a model from all donated folders. Any folder that cannot be deleted now stays flagged for deletion
+    /// (<see cref="ModelFolderFlag.Delete"/>).
+    /// </summary>
+    public async Task DeleteAsync(Hash256 model, CancellationToken stopping)
+    {
+        var linked = table.Models.TryGetValue(model, out var replica)
+            ? DeduplicationCandidateFile.List(replica).SelectMany(identical.FindHardLinks).ToList() : [];
+        // The store does not list a second copy on a disk that was taken over.
+        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
+            .Select(d => d.Donation))
+            if (DonatedFolderStructure.GetModelFolder(donation.Path, model) is var folder && Directory.Exists(folder))
+                store.Models.Add(new LocalModelKey(model, folder), donation.Id, []);
+        holdings.PublishCapacity();
+        await loader.UnloadAsync(model, stopping);
+        store.Models.MarkForDeletion(model);
+        foreach (var local in store.Models.ListFolders(model)) await EraseAsync(local, stopping);
+        store.Entries.Remove(model);
+        IdenticalFileFinder.OnUnlinked(linked);
+        await holdings.SettleReservationsAsync(stopping);
+        holdings.PublishCapacity();
+    }
+
+    public async Task UpdateAsync(CancellationToken stopping)
+    {
+        if (clock.Now.MonotonicMs < _retryAtMs) return;
+        foreach (var key in store.Models.Marks.List(ModelFolderFlag.Delete))
+            if (store.Models.Find(key) is { } local)
+                await EraseAsync(local, stopping);
+    }
+
+    private async Task EraseAsync(LocalModelFolder local, CancellationToken stopping)
+    {
+        if (local.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonatedFolderState.Away } status)
+            return;
+        var (key, subject) = (local.Key, new ReplicaWarnings.ModelFilesSubject(local.Key.Folder));
+        try
+        {
+            await locals.OnDeletingAsync(id, stopping);
+            await Task.Run(() => EraseFiles(local, status.Donation.Path), stopping);
+            // An older backup of the store must not claim these files. This comes last because it needs free space.
+            volumes.SyncGeneration(id);
+            ledger.IncrementGeneration(id);
+            locals.Forget(key);
+            warnings.Clear(subject);
+            LogDeleted(key.Folder);
+        }
+        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        {
+            _retryAtMs = clock.Now.MonotonicMs + RetryMs;
+            warnings.Set(subject, $"{key.Folder} cannot be deleted: {e.Message}",
+                $"This is retried every minute. Check who owns the files: `ls -lR {ShellText.Quote(key.Folder)}`");
+        }
+        await ledger.RecountAsync(id, stopping);
+    }
+
+    private void EraseFiles(LocalModelFolder local, string donation)
+    {
+        importer.WaitForWrite();
+        var (model, folder) = local.Key;
+        var quarantine = DonatedFolderStructure.GetQuarantineFolder(donation);
+        if (Directory.Exists(quarantine))
+            foreach (var piece in Directory.GetFiles(quarantine, $"*-{model.ToString()[..16]}-*"))
+                File.Delete(piece);
+        if (!Directory.Exists(folder)) return;
+        if (store.Entries.Get(model) is { } entry
+            && ModelMetadataProvider.Read(store.Content, entry).Content is { } content)
+            SliceEraser.EraseAll(content, locals.OpenFiles(content, local.Key, local.Donation), folder);
+        else
+            Directory.Delete(folder, recursive: true);
+        FileFlusher.FlushFolder(DonatedFolderStructure.GetModelsFolder(donation));
+    }
+
+    [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} at the owner's request")]
+    private partial void LogDeleted(string folder);
+}

@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+
+namespace WeightSwarm.Node.Storage.Replicas.Fetch;
+
+/// <summary>
+/// Imports a model that was fully downloaded without BitTorrent into a donated folder. From then on it is managed like
+/// any other replica, and deleted when peers have enough copies.
+/// </summary>
+internal sealed class DownloadedModelImporter(
+    NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
+    LocalModelSeeder locals, StoredSliceTracker holdings)
+{
+    /// <summary>Ingests a model whose every byte is on disk and has been hashed.</summary>
+    /// <exception cref="IOException">The donation is gone, or a disk operation failed.</exception>
+    public async Task IngestAsync(ReplicaWorkQueue.Ingest request, CancellationToken stopping)
+    {
+        var (entry, content) = (request.Content.Entry, request.Content);
+        if (table.Models.TryGetValue(entry.ModelId, out var known))
+        {
+            if (known.Held.Count == entry.Slices)
+            {
+                // This may be the save folder itself, if an earlier run stopped before reporting success.
+                if (!request.Folder.StartsWith(known.SaveFolder + "/", StringComparison.Ordinal))
+                    await Task.Run(() => Directory.Delete(request.Folder, recursive: true), stopping);
+                return;
+            }
+            await fetcher.CancelAllAsync(known, stopping);
+            await torrents.UnloadAsync(known, stopping);
+        }
+        if (ledger.GetStatus(request.Donation) is not { State: not DonatedFolderState.Away } status)
+            throw new IOException($"the donation that contains '{request.Folder}' is unavailable");
+        var folder = DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId);
+        var key = new LocalModelKey(entry.ModelId, folder);
+        // Existing data is replaced with identical bytes, and is not trusted until they are in place.
+        foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
+        store.Models.Remove(key);
+        locals.SaveEntry(entry);
+        var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(request.Donation));
+        await Task.Run(() => DownloadedFileMover.Place(request.Folder, folder, content.Metainfo, layout), stopping);
+        await locals.OnCreatedAsync(content, request.Donation, folder, stopping);
+        store.Models.Add(key, request.Donation, []);
+        store.Unshared.Remove(entry.ModelId);
+        var all = SliceSet.All(entry.Slices);
+        foreach (var slice in all.Slices) store.Models.MarkSliceVerified(key, slice);
+        await locals.ServeAsync(
+            content, new LocalModelFolder(key, request.Donation, all, []), isComplete: true, stopping);
+        holdings.PublishCapacity();
+    }
+}

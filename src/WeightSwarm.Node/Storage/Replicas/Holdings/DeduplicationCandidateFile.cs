@@ -1,0 +1,65 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>
+/// A donated model's file that is eligible for deduplication; it may not exist on disk. <c>Index</c> is in torrent
+/// order, which is also manifest order.
+/// </summary>
+internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica, int Index)
+{
+    /// <summary>
+    /// Smaller files are not deduplicated, or hundreds of models would depend on the one disk block that holds their
+    /// common licence file.
+    /// </summary>
+    public const long MinBytes = 64 << 10;
+
+    /// <summary>The file's size, pieces and Merkle root. Files with equal size and root are identical.</summary>
+    public MetainfoFile Layout => Replica.Content.Metainfo.Files[Index];
+
+    public ManifestFile ManifestEntry => Replica.Content.Manifest.Files[Index];
+
+    public string Path => System.IO.Path.Combine(Replica.SaveFolder, Replica.Content.Metainfo.Name, Layout.Path);
+
+    public IEnumerable<int> Slices => GetSlices(0, Layout.Bytes);
+
+    /// <summary>Whether this node holds every slice that overlaps the file. Thread-safe.</summary>
+    public bool IsHeld => Slices.All(Replica.Held.Contains);
+
+    /// <summary>
+    /// Lists a model's files that can be deduplicated. Excludes the owner's own files, which are never modified, and
+    /// files that are split per slice.
+    /// </summary>
+    public static IEnumerable<DeduplicationCandidateFile> List(LocalReplica replica) =>
+        replica.InPlace || replica.DiskFiles.SlicePieces > 0 ? [] : Enumerable
+            .Range(0, replica.Content.Metainfo.Files.Length)
+            .Select(index => new DeduplicationCandidateFile(replica, index))
+            .Where(file => file.Layout.Bytes >= MinBytes);
+
+    public static IEnumerable<DeduplicationCandidateFile> ListForSlice(LocalReplica replica, int slice) =>
+        List(replica).Where(file => file.Slices.Contains(slice));
+
+    public IEnumerable<int> GetSlices(long offset, long bytes)
+    {
+        var (entry, first) = (Replica.Entry, Layout.FirstPiece);
+        var from = entry.GetSliceIndex(first + (int)(offset / entry.PieceLength));
+        var to = entry.GetSliceIndex(first + (int)((offset + bytes - 1) / entry.PieceLength));
+        return Enumerable.Range(from, to - from + 1);
+    }
+
+    /// <summary>Returns the file's current metadata; null if it is missing or inaccessible.</summary>
+    public FileMetadata? Stat()
+    {
+        try
+        {
+            return FileMetadata.Read(Path) is { Kind: FileKind.File } facts ? facts : null;
+        }
+        catch (IOException)
+        {
+            // The next read of the file will detect and report the problem.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,189 @@
+using System.Threading.Channels;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>
+/// The ordered work queue of the loop that manages local replicas: the planner's requests to fetch and delete model
+/// slices, and their results.
+/// </summary>
+internal sealed class ReplicaWorkQueue
+{
+    private readonly Channel<Work> _work =
+        Channel.CreateUnbounded<Work>(new UnboundedChannelOptions { SingleReader = true });
+
+    private readonly Channel<bool> _inPlace = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    private readonly BackgroundTaskGroup _background = new();
+    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Per model, the sequence number below which requests are stale; the default id means all models. Used only on the
+    // loop's thread.
+    private readonly Dictionary<Hash256, long> _staleBefore = [];
+    private long _sequence;
+
+    internal abstract record Work;
+
+    internal sealed record StartFetch(Hash256 Model, int Slice, long Sequence) : Work;
+
+    internal sealed record StopFetch(Hash256 Model, int Slice) : Work;
+
+    internal sealed record EngineEvent(TorrentEvent Event) : Work;
+
+    internal sealed record ContentPrepared(Hash256 Model, ModelContent? Content, string Problem) : Work;
+
+    internal sealed record SliceFlushed(LocalReplica Replica, int Slice, Exception? Problem) : Work;
+
+    internal sealed record Adopt(
+        ModelContent Content, string SourceFolder, ImmutableArray<InPlaceFileStamp> Files, SliceSet Slices,
+        TaskCompletionSource Done) : Work;
+
+    internal sealed record Ingest(ModelContent Content, Guid Donation, string Folder, TaskCompletionSource Done) : Work;
+
+    internal sealed record Reconcile(TaskCompletionSource Done) : Work;
+
+    internal sealed record ReplaceNetwork(Func<Task> ReplaceCore, TaskCompletionSource Done) : Work;
+
+    internal sealed record Rebuild(LocalModelFolder Local, Entry Entry) : Work;
+
+    internal sealed record Unshare(Hash256 Model, bool DeleteFiles, TaskCompletionSource Done) : Work;
+
+    internal sealed record EndDrain(TaskCompletionSource<int> Done) : Work;
+
+    internal sealed record CheckInPlace(LocalModelKey Key) : Work;
+
+    internal sealed record SliceChecked(SliceVerificationResult Finding, TaskCompletionSource Done) : Work;
+
+    internal sealed record PiecesScanned(LocalReplica Replica, ImmutableArray<SliceVerificationResult> Findings) : Work;
+
+    internal sealed record Imported(LocalReplica Replica, SliceImportSourceFolder Source, long NeededBytes) : Work;
+
+    internal sealed record StrayPiecesScanned(LocalReplica Replica, ImmutableArray<int> Slices) : Work;
+
+    internal sealed record FilesCompared(
+        LocalReplica Replica, IReadOnlyList<DuplicateFilePair> Duplicates, bool IsComplete)
+        : Work;
+
+    internal sealed record TrashSlices(CoreOutput.MoveToTrash Release, long Sequence) : Work;
+
+    internal sealed record PeerCalled(Hash256 Model, IPEndPoint Address) : Work;
+
+    internal sealed record Refresh : Work;
+
+    internal ChannelReader<Work> Reader => _work.Reader;
+
+    public void Start(Hash256 model, int slice) => Post(new StartFetch(model, slice, NextSequence()));
+
+    public void Stop(Hash256 model, int slice) => Post(new StopFetch(model, slice));
+
+    /// <summary>Queues moving a slice to the trash, after the swarm core decided to stop keeping it.</summary>
+    public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new TrashSlices(release, NextSequence()));
+
+    /// <summary>
+    /// Serves the owner's own model files from where they are. Completes once they are loaded into the BitTorrent
+    /// engine and recorded in the database.
+    /// </summary>
+    /// <param name="content">The model.</param>
+    /// <param name="folder">The owner's folder, or the parent folder of a single file.</param>
+    /// <param name="files">The files as they were when they were hashed.</param>
+    /// <param name="slices">The slices that these files cover completely; null for all.</param>
+    public Task AdoptAsync(
+        ModelContent content, string folder, ImmutableArray<InPlaceFileStamp> files, SliceSet? slices = null)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(new Adopt(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices), done));
+        return done.Task;
+    }
+
+    /// <summary>
+    /// Moves a complete model to its final place within a donated folder and starts serving it. Every byte in
+    /// <paramref name="folder"/> must have been hashed and flushed. Completes once the model is loaded into the
+    /// BitTorrent engine and recorded in the database.
+    /// </summary>
+    public Task IngestAsync(ModelContent content, Guid donation, string folder)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(new Ingest(content, donation, folder, done));
+        return done.Task;
+    }
+
+    /// <summary>
+    /// Loads and shares local models to match the database and the current network. The replica loop does this every
+    /// second; call it only to wait for the result.
+    /// </summary>
+    public Task ReconcileAsync() => RunAsync(done => new Reconcile(done));
+
+    /// <summary>
+    /// Switches networks: stops sharing and fetching for the current one, lets the caller replace the swarm core, then
+    /// reports the stored slices and free space to the new core.
+    /// </summary>
+    /// <param name="replaceCore">Must not wait for the replica loop. Its exceptions are propagated.</param>
+    public Task ReplaceNetworkAsync(Func<Task> replaceCore) => RunAsync(done => new ReplaceNetwork(replaceCore, done));
+
+    /// <summary>
+    /// Stops sharing a model, optionally deleting its donated files without waiting for other copies. Completes once
+    /// the owner's files are no longer served.
+    /// </summary>
+    public Task UnshareAsync(Hash256 model, bool deleteFiles) =>
+        RunAsync(done => new Unshare(model, deleteFiles, done));
+
+    /// <summary>
+    /// Stops draining the node: slices that were handed over to peers but are still on disk are held again. Returns
+    /// their number.
+    /// </summary>
+    public Task<int> EndDrainAsync()
+    {
+        var done = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(new EndDrain(done));
+        return done.Task;
+    }
+
+    /// <summary>
+    /// Reports the result of verifying a slice. Completes once a corrupt slice is no longer advertised to peers or
+    /// served by the BitTorrent engine.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
+    public Task ReportFindingAsync(SliceVerificationResult finding) =>
+        RunAsync(done => new SliceChecked(finding, done));
+
+    /// <summary>Marks the queued fetches and deletions of a model (null: all models) as stale.</summary>
+    internal void DiscardQueued(Hash256? model) => _staleBefore[model ?? default] = NextSequence();
+
+    internal bool IsStale(Hash256 model, long sequence) =>
+        sequence < _staleBefore.GetValueOrDefault(model) || sequence < _staleBefore.GetValueOrDefault(default);
+
+    /// <summary>Signals that the owner's own model files, which are served in place, may have changed.</summary>
+    internal void SignalInPlace() => _inPlace.Writer.TryWrite(true);
+
+    internal ChannelReader<bool> InPlaceSignals => _inPlace.Reader;
+
+    internal void Post(Work work) => _work.Writer.TryWrite(work);
+
+    /// <summary>Runs slow work outside the loop, and queues its result.</summary>
+    internal void RunInBackground(Func<Task<Work?>> work) => _background.Start(async () =>
+    {
+        if (await work() is { } next) Post(next);
+    });
+
+    /// <summary>A task that faults when background work throws.</summary>
+    internal Task Failed => _background.Failed;
+
+    /// <summary>Marks the loop as stopped, which cancels all waiting callers.</summary>
+    internal void Close() => _stopped.TrySetCanceled();
+
+    private long NextSequence() => Interlocked.Increment(ref _sequence);
+
+    private async Task RunAsync(Func<TaskCompletionSource, Work> create)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(create(done));
+        await await Task.WhenAny(done.Task, _stopped.Task);
+    }
+}

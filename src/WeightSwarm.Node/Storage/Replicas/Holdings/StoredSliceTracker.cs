@@ -1,0 +1,206 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>
+/// Records stored slices in the database and advertises them to peers. A slice is recorded before it is advertised, and
+/// stops being advertised before it is changed or deleted. A crash therefore never leaves a missing slice advertised.
+/// </summary>
+internal sealed partial class StoredSliceTracker(
+    SwarmInbox inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
+    WorkPauseGate gate, ILogger<StoredSliceTracker> log)
+{
+    // Reservations of stopped fetches whose data on disk has not been counted yet.
+    private readonly List<SpaceReservation> _endedReservations = [];
+
+    // The donation of each model that is on an unavailable volume.
+    private readonly Dictionary<Hash256, Guid> _awayDonations = [];
+
+    /// <summary>Records a durably stored slice, then advertises it.</summary>
+    public void Hold(LocalReplica replica, int slice)
+    {
+        store.Models.MarkSliceVerified(replica.LocalKey, slice);
+        ClearSuspect(replica.LocalKey, slice);
+        if (replica.Partial.Contains(slice))
+            store.Models.Marks.SetPartial(replica.LocalKey, replica.Partial = replica.Partial.Without(slice));
+        if (replica.Mending.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
+        replica.SetState(slice, SliceState.Held);
+        warnings.Clear(new ReplicaWarnings.ModelFilesSubject(replica.SaveFolder));
+        if (replica.Donation is { } donation)
+        {
+            ledger.OnWriteSucceeded(donation);
+            warnings.Clear(new ReplicaWarnings.FullVolumeSubject(donation));
+        }
+        if (replica.Reserved.Remove(slice, out var reservation))
+        {
+            // Data left by an earlier fetch of this slice is already counted.
+            if (replica.PartlyCounted.Remove(slice)) _endedReservations.Add(reservation);
+            else reservation.Complete();
+        }
+        if (replica.InPlace) PublishHeld(replica);
+        else if (replica.IsShared) inbox.Post(new CoreInput.SliceVerified(replica.Entry.ModelId, slice));
+        PublishCapacity();
+    }
+
+    /// <summary>Stops advertising a slice and marks it missing. Does nothing if it is not held.</summary>
+    public void Withdraw(LocalReplica replica, int slice, string reason) =>
+        Withdraw(replica, slice, reason, SliceState.Missing);
+
+    /// <summary>Stops advertising a slice until it is re-verified, so good pieces need no refetching.</summary>
+    public void MarkSuspect(LocalReplica replica, int slice, string reason)
+    {
+        Withdraw(replica, slice, reason, SliceState.Suspect);
+        store.Scrubs.MarkSuspect(replica.LocalKey, slice);
+        PublishCapacity();
+    }
+
+    /// <summary>Clears the suspect mark of a slice that is intact again.</summary>
+    public void ClearSuspect(LocalModelKey key, int slice)
+    {
+        store.Scrubs.ClearSuspect(key, slice);
+        warnings.Clear(new ReplicaWarnings.CorruptSliceSubject(key.Folder, slice));
+    }
+
+    /// <summary>Handles a failed fetch: frees its reserved disk space and lets the planner try again.</summary>
+    public void FailFetch(LocalReplica replica, int slice)
+    {
+        replica.SetState(slice, SliceState.Missing);
+        EndReservation(replica, slice);
+        PublishFailed(replica.Entry.ModelId, slice);
+    }
+
+    /// <summary>
+    /// Ends a slice's disk space reservation. Its partial data stays on disk, so the space is free only after
+    /// <see cref="SettleReservationsAsync"/>.
+    /// </summary>
+    public void EndReservation(LocalReplica replica, int slice)
+    {
+        if (!replica.Reserved.Remove(slice, out var reservation)) return;
+        replica.PartlyCounted.Add(slice);
+        _endedReservations.Add(reservation);
+    }
+
+    /// <summary>
+    /// Ends the disk space reservation of a slice that the planner no longer wants. Its partial data may then be
+    /// deleted. If this node once stored the whole slice, the data is kept, since it may be the only copy left.
+    /// </summary>
+    public void Drop(LocalReplica replica, int slice)
+    {
+        EndReservation(replica, slice);
+        if (replica.IsScanningForStrays || replica.Partial.Contains(slice)) return;
+        if (!store.Scrubs.ListSuspect(replica.LocalKey).Contains(slice)) replica.Dropped.Add(slice);
+    }
+
+    /// <summary>
+    /// Measures disk usage again in the donations where fetches stopped, and frees their unused space reservations.
+    /// </summary>
+    public async Task SettleReservationsAsync(CancellationToken stopping)
+    {
+        if (_endedReservations.Count == 0) return;
+        SpaceReservation[] ended = [.. _endedReservations];
+        _endedReservations.Clear();
+        foreach (var donation in ended.Select(reservation => reservation.Donation).Distinct())
+            await ledger.RecountAsync(donation, stopping);
+        foreach (var reservation in ended) reservation.Dispose();
+        PublishCapacity();
+    }
+
+    public void PublishFailed(Hash256 model, int slice)
+    {
+        PublishCapacity();
+        inbox.Post(new CoreInput.FetchFailed(model, slice));
+    }
+
+    public void PublishHeld(LocalReplica replica)
+    {
+        if (!replica.IsShared) return;
+        inbox.Post(new CoreInput.SlicesHeld(replica.Entry.ModelId, replica.Held, replica.InPlace));
+    }
+
+    public void PublishTrash(LocalReplica replica)
+    {
+        if (replica.IsShared) inbox.Post(new CoreInput.TrashHeld(replica.Entry.ModelId, replica.Trash));
+    }
+
+    /// <summary>Tells the swarm core that this node no longer stores any slice of a model.</summary>
+    public void PublishDropped(Hash256 model)
+    {
+        _awayDonations.Remove(model);
+        inbox.Post(new CoreInput.ModelDropped(model));
+    }
+
+    public void PublishLost(Hash256 model, IEnumerable<int> slices)
+    {
+        foreach (var slice in slices) inbox.Post(new CoreInput.SliceLost(model, slice));
+    }
+
+    /// <summary>Reports to the swarm core the slices recorded on a volume that is currently unavailable.</summary>
+    public void PublishAway(LocalModelFolder local)
+    {
+        if (table.Models.ContainsKey(local.Key.Model)) return;
+        if (!local.Verified.IsEmpty) _awayDonations[local.Key.Model] = local.Donation!.Value;
+        inbox.Post(new CoreInput.SlicesHeld(local.Key.Model, local.Verified, InPlace: false));
+        inbox.Post(new CoreInput.SlicesAway(local.Key.Model, local.Verified));
+    }
+
+    /// <summary>
+    /// Whether a model's replica is on an unavailable volume. A model is served from only one folder, so no second
+    /// replica is started: it would block the first when the volume returns.
+    /// </summary>
+    public bool IsAway(Hash256 model) => ListAwayModels(ledger.GetStatus()).Contains(model);
+
+    public void PublishProgress(LocalReplica replica)
+    {
+        foreach (var slice in replica.Wanted)
+            inbox.Post(new CoreInput.SliceProgress(
+                replica.Entry.ModelId, slice, replica.Pieces.GetPercent(slice), replica.Pieces.GetPartMap(slice)));
+    }
+
+    public void PublishCapacity()
+    {
+        var donations = ledger.GetStatus();
+        var available = donations.Where(d => d is { State: DonatedFolderState.Present, IsSuspended: false })
+            .ToDictionary(d => d.Donation.Id, d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
+        var largest = available.Values.DefaultIfEmpty(0).Max();
+        // A model can only grow in its existing folder, and the owner's own files never grow.
+        var constrained = table.Models.Values.Where(c => c.Held.Count < c.Entry.Slices)
+            .Select(c => (c.Entry.ModelId, Room: c.Donation is { } id ? available.GetValueOrDefault(id) : 0))
+            .Concat(ListAwayModels(donations).Concat(store.Unshared.List()).Select(model => (ModelId: model, Room: 0L)))
+            .Where(m => m.Room < largest).GroupBy(m => m.ModelId, m => m.Room)
+            .ToImmutableSortedDictionary(m => m.Key, m => m.Min());
+        var reserved = table.Models.Values.Where(c => c.Reserved.Count > 0)
+            .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => SliceSet.Create(c.Reserved.Keys));
+        // Report no space while paused, so that peers do not wait for this node's turn.
+        var free = gate.IsPaused ? 0 : available.Values.Sum();
+        inbox.Post(new CoreInput.CapacityChanged(largest, free, ledger.DonatedBytes)
+        {
+            AvailableByModel = constrained,
+            Reserved = reserved,
+            IsPaused = gate.IsPaused,
+        });
+    }
+
+    private IEnumerable<Hash256> ListAwayModels(IEnumerable<DonatedFolderStatus> donations) => _awayDonations
+        .Where(away => donations.Any(d => d.Donation.Id == away.Value && d.State == DonatedFolderState.Away))
+        .Select(away => away.Key).Where(model => !table.Models.ContainsKey(model));
+
+    private void Withdraw(LocalReplica replica, int slice, string reason, SliceState to)
+    {
+        if (replica[slice] != SliceState.Held) return;
+        PublishLost(replica.Entry.ModelId, [slice]);
+        store.Models.WithdrawSlice(replica.LocalKey, slice);
+        replica.SetState(slice, to);
+        LogWithdrawn(replica.Entry.Model, slice, reason);
+    }
+
+    [LoggerMessage(2010, LogLevel.Warning, "{Model}: slice {Slice} is withdrawn: {Reason}")]
+    private partial void LogWithdrawn(string model, int slice, string reason);
+
+    [LoggerMessage(2071, LogLevel.Information, "{Model}: slice {Slice} is repaired and held again")]
+    private partial void LogRepaired(string model, int slice);
+}

@@ -1,0 +1,107 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Storage.Replicas.Repair;
+
+/// <summary>
+/// Finds models that are on disk but not in the database, because the database was lost or the disk came from another
+/// node. This includes links to the user's own files. Models with a known catalogue entry are queued for verification;
+/// everything else is left alone.
+/// </summary>
+internal sealed partial class UnrecordedReplicaFinder(
+    NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelMetadataProvider contents,
+    ReplicaWorkQueue queue, ReplicaTable table, Clock clock, BackgroundFailureHandler failure,
+    ILogger<UnrecordedReplicaFinder> log)
+    : BackgroundLoop(failure)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Values compared between passes. Any change starts a search for unrecorded models at once.</summary>
+    private sealed record SearchTriggerState(object Entries, int Donations, int Catalogued, Timings Timings);
+
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var inputs = await ReadInputsAsync(stopping);
+            try
+            {
+                await RebuildAsync(stopping);
+            }
+            catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+            {
+                // A donation's volume can disappear at any time. It is searched again when it returns.
+                LogNotReadable(e.Message);
+            }
+            var dueMs = clock.Now.MonotonicMs + inputs.Timings.PlanMs;
+            do await Task.Delay(_pollInterval, clock.Time, stopping);
+            while (clock.Now.MonotonicMs < dueMs && inputs == await ReadInputsAsync(stopping));
+        }
+    }
+
+    private Task<SearchTriggerState> ReadInputsAsync(CancellationToken cancellation)
+    {
+        var (entries, donations) =
+            (store.Entries.Snapshot, ledger.GetStatus().Count(d => d.State == DonatedFolderState.Present));
+        return inbox.QueryAsync(
+            core => new SearchTriggerState(
+                entries, donations, core?.View?.Models.Length ?? 0, core?.Charter?.Policy.Timings ?? Timings.Real),
+            cancellation);
+    }
+
+    private async Task RebuildAsync(CancellationToken cancellation)
+    {
+        var known = store.Models.List();
+        var inPlace = known.Where(m => m.InPlace).Select(m => m.Key.Model).ToHashSet();
+        var folders = known.Select(m => m.Key).ToHashSet();
+        foreach (var (model, saveFolder) in ListModelFolders(Path.Combine(state.FolderPath, "in-place")))
+            if (!inPlace.Contains(model) && InPlaceSeedingFolder.FindOwnerFolder(saveFolder) is { } ownerFolder)
+                await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
+        foreach (var donation in ledger.GetStatus().Where(d => d.State == DonatedFolderState.Present)
+            .Select(d => d.Donation))
+            foreach (var (model, folder) in ListModelFolders(DonatedFolderStructure.GetModelsFolder(donation.Path)))
+                if (!folders.Contains(new LocalModelKey(model, folder)))
+                    await RebuildAsync(new LocalModelKey(model, folder), donation.Id, cancellation);
+    }
+
+    private async Task RebuildAsync(LocalModelKey key, Guid? donation, CancellationToken cancellation)
+    {
+        if ((table.GetContent(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
+        ImmutableArray<InPlaceFileStamp> files =
+            donation is null ? InPlaceSeedingFolder.ReadStamps(content.Manifest, key.Folder) : [];
+        // The owner's disk is unavailable; a later pass checks it again.
+        if (donation is null && files.IsEmpty) return;
+        queue.Post(
+            new ReplicaWorkQueue.Rebuild(new LocalModelFolder(key, donation, SliceSet.Empty, files), content.Entry));
+    }
+
+    private async Task<ModelContent?> FindContentAsync(Hash256 model, CancellationToken cancellation)
+    {
+        var stored = store.Entries.Get(model);
+        if (stored is not null && ModelMetadataProvider.Read(store.Content, stored).Content is { } content)
+            return content;
+        // A deleted model's folder remains if someone put other files in it.
+        if (stored is null && store.Unshared.List().Contains(model)) return null;
+        var (listing, holders) = await inbox.QueryAsync(
+            core => (ModelCatalogueStatus.Find(core, model), ModelSourcePeers.GetHolders(core, model)), cancellation);
+        return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
+    }
+
+    private static IEnumerable<(Hash256 Model, string Folder)> ListModelFolders(string folder)
+    {
+        if (!Directory.Exists(folder)) yield break;
+        foreach (var path in Directory.EnumerateDirectories(folder))
+            if (Hash256.TryParseHex(Path.GetFileName(path), out var model))
+                yield return (model, path);
+    }
+
+    [LoggerMessage(2040, LogLevel.Warning, "Cannot search for files that are missing from the database: {Problem}")]
+    private partial void LogNotReadable(string problem);
+}

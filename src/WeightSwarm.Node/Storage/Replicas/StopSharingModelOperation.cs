@@ -1,0 +1,45 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Stops sharing a model at the owner's request. The owner's own files are left unchanged and no longer served. Slices
+/// in donated folders are deleted once peers prove that they have replicas, or at once if the owner requests deletion.
+/// </summary>
+internal sealed class StopSharingModelOperation(
+    NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, InPlaceFileServer inPlace,
+    SliceTrashBin trash, DeleteModelOperation deletion, ReplicaReconciler reconciler)
+{
+    /// <summary>Immediately stops serving the owner's files, cancels fetches and clears the model's warnings.</summary>
+    public async Task UnshareAsync(Hash256 model, bool deleteFiles, CancellationToken stopping)
+    {
+        await inPlace.ForgetAsync(model, stopping);
+        if (deleteFiles) await deletion.DeleteAsync(model, stopping);
+        else await reconciler.RefreshAsync(model, stopping);
+        if (table.Models.TryGetValue(model, out var replica))
+        {
+            await fetcher.CancelAllAsync(replica, stopping);
+            if (replica.IsShared && trash.IsEmpty(replica)) await trash.RemoveFolderAsync(replica, stopping);
+        }
+        warnings.ClearModel(model);
+    }
+
+    /// <summary>
+    /// Returns a request to delete a donated folder's models that are no longer shared; null if none.
+    /// </summary>
+    public FreeUpSpaceRequest? GetDemand(DonatedFolderStatus status)
+    {
+        var unshared = store.Unshared.List();
+        if (unshared.Count == 0 || status.State == DonatedFolderState.Away) return null;
+        var held = table.GetHeldSlices(status.Donation.Id).Where(model => unshared.Contains(model.Key))
+            .ToImmutableSortedDictionary(model => model.Key, model => model.Value);
+        return held.IsEmpty ? null
+            : new FreeUpSpaceRequest(
+                status.Donation.Path, SliceDeletionReason.Drain, long.MaxValue, DeadlineUnixMs: null, held);
+    }
+}

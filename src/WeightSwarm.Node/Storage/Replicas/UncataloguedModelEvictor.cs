@@ -1,0 +1,65 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Handles requests to free space used by models that are not in the catalogue. No node copies such models, so waiting
+/// for other replicas would never end. They stay until the owner deletes them or the owner's deadline passes.
+/// </summary>
+internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTracker holdings, SliceTrashBin trash)
+{
+    /// <summary>Returns a copy of a request to free space that lists only models in the catalogue.</summary>
+    public FreeUpSpaceRequest KeepCatalogued(FreeUpSpaceRequest demand) =>
+        demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
+
+    /// <summary>
+    /// Records the slices that only the owner's command can free, and trashes those past the deadline.
+    /// <paramref name="demands"/> must be all current requests to free space; <paramref name="nowMs"/> is Unix time, or
+    /// null if the clock is suspect.
+    /// </summary>
+    public void Update(IEnumerable<FreeUpSpaceRequest> demands, long? nowMs)
+    {
+        Dictionary<LocalReplica, BlockedSliceDeletion> blocked = [];
+        foreach (var demand in demands.Where(demand => demand.From.Keys.Any(IsUnlisted)))
+        {
+            // A low-space deadline is automatic, not set by the owner.
+            var isOverdue = demand.Reason != SliceDeletionReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
+            foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Replica, chosen => chosen.Slice))
+                if (isOverdue) Release(slices.Key, slices, demand.Reason);
+                else blocked.TryAdd(slices.Key, new BlockedSliceDeletion(demand.Reason, SliceSet.Create(slices)));
+        }
+        foreach (var (_, replica) in table.Models) replica.BlockedRelease = blocked.GetValueOrDefault(replica);
+    }
+
+    private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ModelCatalogueState.Catalogued;
+
+    /// <summary>
+    /// Selects which slices of uncatalogued models to free. Catalogued models are counted as freed first, since other
+    /// nodes can take them over.
+    /// </summary>
+    private IEnumerable<(LocalReplica Replica, int Slice)> Choose(FreeUpSpaceRequest demand)
+    {
+        var wanted = demand.Bytes;
+        foreach (var (model, slices) in demand.From.OrderBy(held => IsUnlisted(held.Key)))
+            foreach (var slice in slices.Slices)
+            {
+                if (wanted <= 0) yield break;
+                wanted -= table.Models[model].Entry.GetSliceBytes(slice);
+                if (IsUnlisted(model)) yield return (table.Models[model], slice);
+            }
+    }
+
+    private void Release(LocalReplica replica, IEnumerable<int> slices, SliceDeletionReason reason)
+    {
+        var model = replica.Entry.ModelId;
+        holdings.PublishDropped(model);
+        foreach (var slice in slices)
+            trash.Put(new CoreOutput.MoveToTrash(model, slice, reason, CopiesLeft: 0, Unproven: true));
+        holdings.PublishHeld(replica);
+        holdings.PublishTrash(replica);
+    }
+}

@@ -1,0 +1,239 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>add ORG/MODEL…</c>: has the daemon download models from Hugging Face and add them.</summary>
+internal static class HuggingFaceAddRunner
+{
+    private sealed record ModelAddOutcome(AddResult? Result, CliException? Problem);
+
+    /// <summary>
+    /// Returns the arguments of <c>add</c> followed by the lines of the list file (empty path for none), without
+    /// duplicates. Throws if there is nothing to add or the file cannot be read.
+    /// </summary>
+    public static string[] MergeListFile(string[] arguments, string file)
+    {
+        string[] all = [.. arguments, .. file.Length > 0 ? ReadListFile(file) : []];
+        if (all.Length > 0) return [.. all.Distinct(StringComparer.Ordinal)];
+        throw new CliException(
+            ExitCode.Usage, "usage",
+            file.Length > 0 ? $"'{file}' lists no models: write one ORG/MODEL per line"
+                : "nothing to add: specify ORG/MODEL, a PATH, or --from FILE with one model per line; see " +
+                    "'weightswarm add --help'");
+    }
+
+    /// <summary>
+    /// Returns the arguments of <c>add</c> if they name Hugging Face models or a torrent, or an empty array for a local
+    /// path. An argument other than a torrent counts as a path if it exists on disk or <c>--name</c> is given.
+    /// </summary>
+    /// <exception cref="CliException">There are several arguments and one is a path or a torrent.</exception>
+    public static string[] SelectRemoteModels(string[] arguments, string name, bool hasHub)
+    {
+        if (arguments.Any(TorrentArgument.IsTorrent))
+            return arguments.Length == 1 ? arguments : throw new CliException(
+                ExitCode.Usage, "usage", "add torrents one at a time, each with its own --name");
+        var models = name.Length > 0 ? []
+            : arguments.Where(
+                argument => !Path.Exists(argument) && (hasHub || HuggingFaceReferenceText.IsModelReference(argument)))
+                .ToArray();
+        if (models.Length == arguments.Length || arguments.Length == 1) return models;
+        throw new CliException(
+            ExitCode.Usage, "usage",
+            $"'{arguments.Except(models).First()}' is a path: add paths one at a time; only Hugging Face models can " +
+            "be added together");
+    }
+
+    /// <summary>Downloads and adds models, or previews them.</summary>
+    /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
+    public static async Task<ExitCode> RunAsync(AddCommand.Options options, Session session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var requests = options.Models
+            .Select(model => CreateRequest(options, model, session.Terminal.Environment)).ToList();
+        var asks = AddCommand.ShouldConfirm(options, session);
+        if (options.DryRun || asks || options.WithNeeded)
+        {
+            var preview = new PreviewReply();
+            foreach (var request in requests)
+                preview.MergeFrom(await daemon.Client.PreviewAsync(request, daemon.Streaming()));
+            var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
+            if (options.WithNeeded) preview.Models.AddRange(needed);
+            if (options.DryRun) return AddPreviewReport.Print(session, preview);
+            // A catalogued model is already public and needs no confirmation.
+            if (asks && preview.Models.Any(model => model.Alike.Length == 0)) AddCommand.Confirm(session, preview);
+            if (options.WithNeeded || asks && MissingModelDependencies.AskToAdd(session, needed))
+                requests.AddRange(needed.Select(model => CreateDependencyRequest(options, model.Name, session)));
+        }
+        return await FetchAsync(daemon, session, requests, []);
+    }
+
+    /// <summary>Creates a request to add a required model, with all files of its latest revision.</summary>
+    public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, Session session)
+    {
+        var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };
+        return CreateRequest(own with { Files = [] }, model, session.Terminal.Environment);
+    }
+
+    /// <summary>
+    /// Downloads and adds models, and prints their results after those of models added earlier by this command.
+    /// </summary>
+    /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
+    public static async Task<ExitCode> FetchAsync(
+        DaemonConnection daemon, Session session, IReadOnlyList<AddRequest> requests, IReadOnlyList<AddResult> earlier)
+    {
+        var jobs = new ConcurrentDictionary<string, JobInfo>();
+        try
+        {
+            // Start all jobs now, so that the terminal can be closed before the first one finishes.
+            var outcomes = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.WhenAll(requests.Select(
+                request => AddAsync(daemon, request, job => Report(report, jobs, request.Path, job)))));
+            return Print(session, requests, outcomes, earlier);
+        }
+        catch (Exception) when (session.Cancellation.IsCancellationRequested)
+        {
+            throw CreateInterruptError(await GetUnfinishedJobsAsync(daemon));
+        }
+    }
+
+    // Progress events are not enough: a job starts before its first event arrives. Empty if the daemon does not reply.
+    private static async Task<JobInfo[]> GetUnfinishedJobsAsync(DaemonConnection daemon)
+    {
+        try
+        {
+            var reply = await daemon.Client.JobsAsync(new JobsRequest(), daemon.UnaryAfterInterrupt());
+            return [.. reply.Jobs.Where(job => job.EndedMs == 0)];
+        }
+        catch (RpcException)
+        {
+            return [];
+        }
+    }
+
+    private static CliException CreateInterruptError(JobInfo[] unfinished) => new(
+        ExitCode.Interrupted, "interrupted", unfinished switch
+        {
+            [] => "interrupted: a download that has already started is still published; check with 'weightswarm jobs'",
+            [var job] => $"the daemon keeps downloading {job.Model} and will publish it: 'weightswarm jobs' shows "
+                + $"progress, and 'weightswarm jobs cancel {job.Number}' cancels it",
+            _ => "the daemon keeps downloading these models and will publish them; 'weightswarm jobs' shows progress. "
+                + "To cancel one:",
+        })
+    {
+        Details = unfinished.Length > 1
+            ? [.. unfinished.Select(job => $"{job.Model}: weightswarm jobs cancel {job.Number}")]
+            : [],
+    };
+
+    private static IEnumerable<string> ReadListFile(string file)
+    {
+        try
+        {
+            return File.ReadAllLines(file).Select(line => line.Split('#')[0].Trim()).Where(line => line.Length > 0);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Usage, "usage", $"cannot read the list '{file}': {e.Message}");
+        }
+    }
+
+    private static ExitCode Print(
+        Session session, IReadOnlyList<AddRequest> requests, ModelAddOutcome[] outcomes,
+        IReadOnlyList<AddResult> earlier)
+    {
+        if (outcomes is [{ Problem: { } only }] && earlier.Count == 0) throw only;
+        var worst = ExitCode.Ok;
+        foreach (var (request, outcome) in requests.Zip(outcomes))
+        {
+            if (outcome.Problem is not { } problem) continue;
+            session.PrintMessage(AddPreviewReport.FormatProblem(request.Path, problem.Message));
+            if (worst == ExitCode.Ok) worst = problem.ExitCode;
+        }
+        AddReport.Print(session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()]);
+        return worst;
+    }
+
+    private static async Task<ModelAddOutcome> AddAsync(
+        DaemonConnection daemon, AddRequest request, Action<JobInfo> report)
+    {
+        try
+        {
+            using var call = daemon.Client.Add(request, daemon.Streaming());
+            AddResult? result = null;
+            await foreach (var step in call.ResponseStream.ReadAllAsync())
+            {
+                result = step.Result ?? result;
+                if (step.Job is not null) report(step.Job);
+            }
+            return new ModelAddOutcome(result ?? throw DaemonErrorMapper.NoResult("add"), null);
+        }
+        catch (CliException e)
+        {
+            return new ModelAddOutcome(null, e);
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
+        {
+            return new ModelAddOutcome(null, DaemonErrorMapper.From(e));
+        }
+    }
+
+    private static void Report(
+        ProgressDisplay.ProgressCallback report, ConcurrentDictionary<string, JobInfo> jobs, string model, JobInfo job)
+    {
+        jobs[model] = job;
+        var all = jobs.Values.ToList();
+        var activity = all.Count > 1 ? $"{job.Phase} {all.Count} models"
+            : job.Reason.Length > 0 ? job.Reason : $"{job.Phase} {job.Model}";
+        report(activity, (ulong)all.Sum(j => (long)j.BytesDone), (ulong)all.Sum(j => (long)j.BytesTotal));
+    }
+
+    private static AddRequest CreateRequest(
+        AddCommand.Options options, string model, Func<string, string?> environment)
+    {
+        var isTorrent = TorrentArgument.IsTorrent(model);
+        var unsupported = options.Origin.Length > 0 ? "--origin"
+            : options.Include.Length > 0 ? "--include" : options.Exclude.Length > 0 ? "--exclude"
+            : isTorrent && options.WithNeeded ? "--with-needed"
+            : isTorrent && options.Hub.Length > 0 ? "--hub" : isTorrent && options.Files.Length > 0 ? "--files" : null;
+        if (unsupported is not null)
+            throw new CliException(
+                ExitCode.Usage, "usage",
+                isTorrent ? $"{unsupported} cannot be used with a torrent, which is always added in full"
+                    : $"{unsupported} applies only to folders, and '{model}' is not a path: use --files to select " +
+                        "files " +
+                        "from Hugging Face");
+        if (isTorrent)
+            return new AddRequest
+            {
+                // Makes a daemon without torrent support report that the path does not exist.
+                Path = "torrent:" + model,
+                Name = options.Name,
+                Licence = options.Licence,
+                Revision = options.Revision,
+                Copies = options.Copies,
+                Force = options.Force,
+                FromTorrent = TorrentArgument.ToSource(model),
+            };
+        return new AddRequest
+        {
+            // Makes a daemon without Hugging Face support report an invalid path.
+            Path = model,
+            Licence = options.Licence,
+            Revision = options.Revision,
+            Copies = options.Copies,
+            Force = options.Force,
+            FromHub = new HubSource
+            {
+                Model = model,
+                Hub = options.Hub,
+                Endpoint = environment("HF_ENDPOINT") ?? "",
+                Files = { options.Files },
+                Token = HuggingFaceTokenFinder.Find(environment, options.Hub.Length > 0),
+            },
+        };
+    }
+}

@@ -1,0 +1,41 @@
+using System.Collections.Immutable;
+using WeightSwarm.Cli.Output;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>Asks the user which of the models found by <c>adopt</c> to share.</summary>
+internal static class ModelsToSharePrompt
+{
+    /// <summary>Shows a numbered list and reads one answer.</summary>
+    /// <exception cref="CliException">The answer is not a valid selection.</exception>
+    public static ImmutableArray<LocalModelSharingCandidate> Ask(
+        Session session, ImmutableArray<LocalModelSharingCandidate> rows, bool isPrivateNetwork)
+    {
+        var error = session.Terminal.Error;
+        AdoptReport.WriteNumbered(session.Terminal.CreateErrorOutput(), rows);
+        session.PrintMessage(AddPreviewReport.DescribeAudience(isPrivateNetwork));
+        error.Write(rows.Length == 1
+            ? "Share it? [y/N] " : "Share which? [numbers such as 1,3-5, all, or Enter for none] ");
+        error.Flush();
+        var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
+        return ParseSelection(answer, rows) ?? throw new CliException(
+            ExitCode.Usage, "usage", $"'{answer}' is not a valid selection: nothing was shared");
+    }
+
+    /// <summary>Parses a selection such as <c>1,3-5</c>; returns null if it is invalid.</summary>
+    internal static ImmutableArray<T>? ParseSelection<T>(string answer, ImmutableArray<T> rows)
+    {
+        answer = answer.ToLowerInvariant();
+        if (answer is "" or "n" or "no" or "none") return [];
+        if (answer is "all" || answer is "y" or "yes" && rows.Length == 1) return rows;
+        var chosen = new SortedSet<int>();
+        foreach (var part in answer.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries))
+        {
+            var bounds = part.Split('-').Select(end => int.TryParse(
+                end, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0).ToArray();
+            if (bounds.Length > 2 || bounds[0] < 1 || bounds[^1] < bounds[0] || bounds[^1] > rows.Length) return null;
+            chosen.UnionWith(Enumerable.Range(bounds[0], bounds[^1] - bounds[0] + 1));
+        }
+        return [.. chosen.Select(number => rows[number - 1])];
+    }
+}

@@ -1,0 +1,75 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints the proof that a model's files match a git commit, as text and JSON.</summary>
+internal static class GitCommitProofReport
+{
+    /// <summary>Writes the "proof" object; null if there is no valid proof.</summary>
+    public static void WriteObject(Utf8JsonWriter json, ProofInfo? proof)
+    {
+        if (proof is null || proof.Problem.Length > 0)
+        {
+            json.WriteNull("proof");
+            return;
+        }
+        json.WriteStartObject("proof");
+        json.WriteString("commit", proof.Commit);
+        json.WriteString("title", proof.Title);
+        json.WriteString("author", proof.Author);
+        json.WriteTime("authored_at", proof.AuthoredMs);
+        json.WriteString("committer", proof.Committer);
+        json.WriteTime("committed_at", proof.CommittedMs);
+        json.WriteBoolean("signed", proof.Signed);
+        json.WriteNumber("parents", proof.Parents);
+        json.WriteNumber("files", proof.Files);
+        json.WriteNumber("bytes", proof.Bytes);
+        json.WriteNumber("files_by_sha256", proof.FilesBySha256);
+        json.WriteNumber("bytes_by_sha256", proof.BytesBySha256);
+        json.WriteNumber("files_compared", proof.FilesCompared);
+        json.WriteNumber("bytes_compared", proof.BytesCompared);
+        json.WriteEndObject();
+    }
+
+    /// <summary>Writes the commit, the files it covers, and how to confirm it independently.</summary>
+    public static void Write(TextOutput text, ModelInfo model, ProofInfo proof)
+    {
+        text.Line($"The files of {model.Name} match this commit (verified offline just now).");
+        text.Line();
+        text.Fact("Commit", proof.Commit);
+        if (proof.Title.Length > 0) text.Fact("Title", proof.Title);
+        text.Fact("Committed", FormatAttribution(proof.Committer, proof.CommittedMs));
+        if (proof.Author != proof.Committer) text.Fact("Authored", FormatAttribution(proof.Author, proof.AuthoredMs));
+        text.Fact("Signature", proof.Signed ? "present; git can verify it with the signer's key" : "none");
+        text.Fact("Covers", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: "
+            + $"{proof.FilesBySha256} by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
+        text.Fact("Compared", FormatCompared(proof));
+        text.Line();
+        text.Line(
+            "Only the commit id establishes where this model came from: compare it with an independent source, such " +
+            "as a paper, a model card that cites it, or an archived page of the model's history.");
+    }
+
+    /// <summary>
+    /// Formats a sentence on whether <paramref name="files"/> match the git commit; empty without a proof.
+    /// </summary>
+    public static string FormatResult(string files, ProofInfo? proof) =>
+        proof is null ? ""
+        : proof.Problem.Length > 0 ? $"Not proven to be the original: {proof.Problem}."
+        : $"{files} match commit {proof.Commit} (verified offline).";
+
+    private static string FormatAttribution(string name, ulong unixMs) => (unixMs == 0 ? "date unknown" : DateTimeOffset
+        .FromUnixTimeMilliseconds((long)unixMs).ToString("d MMMM yyyy", CultureInfo.InvariantCulture))
+        + $", by {(name.Length == 0 ? "an unnamed author" : name)}";
+
+    private static string FormatCompared(ProofInfo proof)
+    {
+        var small = proof.Files - proof.FilesBySha256;
+        var summary = proof.FilesCompared == 0 ? "no file contents in this run"
+            : $"the contents of {Plural.Format(proof.FilesCompared, "file")}, " +
+                $"{ByteSize.FormatCompact(proof.BytesCompared)}";
+        if (proof.FilesCompared < small) summary += $"; {small - proof.FilesCompared} not fully stored on this node";
+        return proof.FilesBySha256 == 0 ? summary
+            : $"{summary}; files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
+    }
+}

@@ -1,0 +1,77 @@
+using Google.Protobuf.Collections;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints decline rules for <c>decline</c>, <c>declined</c> and <c>accept</c>.</summary>
+internal static class ModelDeclineRuleReport
+{
+    public static void Print(string schema, Session session, DeclinedReply reply, Action<TextOutput> text) =>
+        session.Print(
+            schema,
+            json =>
+            {
+                if (reply.Number > 0) json.WriteNumber("number", reply.Number);
+                json.WriteObjects("rules", reply.Rules, WriteRule);
+            },
+            text);
+
+    /// <summary>Writes a new decline rule, the models it matches, and what to do about those already stored.</summary>
+    public static void WriteNewRule(TextOutput text, DeclinedReply reply)
+    {
+        if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } added) return;
+        text.Line($"Rule {added.Number}: this node declines models that match: {added.Words}{FormatReason(added)}.");
+        text.Line(added.Models.Count == 0
+            ? "It matches no catalogued models."
+            : $"It matches {Plural.Format(added.Models.Count, "catalogued model")}: {FormatModels(added.Models)}");
+        if (added.Held.Count == 0) return;
+        text.Line();
+        text.Line("This node already stores matching data, which is kept, still counts and is still shared:");
+        foreach (var held in added.Held)
+            text.Line($"  {held.Model}@{DisplayText.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
+                + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
+        if (added.Held.Any(held => !held.InPlace))
+            text.Line("To empty a donated folder once other nodes' copies are audited: weightswarm donate 0 PATH");
+    }
+
+    public static void WriteList(TextOutput text, DeclinedReply reply)
+    {
+        if (reply.Rules.Count == 0)
+        {
+            text.Line("No decline rules.");
+            return;
+        }
+        var table = new Table(">RULE", "DECLINES", ">?MODELS", ">?HELD", "REASON");
+        foreach (var rule in reply.Rules)
+            table.Add(
+                Cell.FromNumber(rule.Number), rule.Words, Cell.FromNumber((ulong)rule.Models.Count),
+                Cell.FromNumber((ulong)rule.Held.Count), DisplayText.OrDash(rule.Reason));
+        text.Table(table);
+    }
+
+    private static void WriteRule(Utf8JsonWriter json, DeclineInfo rule)
+    {
+        json.WriteNumber("number", rule.Number);
+        json.WriteOptional("licence", rule.Licence);
+        if (rule.LargerThan > 0) json.WriteNumber("larger_than_bytes", rule.LargerThan);
+        else json.WriteNull("larger_than_bytes");
+        json.WriteOptional("name", rule.Name);
+        json.WriteOptional("hazard", rule.Hazard);
+        json.WriteOptional("reason", rule.Reason);
+        json.WriteTime("since", rule.SinceMs);
+        json.WriteStrings("models", rule.Models);
+        json.WriteObjects("held", rule.Held, (item, held) =>
+        {
+            item.WriteString("model", held.Model);
+            item.WriteString("revision", held.Revision);
+            item.WriteNumber("slices", held.Slices);
+            item.WriteNumber("bytes", held.Bytes);
+            item.WriteBoolean("in_place", held.InPlace);
+        });
+    }
+
+    private static string FormatReason(DeclineInfo rule) => rule.Reason.Length == 0 ? "" : $" ({rule.Reason})";
+
+    private static string FormatModels(RepeatedField<string> models) =>
+        string.Join(", ", models.Take(5)) + (models.Count > 5 ? $" and {models.Count - 5} more" : "");
+}

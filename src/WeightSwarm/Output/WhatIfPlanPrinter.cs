@@ -1,0 +1,109 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints the result of <c>plan --what-if</c>.</summary>
+internal static class WhatIfPlanPrinter
+{
+    public static void Print(Session session, WhatIfReply reply) => session.Print(
+        "plan-what-if", json => WriteJson(json, reply), text => WriteText(text, reply));
+
+    private static void WriteJson(Utf8JsonWriter json, WhatIfReply reply)
+    {
+        json.WriteString("assumption", reply.Assumption);
+        json.WriteNumber("draws", reply.Draws);
+        json.WriteNumber("seed", reply.Seed);
+        json.WriteNumber("nodes_gone", reply.NodesGone);
+        json.WriteNumber("nodes", reply.Nodes);
+        json.WriteObjects("models", reply.Models, (item, model) =>
+        {
+            item.WriteString("name", model.Name);
+            item.WriteString("revision", model.Revision);
+            item.WriteString("info_hash_v2", model.InfoHashV2);
+            item.WriteNumber("copies_now", model.CopiesNow);
+            WriteOutcome(item, "median", model.Median);
+            WriteOutcome(item, "worst", model.Worst);
+        });
+        WriteTotals(json, "median", reply.Median);
+        WriteTotals(json, "worst", reply.Worst);
+    }
+
+    private static void WriteOutcome(Utf8JsonWriter json, string name, WhatIfOutcome outcome)
+    {
+        json.WriteStartObject(name);
+        json.WriteNumber("target_copies", outcome.TargetCopies);
+        json.WriteNumber("copies", outcome.Copies);
+        json.WriteNumber("copies_repaired", outcome.CopiesRepaired);
+        json.WriteString("risk", outcome.Risk);
+        json.WriteNumber("bytes_to_copy", outcome.BytesToCopy);
+        json.WriteNumber("bytes_unplaced", outcome.BytesUnplaced);
+        json.WriteEndObject();
+    }
+
+    private static void WriteTotals(Utf8JsonWriter json, string name, WhatIfTotals totals)
+    {
+        json.WriteStartObject(name);
+        json.WriteNumber("thin", totals.Thin);
+        json.WriteNumber("endangered", totals.Endangered);
+        json.WriteNumber("critical", totals.Critical);
+        json.WriteNumber("lost", totals.Lost);
+        json.WriteNumber("bytes_to_copy", totals.BytesToCopy);
+        json.WriteNumber("bytes_unplaced", totals.BytesUnplaced);
+        json.WriteEndObject();
+    }
+
+    private static void WriteText(TextOutput text, WhatIfReply reply)
+    {
+        text.Line($"If {reply.Assumption}{FormatNodesGone(reply)}:");
+        text.Line();
+        if (reply.Draws > 1) WriteDraws(text, reply);
+        else WriteSingleOutcome(text, reply);
+        text.Line();
+        text.Line((reply.Draws > 1 ? "median: " : "") + FormatTotals(reply.Median));
+        if (reply.Draws == 1) return;
+        text.Line("worst:  " + FormatTotals(reply.Worst));
+        text.Line($"{reply.Draws} random draws with seed {reply.Seed}; median and worst are computed separately for " +
+            "each model");
+    }
+
+    private static void WriteSingleOutcome(TextOutput text, WhatIfReply reply)
+    {
+        var table = new Table(
+            "NAME", "?REVISION", ">NOW", ">THEN", ">REPAIRED", ">?WANTED", "RISK", ">?TO COPY", ">?NOT PLACED");
+        foreach (var model in reply.Models)
+            table.Add(
+                model.Name, DisplayText.Abbreviate(model.Revision), Cell.FromNumber(model.CopiesNow),
+                Cell.FromNumber(model.Median.Copies),
+                Cell.FromNumber(model.Median.CopiesRepaired), Cell.FromNumber(model.Median.TargetCopies),
+                Cell.FromRisk(model.Median.Risk),
+                FormatSize(model.Median.BytesToCopy), FormatSize(model.Median.BytesUnplaced));
+        text.Table(table);
+    }
+
+    private static void WriteDraws(TextOutput text, WhatIfReply reply)
+    {
+        var table = new Table(
+            "NAME", "?REVISION", ">NOW", ">MEDIAN", ">?REPAIRED", "RISK", ">WORST", ">?REPAIRED", ">?WANTED", "RISK");
+        foreach (var model in reply.Models)
+            table.Add(
+                model.Name, DisplayText.Abbreviate(model.Revision), Cell.FromNumber(model.CopiesNow),
+                Cell.FromNumber(model.Median.Copies),
+                Cell.FromNumber(model.Median.CopiesRepaired), Cell.FromRisk(model.Median.Risk),
+                Cell.FromNumber(model.Worst.Copies),
+                Cell.FromNumber(model.Worst.CopiesRepaired), Cell.FromNumber(model.Worst.TargetCopies),
+                Cell.FromRisk(model.Worst.Risk));
+        text.Table(table);
+    }
+
+    private static string FormatNodesGone(WhatIfReply reply) =>
+        reply.NodesGone == 0 ? "" : $" ({reply.NodesGone} of {reply.Nodes})";
+
+    private static string FormatTotals(WhatIfTotals totals) =>
+        $"{totals.Thin} thin, {totals.Endangered} endangered, {totals.Critical} critical, {totals.Lost} lost; "
+        + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{ByteSize.FormatCompact(totals.BytesToCopy)} to copy")
+        + (totals.BytesUnplaced > 0
+            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} needed that no node can store or supply"
+            : totals.BytesToCopy > 0 ? ", with enough free space for it" : "");
+
+    private static string FormatSize(ulong bytes) => bytes == 0 ? "-" : ByteSize.FormatCompact(bytes);
+}

@@ -1,0 +1,45 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Tests.Core.Replication.Planning;
+
+/// <summary>Scheduling of the next planning pass.</summary>
+public sealed class ReplicationPlanExpiryTests
+{
+    [Theory]
+    [InlineData(PlanAction.Wait, Urgency.U0, 7_000, 7_000)]
+    [InlineData(PlanAction.Wait, Urgency.U1, 30_000, 30_000)]
+    [InlineData(PlanAction.Wait, Urgency.U0, 1_500, 5_000)]
+    [InlineData(PlanAction.Wait, Urgency.U0, 90_000, 60_000)]
+    [InlineData(PlanAction.Wait, Urgency.U2, 7_000, 60_000)]
+    [InlineData(PlanAction.Blocked, Urgency.U0, 0, 60_000)]
+    public void NextPass_IsScheduledForUrgentSteps(
+        PlanAction action, Urgency urgency, long dueInMs, long expectedMs)
+    {
+        var step = new PlanStep(action, Hash256.Compute("model"u8), 0, urgency, 1, 1, dueInMs, "");
+
+        var view = new SwarmFixture().WithCopies(3, timings: Timings.Real).SeenBy(9);
+
+        var next = ReplicationPlanExpiry.GetNextPassMs(view, new Plan(1, 0, [step]), SwarmFixture.Now);
+
+        Assert.Equal(SwarmFixture.NowMs + expectedMs, next);
+    }
+
+    [Theory]
+    [InlineData(20_000, 20_001)]
+    [InlineData(1_000, 5_000)]
+    [InlineData(70_000, 60_000)]
+    [InlineData(-1_000, 60_000)]
+    public void NextPass_IsScheduledForWhenAnOfflineNodeStopsBeingRecent(long leftMs, long expectedMs)
+    {
+        var view = new SwarmFixture().WithCopies(3, timings: Timings.Real)
+            .Node(1, absentMs: Timings.Real.RecentMs - leftMs)
+            .SeenBy(9);
+
+        var next = ReplicationPlanExpiry.GetNextPassMs(view, new Plan(1, 0, []), SwarmFixture.Now);
+
+        Assert.Equal(SwarmFixture.NowMs + expectedMs, next);
+    }
+}

@@ -1,0 +1,123 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Tests.Node.Storage.Donations;
+using WeightSwarm.Tests.Node.Storage.Scrub;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas;
+
+/// <summary>A model is deleted at the owner's request, never because it was withdrawn.</summary>
+public sealed class DeleteModelOperationTests : IAsyncDisposable
+{
+    private const long MonthMs = 30 * 86_400_000L;
+
+    private readonly ReplicaRig _rig = new();
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task Delete_RemovesTrashAndPartialSlices_ButNotOtherHardLinks()
+    {
+        await _rig.HoldAsync(0);
+        _rig.Release(0);
+        Directory.Delete(_rig.GetFilePath("d"), recursive: true);
+        Assert.True(HardLink.TryCreate(_rig.GetFilePath("a"), _rig.At("link"), 5 * ScrubbedModel.Piece));
+        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
+        await _rig.GetStepsAsync();
+        _rig.AssertOrder("core: dropped", "engine: Remove");
+        AssertDeleted();
+        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.At("link")));
+    }
+
+    [Fact]
+    public async Task Delete_LeavesFilesThatAreNotTheModels()
+    {
+        await _rig.HoldAsync(0, 1);
+        await File.WriteAllTextAsync(_rig.GetFilePath("notes"), "mine");
+        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
+        Assert.Equal(
+            [_rig.GetFilePath("notes")], Directory.GetFiles(_rig.Key.Folder, "*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    public async Task Delete_InterruptedByACrash_IsFinished_AndNothingIsAdvertised()
+    {
+        await _rig.RecordAsync(0, 1);
+        _rig.Store.Models.MarkForDeletion(_rig.Key.Model);
+        File.Delete(_rig.GetFilePath("a"));
+        await _rig.ResumeAsync();
+        await _rig.TickAsync();
+        AssertDeleted();
+        Assert.Empty(await _rig.GetStepsAsync());
+    }
+
+    [Fact]
+    public async Task Delete_WhileTheDiskIsAway_HappensWhenItIsBack()
+    {
+        await _rig.HoldAsync(0, 1);
+        Directory.Move(_rig.Donation.Path, _rig.At("away"));
+        await _rig.TickAsync(60_000);
+        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
+        Assert.Equal([_rig.Key], _rig.Store.Models.Marks.List(ModelFolderFlag.Delete));
+        Directory.Move(_rig.At("away"), _rig.Donation.Path);
+        await _rig.TickAsync(60_000);
+        AssertDeleted();
+    }
+
+    [Theory]
+    [InlineData(0, SliceDeletionReason.Drain)]
+    [InlineData(1, SliceDeletionReason.Shrink)]
+    public async Task SmallerQuota_BeforeAWithdrawal_WaitsForTheOwnersDeadline(long quota, SliceDeletionReason reason)
+    {
+        await _rig.HoldAsync(0, 1);
+        var ledger = _rig.Get<DonationLedger>();
+        Assert.True(ledger.Donate(quota, _rig.Donation.Path).Accepted);
+        await WithdrawAndWaitAsync();
+        AssertBlocked(reason);
+
+        Assert.True(ledger.Donate(quota, _rig.Donation.Path, _rig.Get<Clock>().Now.UnixMs + 1).Accepted);
+        await WaitMonthsAsync();
+        AssertDeleted();
+    }
+
+    [Fact]
+    public async Task FullVolume_NeverDeletesAWithdrawnModel()
+    {
+        await _rig.HoldAsync(0, 1);
+        ((FakeVolumes)_rig.Get<IVolumeInspector>()).Change(99, volume => volume with { FreeBytes = 0 });
+        await WithdrawAndWaitAsync();
+        AssertBlocked(SliceDeletionReason.LowSpace);
+    }
+
+    private async Task WithdrawAndWaitAsync()
+    {
+        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByCurator);
+        await WaitMonthsAsync();
+        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByFounder);
+        await WaitMonthsAsync();
+    }
+
+    private async Task WaitMonthsAsync()
+    {
+        for (var month = 0; month < 3; month++) await _rig.TickAsync(MonthMs);
+    }
+
+    private void AssertBlocked(SliceDeletionReason reason)
+    {
+        _rig.AssertIntact();
+        Assert.Equal(new BlockedSliceDeletion(reason, SliceSet.All(2)), _rig.Loaded.BlockedRelease);
+    }
+
+    private void AssertDeleted()
+    {
+        Assert.False(Directory.Exists(_rig.Key.Folder));
+        Assert.Empty(_rig.Store.Models.List());
+        Assert.Empty(_rig.Store.Entries.List());
+        Assert.Empty(_rig.Store.Models.Marks.List(ModelFolderFlag.Delete));
+    }
+}
