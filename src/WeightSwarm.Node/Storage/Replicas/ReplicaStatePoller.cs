@@ -41,7 +41,7 @@ internal sealed class ReplicaStatePoller(
             await v1Torrents.UpdateAsync(replica, stopping);
             holdings.PublishProgress(replica);
             // A repair may be waiting for a suspect slice that is cleared without a fetch.
-            if (!replica.Mending.IsEmpty) await torrents.PrioritiseAsync(replica, stopping);
+            if (!replica.Repairing.IsEmpty) await torrents.PrioritiseAsync(replica, stopping);
             if (replica.Wanted.Count > 0) await torrents.ConnectAsync(replica, stopping);
             await origins.UpdateAsync(replica, stopping);
             await torrents.LiftBansAsync(replica, stopping);

@@ -42,7 +42,7 @@ internal sealed class SharedFileDamagePropagator(
         foreach (var other in DeduplicationCandidateFile.ListForSlice(replica, slice)
             .SelectMany(identical.FindHardLinks))
         {
-            var waiting = other.Slices.Where(other.Replica.Mending.Contains).Where(other.Replica.Fetching.Contains)
+            var waiting = other.Slices.Where(other.Replica.Repairing.Contains).Where(other.Replica.Fetching.Contains)
                 .ToList();
             foreach (var each in waiting)
             {

@@ -49,7 +49,7 @@ internal sealed class OriginFallbackManager(
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;
         // No source is left, so free the space for slices that can be fetched.
-        foreach (var slice in replica.Wanted.Where(s => sourceless.Contains(s) && !replica.Mending.Contains(s)))
+        foreach (var slice in replica.Wanted.Where(s => sourceless.Contains(s) && !replica.Repairing.Contains(s)))
             await fetcher.CancelFetchAsync(replica, slice, stopping);
     }
 }

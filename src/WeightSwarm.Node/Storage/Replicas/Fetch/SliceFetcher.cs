@@ -38,7 +38,7 @@ internal sealed class SliceFetcher(
     {
         opener.Forget(model, slice);
         // Repairs continue even if the planner no longer needs the slice, because most of the data is present.
-        if (!table.Models.TryGetValue(model, out var replica) || replica.Mending.Contains(slice)
+        if (!table.Models.TryGetValue(model, out var replica) || replica.Repairing.Contains(slice)
             || slice >= replica.Entry.Slices
             || replica[slice] is not (SliceState.Scanning or SliceState.Fetching)) return;
         replica.SetState(slice, SliceState.Missing);

@@ -163,7 +163,7 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// Formerly held slices whose corrupt pieces are being fetched or flushed. Repairs continue regardless of the plan,
     /// because most of the data is already present.
     /// </summary>
-    public SliceSet Mending { get; private set; } = SliceSet.Empty;
+    public SliceSet Repairing { get; private set; } = SliceSet.Empty;
 
     /// <summary>Slices that may have unrecorded pieces on disk, and so are scanned before they are fetched.</summary>
     public SliceSet Unscanned { get; set; } = SliceSet.Empty;
@@ -187,29 +187,29 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
         LeftByOthers.Remove(slice);
         if (to is SliceState.Held or SliceState.Missing) SuspectViaSharedFile.Remove(slice);
         if (to == SliceState.Held) IsDeduplicated = false;
-        if (to == SliceState.Held && Mending.Contains(slice)) _lastRepair[slice] = ++_repairs;
+        if (to == SliceState.Held && Repairing.Contains(slice)) _lastRepair[slice] = ++_repairs;
         if (from == SliceState.Scanning) BeingScanned = BeingScanned?.Without(slice);
         // After an unfinished scan or flush, the data on disk is unknown.
         if (to == SliceState.Scanning) Unscanned = Unscanned.Without(slice);
         else if (to == SliceState.Missing && from is SliceState.Scanning or SliceState.Flushing)
             Unscanned = Unscanned.With(slice);
-        if (to is not (SliceState.Fetching or SliceState.Flushing)) Mending = Mending.Without(slice);
+        if (to is not (SliceState.Fetching or SliceState.Flushing)) Repairing = Repairing.Without(slice);
     }
 
     /// <summary>Starts fetching the corrupt pieces of a formerly held slice.</summary>
     public void StartRepair(int slice)
     {
         SetState(slice, SliceState.Fetching);
-        Mending = Mending.With(slice);
+        Repairing = Repairing.With(slice);
     }
 
     /// <summary>Turns repairs into ordinary fetches, which continue only while the planner wants them.</summary>
-    public void StopRepairs() => Mending = SliceSet.Empty;
+    public void StopRepairs() => Repairing = SliceSet.Empty;
 
     /// <summary>Returns a snapshot of the model's on-disk state.</summary>
     public StoredModelSnapshot ToHeldModel() => new(
         key, Content, donation, DiskFiles,
-        InPlace ? key.Folder : Path.Combine(SaveFolder, Content.Metainfo.Name), Held, Suspect, Mending)
+        InPlace ? key.Folder : Path.Combine(SaveFolder, Content.Metainfo.Name), Held, Suspect, Repairing)
     {
         Repairs = _repairs,
     };
@@ -237,5 +237,5 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public bool[] GetPresentPieces() => Pieces.CreateMaskWith(Trash);
 
     // The model is re-added to the engine after each suspect slice is verified, which drops in-flight pieces.
-    private bool ShouldRequest(int slice) => Suspect.IsEmpty || !Mending.Contains(slice);
+    private bool ShouldRequest(int slice) => Suspect.IsEmpty || !Repairing.Contains(slice);
 }

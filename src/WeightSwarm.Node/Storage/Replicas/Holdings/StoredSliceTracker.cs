@@ -28,7 +28,7 @@ internal sealed partial class StoredSliceTracker(
         ClearSuspect(replica.LocalKey, slice);
         if (replica.Partial.Contains(slice))
             store.Models.Marks.SetPartial(replica.LocalKey, replica.Partial = replica.Partial.Without(slice));
-        if (replica.Mending.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
+        if (replica.Repairing.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
         warnings.Clear(new ReplicaWarnings.ModelFilesSubject(replica.SaveFolder));
         if (replica.Donation is { } donation)
