@@ -34,7 +34,7 @@ internal sealed class LocalNodeHealthMonitor(
 
     /// <summary>
     /// Whether startup recovery or the quiet period after startup is still running. Until both end, this node does not
-    /// retract its pre-restart announcements of the slices it stores.
+    /// retract its pre-restart announcements of the model slices it stores.
     /// </summary>
     public bool IsRecovering(Instant now) => !HasRecovered || IsQuiet(now);
 

@@ -7,7 +7,7 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Renews the leases of the records that describe this node and the slices it holds. Unchanged records are not
+/// Renews the leases of the records that describe this node and the model slices it stores. Unchanged records are not
 /// republished, but listed in one renewal record, or in several if there are more than 1,024.
 /// </summary>
 internal sealed class RecordLeaseRenewer(
@@ -25,7 +25,7 @@ internal sealed class RecordLeaseRenewer(
         return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Timings.LeaseRenewMs;
     }
 
-    /// <summary>Schedules a renewal for the next tick if other nodes may hold an earlier one from this node.</summary>
+    /// <summary>Schedules a lease renewal for the next tick if peers may have this node's earlier one.</summary>
     public void Republish() =>
         _forceRenewal |= Enumerable.Range(0, LeaseRenewalCodec.MaxPages).Any(page => Find(page) is not null);
 

@@ -4,9 +4,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// The services and settings needed to create a <see cref="SwarmCore"/>. <c>Seed</c> is used for random choices that
-/// need not be secret. <c>Secret</c> is 32 secret bytes, new for each run, from which the reconciliation salts are
-/// derived.
+/// The services and settings needed to create a <see cref="SwarmCore"/>, the protocol state machine. <c>Seed</c> is
+/// used for random choices that need not be secret. <c>Secret</c> is 32 secret bytes, new for each run, from which the
+/// reconciliation salts are derived.
 /// </summary>
 public sealed record SwarmCoreDependencies(
     NetworkId Network, ISigner Signer, ISignatureVerifier Verifier, ISequenceNumberSource Sequence, ulong Seed,

@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints decline rules for <c>decline</c>, <c>declined</c> and <c>accept</c>.</summary>
+/// <summary>Prints rules against hosting models (<c>decline</c>, <c>declined</c>, <c>accept</c>).</summary>
 internal static class ModelDeclineRuleReport
 {
     public static void Print(string schema, Session session, DeclinedReply reply, Action<TextOutput> text) =>
@@ -16,7 +16,7 @@ internal static class ModelDeclineRuleReport
             },
             text);
 
-    /// <summary>Writes a new decline rule, the models it matches, and what to do about those already stored.</summary>
+    /// <summary>Writes a new rule against hosting, the models it matches, and what to do about stored ones.</summary>
     public static void WriteNewRule(TextOutput text, DeclinedReply reply)
     {
         if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } added) return;

@@ -140,7 +140,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     internal FetchClaimAttempt? FindAttempt(CopyKey claim) => FindModel(claim) is { } parts &&
         parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
-    /// <summary>Marks a node's announced slice fetch as suspect, so that only proven progress counts.</summary>
+    /// <summary>Marks a node's announced fetch of a model slice as suspect: only proven progress counts.</summary>
     internal void RequireProof(CopyKey claim, long ttlMs, Instant now)
     {
         if (FindModel(claim) is { } parts && FetchClaimTracker.RequireProof(parts, claim, ttlMs, now))
@@ -148,8 +148,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Records that a node fetching a slice sent a valid Merkle proof for one block, which confirms the progress it had
-    /// reported by that time.
+    /// Records that a node fetching a model slice sent a valid Merkle proof for one block, which confirms the progress
+    /// the node had reported by that time.
     /// </summary>
     internal void OnProven(CopyKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
@@ -159,7 +159,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// <summary>Records that a node gave no conclusive answer when asked to prove its fetch progress.</summary>
     internal void OnUnproven(CopyKey claim) => _claims.OnUnproven(claim);
 
-    /// <summary>Records that a node fetching a slice failed to prove the progress that it reported.</summary>
+    /// <summary>Records that a node fetching a model slice failed to prove the progress that it reported.</summary>
     internal void OnDisproved(CopyKey claim)
     {
         if (_claims.OnDisproved(FindModel(claim), claim)) Invalidate(FindModel(claim)!);

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace WeightSwarm.Core.Common.Values;
 
 /// <summary>
-/// The deterministic pseudo-random generator used throughout Core: the same seed gives the same run. See Steele, Lea,
-/// Flood: Fast splittable pseudorandom number generators, OOPSLA 2014.
+/// The deterministic pseudo-random generator used throughout the <c>WeightSwarm.Core</c> library: the same seed gives
+/// the same run. See Steele, Lea, Flood: Fast splittable pseudorandom number generators, OOPSLA 2014.
 /// </summary>
 public sealed class SplitMix64(ulong seed)
 {

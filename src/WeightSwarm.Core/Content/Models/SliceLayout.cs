@@ -2,17 +2,17 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The grouping of a model's torrent pieces into slices, as recorded in its catalogue entry.</summary>
+/// <summary>How a model's torrent pieces are grouped into model slices, as its catalogue entry records.</summary>
 /// <param name="PiecesPerSlice">Number of pieces per slice, at least 1. The last slice may have fewer.</param>
 /// <param name="SliceLeaves">File bytes of each slice, rounded up to 16 KiB leaves. Has one element per slice.</param>
 public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLeaves)
 {
-    /// <summary>Maximum number of slices per model. Larger models get larger slices.</summary>
+    /// <summary>Maximum number of slices (runs of torrent pieces) per model. Larger models get larger ones.</summary>
     public const int MaxSlices = 4096;
 
     /// <summary>
-    /// Computes the layout for slices of about <paramref name="sliceBytes"/> (from the policy). A slice is one or more
-    /// whole pieces, enlarged if the model would otherwise exceed <see cref="MaxSlices"/> slices.
+    /// Computes the layout for model slices of about <paramref name="sliceBytes"/> (from the network rules). A slice is
+    /// one or more whole pieces, enlarged if the model would otherwise exceed <see cref="MaxSlices"/> slices.
     /// </summary>
     public static SliceLayout Compute(Metainfo metainfo, long sliceBytes)
     {
@@ -20,12 +20,12 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
         return new SliceLayout(perSlice, ComputeSliceLeaves(metainfo, perSlice));
     }
 
-    /// <summary>Whether an entry's slice sizes match the torrent's files, given its pieces per slice.</summary>
+    /// <summary>Whether a catalogue entry's model slice sizes and pieces per slice fit the torrent's files.</summary>
     public static bool Fits(Metainfo metainfo, int piecesPerSlice, ImmutableArray<int> sliceLeaves) =>
         piecesPerSlice >= 1 && (metainfo.Pieces - 1L) / piecesPerSlice + 1 == sliceLeaves.Length
         && ComputeSliceLeaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);
 
-    /// <summary>Number of slices.</summary>
+    /// <summary>Number of model slices.</summary>
     public int Slices => SliceLeaves.Length;
 
     private static int ComputePiecesPerSlice(int pieces, long pieceLength, long sliceBytes)

@@ -6,8 +6,8 @@ namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
 /// Rate-limits records per author and kind. Only accepted records are charged, so forgeries cannot exhaust the budget
-/// of an author or of new nodes. Charters (network rules) and catalogue entries are not limited; the charter controls
-/// who may publish them.
+/// of an author or of new nodes. Network rules and catalogue entries are not limited; the network rules control who may
+/// publish both.
 /// </summary>
 internal sealed class AuthorRateLimiter
 {

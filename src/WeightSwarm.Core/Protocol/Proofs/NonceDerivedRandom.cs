@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 internal static class NonceDerivedRandom
 {
     /// <summary>
-    /// Returns the first 64 bits of SHA-256(domain | nonce | model | slice | number); integers are little-endian.
+    /// Returns the first 64 bits of SHA-256(domain | nonce | model | model slice | number); integers are little-endian.
     /// </summary>
     public static ulong Compute(ReadOnlySpan<byte> domain, Nonce nonce, Hash256 model, int slice, int number)
     {

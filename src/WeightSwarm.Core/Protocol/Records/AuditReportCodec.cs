@@ -9,8 +9,8 @@ namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
 /// Reads and writes audit reports: one record per auditing node, listing the replicas that passed. Each item has an
-/// eight-byte id for the node and model, a slice bitmap and an age. A report only tells other nodes that a replica was
-/// audited recently; it never changes whether the replica counts.
+/// eight-byte id for the node and model, a bitmap of model slices and an age. A report only tells other nodes that a
+/// replica was audited recently; it never changes whether the replica counts.
 /// </summary>
 public static class AuditReportCodec
 {

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// A cache of records whose format and signature are valid, keyed by the memory that holds their bytes. It lets many
-/// cores in one process parse and verify each record once. Each core still makes the checks that depend on its own
-/// clock, charter and record set.
+/// A cache of records whose format and signature are valid, keyed by the memory that holds their bytes. Many nodes in
+/// one process can share it, so that each record is parsed and verified once. Each node still makes the checks that
+/// depend on its own clock, network rules and stored records.
 /// </summary>
 public interface IVerifiedRecordCache
 {

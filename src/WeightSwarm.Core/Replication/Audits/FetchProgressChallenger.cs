@@ -10,11 +10,11 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Checks the progress of nodes that announced they are fetching a slice, by requesting one Merkle leaf of the data
-/// added since their last proof. A challenge is due after half of the announcement's lifetime, and at most once per
-/// quarter of it. A correct leaf extends the announcement as much as an unchecked progress report does on other nodes.
-/// A missing answer has no effect. After one wrong answer, or two denials of having the data, this node ignores the
-/// announcement. Results are not gossiped.
+/// Checks the progress of nodes that announced they are fetching a model slice, by requesting one Merkle leaf of the
+/// data added since their last proof. A challenge is due after half of the announcement's lifetime, and at most once
+/// per quarter of that lifetime. A correct leaf extends the announcement as much as an unchecked progress report does
+/// on other nodes. A missing answer has no effect. After one wrong answer, or two denials of having the data, this node
+/// ignores the announcement. Results are not gossiped.
 /// </summary>
 internal sealed class FetchProgressChallenger(
     CoreOutputCollector outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
@@ -39,10 +39,10 @@ internal sealed class FetchProgressChallenger(
     /// <param name="Denials">Number of times the claimant denied having data that its claim reports.</param>
     private readonly record struct RetryState(long NotBeforeMs, int Tries, int Denials);
 
-    /// <summary>Number of challenges since startup, and how many were answered with the correct leaf.</summary>
+    /// <summary>Number of challenges since startup, and how many got the correct Merkle leaf in reply.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
 
-    /// <summary>Sets which other nodes' announced slice fetches must prove their reported progress.</summary>
+    /// <summary>Sets the model slice fetches, announced by other nodes, whose progress must be proven.</summary>
     public void SetClaimsToCheck(ImmutableArray<FetchClaimCheck> checks, Instant now)
     {
         _checks = checks;

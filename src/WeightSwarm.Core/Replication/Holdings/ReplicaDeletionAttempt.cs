@@ -9,13 +9,13 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>The phase of the procedure by which a node safely deletes its replica of a model slice.</summary>
 public enum ReplicaDeletionPhase
 {
-    /// <summary>The node wants to delete the slice, but it is too early or too few other replicas are known.</summary>
+    /// <summary>The node wants to delete its replica, but it is too early or too few others are known.</summary>
     Waiting,
-    /// <summary>The intent to delete is announced, and is given time to reach the slice's other nodes.</summary>
+    /// <summary>The intent to delete is announced, and given time to reach the model slice's other nodes.</summary>
     Announced,
-    /// <summary>The other nodes that store the slice are being asked to prove that they have it.</summary>
+    /// <summary>The other nodes that store the model slice are being asked to prove that they have it.</summary>
     Collecting,
-    /// <summary>The node withdrew its intent to delete the slice, and will retry later.</summary>
+    /// <summary>The node withdrew its intent to delete the model slice, and will retry later.</summary>
     BackingOff,
 }
 
@@ -31,25 +31,25 @@ internal sealed record ReplicaDeletionAttempt
     /// <summary>Monotonic time when the phase ends; for Waiting and BackingOff, the earliest it may end.</summary>
     public required long DueMs { get; init; }
     /// <summary>
-    /// This node's ticket, which orders competing attempts to delete the same slice. Set from
+    /// This node's ticket, which orders competing attempts to delete the same model slice. Set from
     /// <see cref="ReplicaDeletionPhase.Announced"/> on.
     /// </summary>
     public ReplicaDeletionTicket Ticket { get; init; }
-    /// <summary>Number of overlay neighbours when this node announced its intent to delete the slice.</summary>
+    /// <summary>Number of overlay neighbours when this node announced its intent to delete the replica.</summary>
     public int NeighboursAtStart { get; init; }
     /// <summary>
-    /// Nodes that announced an earlier intent (smaller ticket) to delete the slice. Their replicas are not counted,
-    /// even if they withdraw that intent, because their earlier answers cannot be relied on.
+    /// Nodes that announced an earlier intent (smaller ticket) to delete the model slice. Their replicas are not
+    /// counted, even if they withdraw that intent, because their earlier answers cannot be relied on.
     /// </summary>
     public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
-    /// <summary>Results of asking other nodes to prove that they store the slice; no entry if not asked.</summary>
+    /// <summary>Results of asking other nodes to prove they store the model slice; no entry if not asked.</summary>
     public ImmutableSortedDictionary<NodeId, StorageChallengeOutcome> Proofs { get; init; } =
         ImmutableSortedDictionary<NodeId, StorageChallengeOutcome>.Empty;
-    /// <summary>Nodes that were asked to prove that they store the slice and have not answered.</summary>
+    /// <summary>Nodes that were asked to prove that they store the model slice and have not answered.</summary>
     public ImmutableSortedSet<NodeId> Challenged { get; init; } = [];
     /// <summary>Describes what the deletion is waiting for, or why it was last cancelled.</summary>
     public string StatusText { get; init; } = "";
 
-    /// <summary>Whether this node's intent to delete the slice is currently published.</summary>
+    /// <summary>Whether this node's intent to delete the model slice is currently published.</summary>
     public bool IsPending => Phase is ReplicaDeletionPhase.Announced or ReplicaDeletionPhase.Collecting;
 }

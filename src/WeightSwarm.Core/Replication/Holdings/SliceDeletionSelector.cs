@@ -27,20 +27,20 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
     private Policy? _policy;
 
-    /// <summary>Whether any slice is selected for deletion, or will be after being surplus for long enough.</summary>
+    /// <summary>Whether any model slice is selected for deletion, or will be once surplus for long enough.</summary>
     public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0;
 
-    /// <summary>All slices selected for deletion, by model and slice number.</summary>
+    /// <summary>All model slices selected for deletion, by model and slice number.</summary>
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
 
     public SliceDeletionCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
 
-    /// <summary>Returns the slices whose space the owner wants back, by model.</summary>
+    /// <summary>Returns the model slices whose disk space the owner wants back, by model.</summary>
     public SortedDictionary<Hash256, SliceSet> GetOwnerRequested() => new(_candidates
         .Where(w => w.Value.Reason != SliceDeletionReason.Trim).GroupBy(w => w.Key.Model)
         .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(w => w.Key.Slice))));
 
-    /// <summary>Returns the name under which a reason for deleting a slice is published to other nodes.</summary>
+    /// <summary>Returns the name under which a reason for deleting a replica is published to other nodes.</summary>
     public static string FormatReason(SliceDeletionReason reason) => reason switch
     {
         SliceDeletionReason.Trim => "trim",
@@ -51,7 +51,7 @@ internal sealed class SliceDeletionSelector(NodeId self, ReplicationState replic
     };
 
     /// <summary>
-    /// Recomputes which slices to delete. Slices selected earlier stay selected while the request to free space
+    /// Recomputes which model slices to delete. Those selected earlier stay selected while the request to free space
     /// remains.
     /// </summary>
     public void Choose(

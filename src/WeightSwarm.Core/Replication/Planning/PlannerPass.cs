@@ -38,8 +38,8 @@ internal sealed class PlannerPass
     }
 
     /// <summary>
-    /// Runs the planner pass, and replaces <paramref name="memory"/> with the under-replicated slices that this node is
-    /// still waiting to fetch.
+    /// Runs the planner pass, and replaces <paramref name="memory"/> with the under-replicated model slices that this
+    /// node is still waiting to fetch.
     /// </summary>
     public Plan Run(ref SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory)
     {

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>network curator</c> (add, remove, list), <c>proposals</c> and <c>withdraw</c>.</summary>
+/// <summary>Handles <c>network curator</c> (who may add models), <c>proposals</c> and <c>withdraw</c>.</summary>
 internal sealed class CuratorCommandHandler(
     SwarmInbox inbox, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
     CuratorService curators, ModelProposalService proposals, NodeStore store)

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class ModelReplyMapper
 {
-    /// <summary>Describes a model. If it is not catalogued, its stored slices are read from the table.</summary>
+    /// <summary>Describes a model. If it is not catalogued, the table supplies the stored model slices.</summary>
     public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
     {
         var info = Map(core, entry);

@@ -45,8 +45,8 @@ internal sealed class StatusHandler(
         inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
 
     /// <summary>
-    /// Adds network statistics to the status reply. Returns their inputs: the network view and this node's slices.
-    /// Returns null until the network rules have been received.
+    /// Adds network statistics to the status reply. Returns their inputs: the network view and this node's model
+    /// slices. Returns null until the network rules have been received.
     /// </summary>
     private static (SwarmView View, ImmutableSortedDictionary<Hash256, SliceSet> Held)? AddCounts(
         SwarmCore? core, StatusReply reply)

@@ -9,7 +9,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Signs and publishes catalogue entries and the charter. Every write is durable on return.</summary>
+/// <summary>Signs and publishes catalogue entries and the network rules. Writes are durable on return.</summary>
 internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inbox, Clock clock) : IDisposable
 {
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
@@ -35,15 +35,15 @@ internal sealed class CatalogueService(CatalogueKeySelector keys, SwarmInbox inb
         CatalogueSigningKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
         ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
 
-    /// <summary>Changes, signs and publishes the charter. <paramref name="change"/> must not block.</summary>
+    /// <summary>Changes, signs and publishes the network rules. <paramref name="change"/> must not block.</summary>
     public Task ChangeCharterAsync(
         CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
         core => RecordBodies.MapCharter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
 
     /// <summary>
-    /// Re-signs a charter or catalogue entry to extend its lease. Does nothing if the record has been replaced, this
-    /// node is not caught up with the network, or the system clock is no longer trusted.
+    /// Re-signs the network rules or a catalogue entry to extend the record's lease. Does nothing if the record has
+    /// been replaced, this node is not caught up with the network, or the system clock is no longer trusted.
     /// </summary>
     internal Task RenewAsync(CatalogueSigningKey key, Record record, CancellationToken cancellation) => PublishAsync(
         async () =>

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
 /// Downloads model data that an HTTP client has requested and this node lacks. The data is stored like any other
-/// replica: in complete slices, within the donated space, and deleted when the network no longer needs it.
+/// replica: in complete model slices, within the donated space, and deleted when the network no longer needs it.
 /// </summary>
 internal sealed class OnDemandFetcher(
     ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmInbox inbox,
@@ -26,8 +26,8 @@ internal sealed class OnDemandFetcher(
         _deadlineStep = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Starts fetching the missing slices that cover a byte range; returns null if none is missing. The model is marked
-    /// as in demand until the result is disposed.
+    /// Starts fetching the missing model slices that cover a byte range; returns null if none is missing. The model is
+    /// marked as in demand until the result is disposed.
     /// </summary>
     /// <exception cref="ModelEndpointException">No source is online, there is no space, or fetching is not
     /// allowed.</exception>

@@ -11,16 +11,16 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Shares part of a catalogued model: the slices that lie entirely within local files. For example, the user may have
-/// only one of its quantisations, or lack its model card.
+/// Shares part of a catalogued model: the model slices that lie entirely within local files. For example, the user may
+/// have only one of the model's quantisations, or lack its model card.
 /// </summary>
 internal sealed class PartialModelSharer(ReplicaWorkQueue replica, NodeStore store, StateFolder state)
 {
     private const int MaxListed = 3;
 
     /// <summary>
-    /// Hashes the local files at <paramref name="path"/> and shares the slices they contain. The result is on disk when
-    /// the call returns; if cancelled, nothing is shared.
+    /// Hashes the local files at <paramref name="path"/> and shares the model slices they contain. The result is on
+    /// disk when the call returns; if cancelled, nothing is shared.
     /// </summary>
     /// <exception cref="ControlException">There is no complete slice, or a file does not match the
     /// manifest.</exception>

@@ -48,9 +48,9 @@ internal sealed class NetworkMembershipService(
     }
 
     /// <summary>
-    /// Switches networks: announces this node's departure, stores the change and starts a swarm core for the new
-    /// network. If the change cannot be stored, or the daemon is killed before it is, the node resumes its old network.
-    /// The caller holds <see cref="LockAsync"/>.
+    /// Switches networks: announces this node's departure, stores the change and starts a protocol state machine for
+    /// the new network. If the change cannot be stored, or the daemon is killed first, the node resumes its old
+    /// network. The caller holds <see cref="LockAsync"/>.
     /// </summary>
     internal async Task ReplaceAsync(NetworkMembershipChange change)
     {

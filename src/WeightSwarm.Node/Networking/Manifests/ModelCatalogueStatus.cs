@@ -30,7 +30,7 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
     public bool IsWithdrawn =>
         State is ModelCatalogueState.WithdrawnByCurator or ModelCatalogueState.WithdrawnByFounder;
 
-    /// <summary>Returns a model's status in the network. Must be called on the swarm core's thread.</summary>
+    /// <summary>Returns a model's status in the network. Must run on the protocol state machine's thread.</summary>
     public static ModelCatalogueStatus Find(SwarmCore? core, Hash256 model)
     {
         if (core?.View is not { } view) return default;
@@ -49,13 +49,13 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
     }
 
     /// <summary>
-    /// Whether the local replica may be seeded and announced. The network must seed the model, and must slice it in the
-    /// same way as the local catalogue entry, <paramref name="local"/>.
+    /// Whether the local replica may be seeded and announced. The network must seed the model, and must divide it into
+    /// the same model slices as the local catalogue entry, <paramref name="local"/>.
     /// </summary>
     public bool Shares(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
 }
 
-/// <summary>Looks up the status of models in the network, from any thread except the swarm core's.</summary>
+/// <summary>Looks up models' status in the network, from any thread but the protocol state machine's.</summary>
 internal sealed class ModelCatalogueStatusLookup(SwarmInbox inbox, Func<SwarmCore?, Hash256, ModelCatalogueStatus> find)
 {
     public Task<ModelCatalogueStatus> FindAsync(Hash256 model, CancellationToken cancellation) =>

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
-/// <summary>The metadata a node needs before it can hold or restore a model, already checked for consistency.</summary>
+/// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
 internal sealed record ModelContent(Entry Entry, Manifest Manifest, Metainfo Metainfo);
 
 /// <summary>Gets a catalogue entry's manifest and .torrent, locally or from peers, and cross-checks them.</summary>

@@ -6,9 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Node.State.Durability;
 
 /// <summary>
-/// Estimates the probability that a model is lost within a year. Slices in a group are placed together and fail
-/// together, so each group is modelled by its least replicated slice. See docs/internals/durability.md for the
-/// limitations. Valid for one snapshot of the network; not thread-safe.
+/// Estimates the probability that a model is lost within a year. Model slices are placed in groups that fail together,
+/// so each group is represented by its least replicated slice. See docs/internals/durability.md for the limitations.
+/// Valid for one snapshot of the network; not thread-safe.
 /// </summary>
 internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lifetimeDays)
 {
@@ -18,7 +18,7 @@ internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lif
     private readonly UnplaceableSliceFinder _unwanted = new(view, now);
     private readonly SortedDictionary<(int Target, int MaxCopies, bool Repairs), double[]> _solved = [];
 
-    /// <summary>Returns the probability (0 to 1) of losing a model in a year; 1 if a slice has no replica.</summary>
+    /// <summary>Returns the probability (0 to 1) of losing a model in a year; 1 if any part has no replica.</summary>
     public double Compute(ModelView model)
     {
         var target = model.GetTarget(view.Policy);
@@ -32,7 +32,7 @@ internal sealed class ModelLossEstimator(SwarmView view, Instant now, double lif
         return double.IsNegativeInfinity(logKept) ? 1 : logKept > -1e-8 ? -logKept : 1 - Math.Exp(logKept);
     }
 
-    /// <summary>Returns the lowest replica count among the slices of each group.</summary>
+    /// <summary>Returns the lowest replica count in each group of model slices that are placed together.</summary>
     private int[] CountGroupReplicas(ModelView model)
     {
         var size = RendezvousHashing.GetGroupSize(model.Entry);

@@ -85,8 +85,8 @@ internal static class CorruptDatabaseRecovery
     }
 
     /// <summary>
-    /// Marks all replicas in a recovered database as unverified: donation folders are read again before their contents
-    /// are advertised, and slices of the owner's own files are marked suspect.
+    /// Marks all replicas in a recovered database as unverified: donated folders are read again before their contents
+    /// are advertised, and model slices in the owner's own files are marked suspect.
     /// </summary>
     private static void MarkUnverified(string copy, DatabaseRecoveryInfo rescue)
     {

@@ -56,7 +56,8 @@ internal sealed class PeerReputationStore
     }
 
     /// <summary>
-    /// Deletes expired rows and loads the reputation state at startup, with the previous run's anchor peers.
+    /// Deletes expired rows and loads the reputation state at startup, together with the previous run's longest-lived
+    /// neighbours (anchors).
     /// </summary>
     public SavedPeerState Load(IEnumerable<RememberedPeer> anchors, Instant now)
     {

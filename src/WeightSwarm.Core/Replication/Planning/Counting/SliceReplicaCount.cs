@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// </summary>
 public sealed record ReplicaCountVerdict(NodeId Node, bool Counted, bool Online, string Reason);
 
-/// <summary>The result of counting the replicas of one slice.</summary>
+/// <summary>The result of counting the replicas of one model slice.</summary>
 /// <param name="Target">Target number of replicas (N).</param>
 /// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
 /// <param name="Recent">Counted replicas seen within the recent window (R).</param>

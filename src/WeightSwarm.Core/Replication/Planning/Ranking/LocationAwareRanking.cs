@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// Ranks the nodes that could store a slice so as to spread replicas across autonomous systems and countries: nodes in
-/// the locations with the fewest replicas first, then by rendezvous hash score. Each ranked node is counted as a
-/// replica at its location, so the remaining order does not change when the first ones start fetching.
+/// Ranks the nodes that could store a model slice so as to spread replicas across autonomous systems and countries:
+/// nodes in the locations with the fewest replicas first, then by rendezvous hash score. Each ranked node is counted as
+/// a replica at its location, so the remaining order does not change when the first ones start fetching.
 /// </summary>
 /// <param name="locations">Location counts of the slice's replicas and claims.</param>
 /// <param name="candidates">Positions in the node index, ascending.</param>
@@ -68,8 +68,8 @@ internal sealed class LocationAwareRanking(
     }
 
     /// <summary>
-    /// Ranks the remaining candidates whose location's replica crowding is at most <paramref name="maxCrowding"/>.
-    /// Returns true on reaching this node.
+    /// Ranks the remaining candidate nodes, skipping those whose location is more crowded with replicas than
+    /// <paramref name="maxCrowding"/>. Returns true on reaching this node.
     /// </summary>
     private bool RankUpTo(ExceededLocationLimits maxCrowding, ref int waiting, ref int ahead)
     {

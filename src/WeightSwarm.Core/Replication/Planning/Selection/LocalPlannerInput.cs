@@ -6,19 +6,20 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal sealed record LocalPlannerInput
 {
     /// <summary>
-    /// Bytes available for another slice: the most on any one volume, allowing for quota, reserve and running fetches.
+    /// Bytes available for another model slice: the most on any one volume, allowing for quota, reserve and running
+    /// fetches.
     /// </summary>
     public required long FreeBytes { get; init; }
     /// <summary>Free bytes in each model's donated folder, listed only if less than <see cref="FreeBytes"/>.</summary>
     public ImmutableSortedDictionary<Hash256, long> FreeBytesByModel { get; init; } =
         ImmutableSortedDictionary<Hash256, long>.Empty;
     public required long DonatedBytes { get; init; }
-    /// <summary>Slices that this node is fetching, by model id.</summary>
+    /// <summary>Model slices that this node is fetching, by model id.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; init; }
-    /// <summary>Slices that this node holds or has files of, by model id. These are never fetched again.</summary>
+    /// <summary>Model slices that this node stores or has files of, by model id. They are never refetched.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Held { get; init; }
     /// <summary>
-    /// Local health score as in SWIM Lifeguard, from 0 (healthy) to 8. At 3 and above no new slices are fetched.
+    /// Local health score as in SWIM Lifeguard, from 0 (healthy) to 8. At 3 and above no new model slices are fetched.
     /// </summary>
     public int Health { get; init; }
     /// <summary>Whether the node has just started and does not yet report peers as down.</summary>
@@ -30,16 +31,16 @@ internal sealed record LocalPlannerInput
     public bool CircuitBreakerOpen { get; init; }
     /// <summary>Whether another node is running with this node's key.</summary>
     public bool IsCloned { get; init; }
-    /// <summary>Whether the node is handing off its data (draining), so that it accepts no new slices.</summary>
+    /// <summary>Whether the node is handing off its data (draining), and so accepts no new model slices.</summary>
     public bool Draining { get; init; }
-    /// <summary>Whether transfers are paused, so that the node accepts no new slices.</summary>
+    /// <summary>Whether transfers are paused, so that the node accepts no new model slices.</summary>
     public bool IsPaused { get; init; }
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// Maximum number of 1 GiB slices that this node may announce it is fetching at once. The planner also caps it at
-    /// free space / 100 GiB + 1. Smaller slices count by size, so up to four times as many are allowed.
+    /// Maximum number of 1 GiB model slices that this node may announce it is fetching at once. The planner also caps
+    /// the number at free space / 100 GiB + 1. Smaller slices count by size, so up to four times as many are allowed.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
 }

@@ -26,7 +26,7 @@ internal sealed class ReplicaPlacementPredictor
         _scores = new ulong[_candidates.Length];
     }
 
-    /// <summary>Returns the index of the node expected to fetch the slice, or -1.</summary>
+    /// <summary>Returns the index of the node expected to fetch the model slice, or -1.</summary>
     public int FindFirst(Entry model, int slice, long bytes, bool withProbation)
     {
         SelectGroup(model, slice);

@@ -3,24 +3,26 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The planner's only state between passes, for one slice. <c>U0</c> to <c>U3</c> are when the slice was first seen to
-/// need replicas at each urgency (null if never). <c>Slot</c> is this node's place in the queue to fetch it, and
-/// <c>SlotsFromMs</c> is when it last moved up, which restarts its wait. Times are monotonic milliseconds.
+/// The planner's only state between passes, for one model slice. <c>U0</c> to <c>U3</c> are when the slice was first
+/// seen to need replicas at each urgency (null if never). <c>Slot</c> is this node's place in the queue to fetch the
+/// slice. <c>SlotsFromMs</c> is when this node last moved up, which restarts its wait. Times are monotonic
+/// milliseconds.
 /// </summary>
 internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
 {
     public static SliceFetchWaitState None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
 
     /// <summary>
-    /// Returns when nodes start taking turns to fetch the slice: after the confirmation delay, or when this node last
-    /// moved up the queue, if later. It moves up when a node ahead leaves or its announced fetch expires. Restarting
-    /// the wait then stops many overdue nodes from fetching at once.
+    /// Returns when nodes start taking turns to fetch the model slice: after the confirmation delay, or when this node
+    /// last moved up the queue, if later. This node moves up when a node ahead leaves or lets its announced fetch
+    /// expire. Restarting the wait then stops many overdue nodes from fetching at once.
     /// </summary>
     public long GetTurnsStartMs(Urgency urgency, long confirmMs) =>
         Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
 
     /// <summary>
-    /// Returns when the slice was first seen to need replicas at the given urgency, which must have been recorded.
+    /// Returns when the model slice was first seen to need replicas at the given urgency, which must have been
+    /// recorded.
     /// </summary>
     public long GetSinceMs(Urgency urgency) => (urgency switch
     {
@@ -37,7 +39,7 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     public int Copies { get; init; }
 
     /// <summary>
-    /// Returns a copy updated with the slice's urgency and this node's place in the queue, keeping the time that
+    /// Returns a copy updated with the model slice's urgency and this node's place in the queue, keeping the time that
     /// urgency was first seen. <paramref name="copies"/> counts stored and incoming replicas if space is scarce;
     /// otherwise it is 0.
     /// </summary>
