@@ -104,8 +104,7 @@ internal sealed class OwnCatalogueShardSubscriptions(NodeId self, CatalogueShard
     }
 
     /// <summary>
-    /// Marks catalogue shards as ready to use (watched) once their records have had time to arrive; returns whether any
-    /// changed.
+    /// Marks catalogue shards as usable once their records have had time to arrive; true if any changed.
     /// </summary>
     public bool UpdateWatched(Timings timings, Instant now)
     {

@@ -56,8 +56,7 @@ internal sealed class PeerReputationStore
     }
 
     /// <summary>
-    /// Deletes expired rows and loads the reputation state at startup, together with the previous run's longest-lived
-    /// neighbours (anchors).
+    /// Deletes expired rows and loads the reputation state at startup, with the last run's longest-lived neighbours.
     /// </summary>
     public SavedPeerState Load(IEnumerable<RememberedPeer> anchors, Instant now)
     {

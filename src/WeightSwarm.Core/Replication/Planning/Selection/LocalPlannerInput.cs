@@ -6,8 +6,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal sealed record LocalPlannerInput
 {
     /// <summary>
-    /// Bytes available for another model slice: the most on any one volume, allowing for quota, reserve and running
-    /// fetches.
+    /// Bytes free for another model slice: the most on any one volume, after quota, reserve and running fetches.
     /// </summary>
     public required long FreeBytes { get; init; }
     /// <summary>Free bytes in each model's donated folder, listed only if less than <see cref="FreeBytes"/>.</summary>

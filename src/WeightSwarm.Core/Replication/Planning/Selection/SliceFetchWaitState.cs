@@ -3,10 +3,9 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The planner's only state between passes, for one model slice. <c>U0</c> to <c>U3</c> are when the slice was first
-/// seen to need replicas at each urgency (null if never). <c>Slot</c> is this node's place in the queue to fetch the
-/// slice. <c>SlotsFromMs</c> is when this node last moved up, which restarts its wait. Times are monotonic
-/// milliseconds.
+/// The planner's only state between passes, for one model slice. <c>U0</c> to <c>U3</c> are when it was first seen to
+/// need replicas at each urgency (null if never). <c>Slot</c> is this node's place in the fetch queue;
+/// <c>SlotsFromMs</c> is when the node last moved up, restarting its wait. Times are monotonic milliseconds.
 /// </summary>
 internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
 {
@@ -21,8 +20,7 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
         Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
 
     /// <summary>
-    /// Returns when the model slice was first seen to need replicas at the given urgency, which must have been
-    /// recorded.
+    /// Returns when the model slice was first seen to need replicas at this urgency, which must have been recorded.
     /// </summary>
     public long GetSinceMs(Urgency urgency) => (urgency switch
     {
