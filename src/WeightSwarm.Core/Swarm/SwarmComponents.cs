@@ -15,7 +15,7 @@ using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Creates the components of a <see cref="SwarmCore"/> and wires them together.</summary>
+/// <summary>Creates and wires the parts of <see cref="SwarmCore"/>, the protocol state machine.</summary>
 internal sealed class SwarmComponents
 {
     public SwarmComponents(SwarmCoreDependencies dependencies, Instant now)
@@ -59,7 +59,7 @@ internal sealed class SwarmComponents
             Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Trust, View);
     }
 
-    /// <summary>Makes the next tick republish the node record, the stored-slice lists and the audit report.</summary>
+    /// <summary>Makes the next tick republish the node record, stored model slice lists and audit report.</summary>
     public void Republish()
     {
         Node.Republish();
@@ -92,7 +92,7 @@ internal sealed class SwarmComponents
     public RecordLeaseRenewer Leases { get; }
     public CatalogueShardSubscriptionManager Buckets { get; }
 
-    /// <summary>Held slices and running fetches.</summary>
+    /// <summary>The model slices that this node stores, and its running fetches.</summary>
     public ReplicationState Replication { get; }
     public ReplicaDeletionManager Releases { get; }
     public AuditRunner Audits { get; }

@@ -30,7 +30,7 @@ internal sealed class WallClockErrorRecovery(SwarmComponents parts, ISequenceNum
             _newestStoredMs = Math.Max(_newestStoredMs, record.IssuedMs);
     }
 
-    /// <summary>Checks the wall clock for errors before the core handles an input.</summary>
+    /// <summary>Checks for wall clock errors before the protocol state machine handles an input.</summary>
     /// <returns>Whether this node has records to publish again.</returns>
     public bool Update(Instant now)
     {

@@ -62,7 +62,7 @@ internal sealed class FailureDetector(
     }
 
     /// <summary>
-    /// Returns the observations to publish for subjects that fell silent or returned. No subject is reported as down
+    /// Returns the reports to publish about monitored nodes that fell silent or returned. No node is reported as down
     /// unless <paramref name="mayReportDown"/> is set and some peer has an open stream.
     /// </summary>
     public IReadOnlyList<Change> Update(Timings timings, Instant now, bool mayReportDown, bool hasPeers)

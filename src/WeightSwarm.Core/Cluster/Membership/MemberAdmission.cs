@@ -90,7 +90,7 @@ internal sealed class MemberAdmission(NodeId self)
     /// <summary>Whether a member is admitted: it is counted and dialled, and its records are relayed.</summary>
     public bool IsAdmitted(NodeId node) => !_caps.IsOverLimit(node);
 
-    /// <summary>Returns when (monotonic) a new member becomes trusted; null for self or if it always was.</summary>
+    /// <summary>Returns when (monotonic) a node becomes trusted; null for this node or one always trusted.</summary>
     public long? GetProbationEndMs(NodeId node)
     {
         if (!IsOpen || node == self || _joinedMs is not { } joined) return null;

@@ -23,7 +23,7 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
     /// <summary>When the fetching node last made progress that this node accepts as real.</summary>
     public long AcceptedAtMs => Proof?.AcceptedAtMs ?? BestAtMs;
 
-    /// <summary>The parts of the slice that the fetching node reports as downloaded but has not proven.</summary>
+    /// <summary>The parts of the model slice that the fetching node reports having but has not proven.</summary>
     public SliceProgressMap Unproven => Proof is { } proof ? Reported.Except(proof.Proven) : Reported;
 
     /// <summary>Whether the fetch is active, has not failed a proof, and reports progress not yet proven.</summary>
@@ -61,8 +61,8 @@ internal readonly record struct FetchClaimAttempt(long StartedMs, int Best, long
         };
 
     /// <summary>
-    /// Records that the fetching node proved it has a sampled block from these parts of the slice. This confirms the
-    /// progress that it had reported by <paramref name="reportedAtMs"/>.
+    /// Records that the fetching node proved it has a sampled block from these parts of the model slice. This confirms
+    /// the progress that it had reported by <paramref name="reportedAtMs"/>.
     /// </summary>
     public FetchClaimAttempt WithProof(SliceProgressMap parts, long reportedAtMs) =>
         Proof is not { } proof ? this : this with

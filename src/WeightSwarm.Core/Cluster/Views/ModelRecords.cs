@@ -3,12 +3,12 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>The records about one model, from which its view is built.</summary>
+/// <summary>The gossiped records about one model, from which its <see cref="ModelView"/> is built.</summary>
 internal sealed class ModelRecords
 {
     public SortedDictionary<NodeId, AuthoredCatalogueEntry> Entries { get; } = [];
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
-    /// <summary>The active announcements that a node is fetching a slice, by slice and node.</summary>
+    /// <summary>The active announcements that a node is fetching a model slice, by slice and node.</summary>
     public SortedDictionary<(int Slice, NodeId Node), SliceFetchClaim> Claims { get; } = [];
     /// <summary>The observed progress of each announced fetch, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaimAttempt> Attempts { get; } = [];

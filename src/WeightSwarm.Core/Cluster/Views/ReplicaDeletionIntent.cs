@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Cluster.Views;
 public sealed record ReplicaDeletionIntent(int Slice, ReplicaDeletionTicket Ticket);
 
 /// <summary>
-/// Orders the nodes that intend to delete their replica of the same slice, identically on every node.
+/// Orders the nodes that intend to delete their replica of the same model slice, identically on every node.
 /// <paramref name="IssuedMs"/> is the author's wall clock at the announcement, in Unix milliseconds.
 /// </summary>
 public readonly record struct ReplicaDeletionTicket(long IssuedMs, NodeId Node) : IComparable<ReplicaDeletionTicket>

@@ -72,7 +72,7 @@ public static class ModelFileClassifier
     public static bool IsWeightsName(string path) => IsWeights(ClassifyByName(path));
 
     /// <summary>
-    /// Whether a file contains text although its extension is used only for weights (not .bin or .pt). Takes the
+    /// Whether a file contains text although its name is used only for weights (not .pt or most .bin names). Takes the
     /// relative path and the first <see cref="FileTypeSniffer.HeadBytes"/> bytes, or the whole file if shorter.
     /// </summary>
     public static bool IsTextInWeightsFile(string path, ReadOnlySpan<byte> head)
@@ -85,7 +85,7 @@ public static class ModelFileClassifier
                 || name.StartsWith("adapter_model", StringComparison.Ordinal));
     }
 
-    /// <summary>Whether such a file is always generated, so HTML or an error in it means a bad file.</summary>
+    /// <summary>Whether the file is of a machine-generated type, so HTML or error text means it is bad.</summary>
     public static bool IsMachineGenerated(string path)
     {
         var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();

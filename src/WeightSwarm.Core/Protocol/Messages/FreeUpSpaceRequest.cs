@@ -10,7 +10,7 @@ public enum SliceDeletionReason
     Trim,
     /// <summary>The volume's free space is below its reserve.</summary>
     LowSpace,
-    /// <summary>The disk is failing, so its slices are handed over to other nodes while still readable.</summary>
+    /// <summary>The disk is failing, so its model slices are handed to other nodes while still readable.</summary>
     DiskFault,
     /// <summary>The owner reduced the quota below current usage.</summary>
     Shrink,
@@ -19,8 +19,8 @@ public enum SliceDeletionReason
 }
 
 /// <summary>
-/// A request to free space in one donated folder, caused by the owner or by the state of a volume. The swarm core
-/// chooses the slices, safest to delete first, and applies its normal safety checks before deleting them.
+/// A request to free space in one donated folder, caused by the owner or by the state of a volume. The protocol state
+/// machine chooses the model slices, safest to delete first, and applies its normal safety checks before deleting them.
 /// </summary>
 /// <param name="Donation">The donation's name in reports.</param>
 /// <param name="Reason">Any reason but <see cref="SliceDeletionReason.Trim"/>, which the core determines

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// <summary>
 /// Selects the Merkle leaves (16 KiB blocks) of a proof-of-possession challenge from its nonce, so that the challenger
 /// cannot choose them and the prover cannot predict them. Draw i is the first 64 bits of SHA-256(domain | nonce | model
-/// | slice | i), scaled to the number of leaves. Duplicates are redrawn.
+/// | model slice | i), scaled to the number of leaves. Duplicates are redrawn.
 /// </summary>
 public static class StorageChallengeBlockSelector
 {
@@ -18,7 +18,7 @@ public static class StorageChallengeBlockSelector
     private static ReadOnlySpan<byte> Domain => "weightswarm/leaves/1\0"u8;
     private static ReadOnlySpan<byte> PartsDomain => "weightswarm/parts/1\0"u8;
 
-    /// <summary>Selects <paramref name="count"/> distinct leaves, or all if there are fewer, in slice order.</summary>
+    /// <summary>Selects <paramref name="count"/> distinct leaves (all, if fewer), in model slice order.</summary>
     public static ImmutableArray<MerkleLeafPosition> Select(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
     {
@@ -34,8 +34,8 @@ public static class StorageChallengeBlockSelector
     }
 
     /// <summary>
-    /// Selects one Merkle leaf within the given parts of a slice, or null if they have none. Uses its own hash domain
-    /// string, so the result is independent of other challenges.
+    /// Selects one Merkle leaf within the given parts of a model slice, or null if they have none. Uses its own hash
+    /// domain string, so the result is independent of other challenges.
     /// </summary>
     public static MerkleLeafPosition? SelectWithin(
         SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, SliceProgressMap parts)

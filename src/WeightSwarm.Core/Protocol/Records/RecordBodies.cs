@@ -13,7 +13,7 @@ public static class RecordBodies
     internal const int MaxTextLength = 256;
     internal const int MaxSlices = 4096;
 
-    /// <summary>Maximum number of curators (keys allowed to add models), so the charter fits in one record.</summary>
+    /// <summary>Maximum number of keys allowed to add models, so the network rules fit in one record.</summary>
     public const int MaxCurators = 64;
     private const int MaxKeyLength = 128;
 
@@ -49,7 +49,7 @@ public static class RecordBodies
         }
     }
 
-    /// <summary>Decodes a well-formed charter record.</summary>
+    /// <summary>Decodes a well-formed record of the network rules (charter).</summary>
     public static Charter MapCharter(Record record)
     {
         var body = V1.Charter.Parser.ParseFrom(record.Body);
@@ -58,10 +58,10 @@ public static class RecordBodies
         return new Charter(body.Name, [.. curators], ReadPolicy(body.Policy));
     }
 
-    /// <summary>Encodes a charter without curators.</summary>
+    /// <summary>Encodes the network rules, with an empty list of the keys allowed to add models.</summary>
     public static V1.Charter MapCharter(string name, Policy policy) => MapCharter(new Charter(name, [], policy));
 
-    /// <summary>Encodes a charter.</summary>
+    /// <summary>Encodes the network rules (charter).</summary>
     public static V1.Charter MapCharter(Charter charter)
     {
         var body = new V1.Charter
@@ -145,7 +145,7 @@ public static class RecordBodies
         }
     }
 
-    /// <summary>Decodes a well-formed catalogue proposal record. Any curator's rejection is not included.</summary>
+    /// <summary>Decodes a well-formed proposal to add a model. Does not include any rejection of it.</summary>
     public static CatalogueProposal MapProposal(Record record)
     {
         var body = V1.Proposal.Parser.ParseFrom(record.Body);
@@ -169,26 +169,26 @@ public static class RecordBodies
     /// <summary>Parses the body of a node record.</summary>
     public static V1.Node ReadNode(Record record) => record.GetBody(V1.Node.Parser);
 
-    /// <summary>Parses the body of a holding record, which lists the model slices that a node stores.</summary>
+    /// <summary>Parses the body of a record that lists the model slices that a node stores.</summary>
     public static V1.Holding ReadHolding(Record record) => record.GetBody(V1.Holding.Parser);
 
-    /// <summary>Parses the body of a claim record, which announces that a node is fetching a slice.</summary>
+    /// <summary>Parses the body of a record that announces that a node is fetching a model slice.</summary>
     public static V1.Claim ReadClaim(Record record) => record.GetBody(V1.Claim.Parser);
 
-    /// <summary>Parses the body of a release intent, which announces that a node plans to delete a slice.</summary>
+    /// <summary>Parses the body of a record that announces that a node plans to delete a model slice.</summary>
     public static V1.ReleaseIntent ReadReleaseIntent(Record record) => record.GetBody(V1.ReleaseIntent.Parser);
 
     /// <summary>Parses the body of an observation record, in which a monitor reports on another node.</summary>
     public static V1.Observation ReadObservation(Record record) => record.GetBody(V1.Observation.Parser);
 
-    /// <summary>Returns the model id of a record about storing, fetching or deleting slices.</summary>
+    /// <summary>Returns the model id of a record about storing, fetching or deleting model slices.</summary>
     public static Hash256 GetModel(Record record) => new(record.Subject[..32]);
 
-    /// <summary>Returns the slice number of a record that announces a fetch or a deletion.</summary>
+    /// <summary>Returns the model slice number of a record that announces a fetch or a deletion.</summary>
     public static int GetSlice(Record record) =>
         (int)(BinaryPrimitives.ReadUInt32BigEndian(record.Subject[32..]) & int.MaxValue);
 
-    /// <summary>Builds the subject of a fetch or deletion announcement from the model id and slice number.</summary>
+    /// <summary>Builds the subject of a fetch or deletion announcement: model id and model slice number.</summary>
     public static byte[] CreateSliceSubject(Hash256 model, int slice)
     {
         var subject = new byte[36];

@@ -13,19 +13,19 @@ public enum RecordKind
     Node = 3,
     /// <summary>The slices of one model that a node holds.</summary>
     Holding = 4,
-    /// <summary>A node is fetching a slice.</summary>
+    /// <summary>An announcement that a node is fetching a model slice.</summary>
     Claim = 5,
-    /// <summary>A node intends to delete its replica of a slice.</summary>
+    /// <summary>A node intends to delete its replica of a model slice.</summary>
     ReleaseIntent = 6,
     /// <summary>A monitoring node's report on whether another node is online.</summary>
     Observation = 7,
-    /// <summary>The replicas that recently passed an auditor's audits.</summary>
+    /// <summary>A node's list of the replicas that recently passed its audits.</summary>
     AuditReport = 8,
     /// <summary>A node's request to add a model to the catalogue.</summary>
     Proposal = 9,
     /// <summary>A rejection of a request to add a model to the catalogue.</summary>
     Refusal = 10,
-    /// <summary>Extends the expiry of its author's node and holding records without republishing them.</summary>
+    /// <summary>Extends the expiry of a node's own record and model slice lists without resending them.</summary>
     Renewal = 11,
     /// <summary>The state of a model's source URL, as checked by a node that holds the model.</summary>
     OriginReport = 12,

@@ -51,8 +51,8 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
     }
 
     /// <summary>
-    /// Signs a charter or catalogue entry that replaces <paramref name="current"/>, even if the clock is behind that
-    /// record's date. It is dated no earlier than <paramref name="notBeforeMs"/> (Unix milliseconds).
+    /// Signs network rules or a catalogue entry to replace <paramref name="current"/>, even if the clock is behind that
+    /// record's date. The new record is dated no earlier than <paramref name="notBeforeMs"/> (Unix milliseconds).
     /// </summary>
     public Record CreatePermanent(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, Record? current, Instant now,
@@ -62,8 +62,8 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
             Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), RecordSet.CatalogueTtlMs);
 
     /// <summary>
-    /// Re-signs a charter or catalogue entry of this key, keeping its dates and unknown fields. The new lease starts at
-    /// <paramref name="unixMs"/>, which must come from a clock that peers confirm.
+    /// Re-signs this key's network rules or catalogue entry, keeping the record's dates and unknown fields. The new
+    /// lease starts at <paramref name="unixMs"/>, which must come from a clock that peers confirm.
     /// </summary>
     public Record Renew(Record record, long unixMs, long clockSkewMs)
     {

@@ -3,8 +3,9 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// An index for set reconciliation of the records that <paramref name="includes"/> selects. It omits expired charters
-/// and catalogue entries: version 0.1 daemons reject those, so reconciling with such a daemon would never converge.
+/// An index for set reconciliation of the records that <paramref name="includes"/> selects. It omits expired network
+/// rules and catalogue entries: version 0.1 daemons reject those, so reconciling with such a daemon would never
+/// converge.
 /// </summary>
 internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool> includes)
 {
@@ -14,7 +15,7 @@ internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool>
     // The index is correct for cutoffs in [_cutoffMs, _nextLapseMs).
     private long _cutoffMs, _nextLapseMs;
 
-    /// <summary>Whether a charter's or catalogue entry's lease ended by the cutoff, in Unix milliseconds.</summary>
+    /// <summary>Whether the lease of network rules or a catalogue entry ended by the cutoff (Unix ms).</summary>
     public static bool HasLapsed(Record record, long cutoffMs) =>
         record.IsPermanent && record.IssuedMs + record.TtlMs <= cutoffMs;
 

@@ -9,7 +9,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Runs this node's timed challenges. Each node that stores a slice challenges every other such node once per
+/// Runs this node's timed challenges. Each node that stores a model slice challenges every other such node once per
 /// <see cref="Timings.TimedChallengeMs"/>, at an offset derived from the two nodes and the slice. Challenges run one at
 /// a time and only while both nodes are online; a missed one waits for the next period.
 /// </summary>

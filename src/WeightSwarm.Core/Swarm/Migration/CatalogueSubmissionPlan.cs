@@ -28,9 +28,9 @@ public sealed class CatalogueSubmissionPlan
     public IReadOnlyList<Entry> Retract => _retract;
 
     /// <summary>
-    /// Computes the steps for the queued submissions (oldest first). The core must already have the network's rules.
-    /// <paramref name="shared"/> lists the models that this node stores and still shares. The plan is empty while the
-    /// wall clock may be wrong.
+    /// Computes the steps for the queued submissions (oldest first). <paramref name="core"/>, the protocol state
+    /// machine, must already have the network rules. <paramref name="shared"/> lists the models that this node stores
+    /// and still shares. The plan is empty while the wall clock may be wrong.
     /// </summary>
     public static CatalogueSubmissionPlan Compute(
         SwarmCore core, IEnumerable<PendingCatalogueSubmission> offers, IReadOnlySet<Hash256> shared, bool isFounder)

@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm.Migration;
 /// <summary>Computes what a network loses when this node leaves, and the records that announce it.</summary>
 public static class LeaveNetworkPlanner
 {
-    /// <summary>Returns the models with a slice that this node holds and that no other online node can serve.</summary>
+    /// <summary>Returns the models for which this node stores a model slice no other online node can serve.</summary>
     public static IReadOnlyList<Entry> FindLastCopies(SwarmCore core)
     {
         if (core.View is not { } view) return [];
@@ -19,7 +19,7 @@ public static class LeaveNetworkPlanner
             .Select(model => model.Entry)];
     }
 
-    /// <summary>Drafts retractions of this node's stored slices, fetches, model proposals and addresses.</summary>
+    /// <summary>Drafts retractions of this node's stored model slices, fetches, proposals and addresses.</summary>
     public static IEnumerable<RecordDraft> DraftRetractions(SwarmCore core)
     {
         if (core.Charter?.Policy.Timings.LeaseTtlMs is not { } leaseMs) return [];

@@ -9,7 +9,7 @@ internal static class CuratorReplyMapper
 {
     private static readonly CuratorBudgetUsage _emptyAccount = new(0, 0, 0);
 
-    /// <summary>Lists the founder, then the curators (keys allowed to add models) in charter order.</summary>
+    /// <summary>Lists the founder, then the other keys allowed to add models, in network rules order.</summary>
     public static IEnumerable<CuratorInfo> ListCurators(SwarmCore core, bool isFounder, Instant now)
     {
         var founder = new Core.Common.Identity.NodeId(core.Network.Hash);

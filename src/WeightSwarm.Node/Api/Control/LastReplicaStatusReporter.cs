@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class LastReplicaStatusReporter
 {
     /// <summary>
-    /// Adds two counts to the status reply: models for which this node holds the only replica of some slice, and models
-    /// for which it holds one of the last two.
+    /// Adds two counts to the status reply: models for which this node stores the only replica of some model slice, and
+    /// models for which it stores one of the last two.
     /// </summary>
     public static void AddTo(
         StatusReply reply, SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, Instant now)

@@ -54,8 +54,8 @@ internal sealed class SwarmEventLoop(
     }
 
     /// <summary>
-    /// Returns the minimum interval between timer ticks. Uses the fastest timing profile until the network's charter,
-    /// which sets the profile, is known.
+    /// Returns the minimum interval between timer ticks. Uses the fastest timing profile until the network rules, which
+    /// set the profile, are known.
     /// </summary>
     private static long GetTickMs(SwarmCore core) => (core.Charter?.Policy.Timings ?? Timings.Drill).TickMs;
 
@@ -117,7 +117,7 @@ internal sealed class SwarmEventLoop(
     private static bool ChangesCatalogue(CoreOutput output) =>
         output is CoreOutput.Persist { Record.Kind: RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal };
 
-    /// <summary>Filters out unchanged free-space reports (one arrives every second) so the core can sleep.</summary>
+    /// <summary>Drops unchanged free-space reports (one a second) so the protocol state machine can sleep.</summary>
     private bool IsChanged(CoreInput input)
     {
         if (input is not CoreInput.CapacityChanged space) return true;
@@ -129,8 +129,8 @@ internal sealed class SwarmEventLoop(
     }
 
     /// <summary>
-    /// Gives the swarm core a timer tick before a query, if its state is stale. The core's time advances only when it
-    /// receives an input, and a new replica becomes visible only after a tick.
+    /// Gives the protocol state machine a timer tick before a query, if its state is stale. Its time advances only when
+    /// it receives an input, and a new replica becomes visible only after a tick.
     /// </summary>
     private IReadOnlyList<CoreOutput> CatchUp(SwarmCore core)
     {

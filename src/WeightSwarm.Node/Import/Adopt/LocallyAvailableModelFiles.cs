@@ -37,7 +37,7 @@ internal sealed record LocallyAvailableModelFiles(
                 : hashes.Contains(file.Sha256));
     }
 
-    /// <summary>Returns the slices contained entirely in the local files, or in the given paths.</summary>
+    /// <summary>Returns the model slices contained entirely in the local files, or in the given paths.</summary>
     public SliceSet GetSlices(IEnumerable<string>? among = null)
     {
         var paths = (among ?? Files.Keys).ToHashSet(StringComparer.Ordinal);

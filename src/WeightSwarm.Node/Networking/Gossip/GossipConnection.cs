@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class GossipConnection : IDisposable
 {
-    /// <summary>Time limit on a handshake slot. A slower handshake is waiting for the peer, not the CPU.</summary>
+    /// <summary>Longest a handshake keeps its slot. A slower one is waiting for the peer, not the CPU.</summary>
     private static readonly TimeSpan _maxSlotTime = TimeSpan.FromMilliseconds(100),
         _closeDelay = TimeSpan.FromSeconds(1);
 

@@ -8,8 +8,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Tracks all open gossip streams: assigns session ids, notifies the swarm core when they open and close, and routes
-/// frames.
+/// Tracks all open gossip streams: assigns session ids, notifies the protocol state machine when they open and close,
+/// and routes frames.
 /// </summary>
 internal sealed partial class GossipStreamTable(
     SwarmInbox inbox, GossipDialer dialer, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
@@ -76,10 +76,10 @@ internal sealed partial class GossipStreamTable(
         foreach (var session in open) Close(session, reason);
     }
 
-    /// <summary>Dials in the background and reports a failure to the core.</summary>
+    /// <summary>Dials in the background and reports a failure to the protocol state machine.</summary>
     public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
 
-    /// <summary>Tests in the background whether a peer accepts connections, and reports to the swarm core.</summary>
+    /// <summary>Tests in the background if a peer accepts connections; tells the protocol state machine.</summary>
     public void DialBack(CoreOutput.DialBack dialBack) => _ = DialBackAsync(dialBack);
 
     /// <summary>Returns the stream with this id; null once it has ended.</summary>

@@ -88,7 +88,7 @@ internal sealed class NodeStore : IDisposable
     public bool ClosedCleanly { get; }
 
     /// <summary>
-    /// Number of slices marked at startup for re-verification, because power may have failed soon after they were
+    /// Number of model slices marked at startup for re-verification, because power may have failed soon after they were
     /// verified.
     /// </summary>
     public int SuspectSliceCount { get; }
@@ -120,7 +120,7 @@ internal sealed class NodeStore : IDisposable
     public ReplicaCountHistoryStore CopyHistory { get; }
     /// <summary>The times and results of scrubs (periodic re-verification of local data).</summary>
     public ScrubStateStore Scrubs { get; }
-    /// <summary>Slices that the node no longer keeps but has not yet deleted from disk.</summary>
+    /// <summary>Model slices that the node no longer keeps but has not yet deleted from disk.</summary>
     public SliceTrashStore Trash { get; }
     /// <summary>The clock for deletion deadlines and the trash retention period.</summary>
     internal DeletionDeadlineClock Deadlines { get; }

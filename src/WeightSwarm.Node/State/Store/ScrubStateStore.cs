@@ -1,14 +1,14 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// When a local slice was verified on arrival, and when it was last scrubbed (read in full and found intact), in Unix
-/// milliseconds. A scrub time of null means never; 0 means that the slice is to be scrubbed before others.
+/// When a local model slice was verified on arrival, and when it was last scrubbed (read in full and found intact), in
+/// Unix milliseconds. A scrub time of null means never; 0 means that the slice is to be scrubbed before others.
 /// </summary>
 internal sealed record SliceScrubTime(LocalModelKey Key, int Slice, long VerifiedMs, long? ReadMs);
 
 /// <summary>
-/// The progress of an unfinished slice scrub: the next piece to read, and the time (Unix milliseconds) at which the
-/// first piece was read.
+/// The progress of an unfinished scrub of a model slice: the next piece to read, and the time (Unix milliseconds) at
+/// which the first piece was read.
 /// </summary>
 internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long StartedMs);
 
@@ -18,7 +18,7 @@ internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long
 /// </summary>
 internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string Description);
 
-/// <summary>Stores scrub times and progress, suspect slices and disk faults. Thread-safe.</summary>
+/// <summary>Stores scrub times and progress, suspect model slices and disk faults. Thread-safe.</summary>
 internal sealed class ScrubStateStore
 {
     private const string SelectModelRow =
@@ -29,7 +29,7 @@ internal sealed class ScrubStateStore
 
     internal ScrubStateStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
 
-    /// <summary>Lists every verified slice with the time it was last scrubbed.</summary>
+    /// <summary>Lists every verified model slice with the time it was last scrubbed.</summary>
     public IReadOnlyList<SliceScrubTime> ListReadTimes() => _database.Read(session => session.Query(
         "SELECT m.model, m.folder, s.slice, s.verified_ms, r.read_ms FROM local_slice s " +
         "JOIN local_model m ON m.id = s.local_model " +
@@ -67,8 +67,8 @@ internal sealed class ScrubStateStore
     });
 
     /// <summary>
-    /// Marks a slice as suspect: no longer trusted, though probably mostly intact. It will be re-verified and repaired,
-    /// and afterwards scrubbed before other slices.
+    /// Marks a model slice as suspect: no longer trusted, though probably mostly intact. It will be re-verified and
+    /// repaired, and afterwards scrubbed before other slices.
     /// </summary>
     public void MarkSuspect(LocalModelKey key, int slice) => _database.Write(session =>
     {
@@ -82,7 +82,7 @@ internal sealed class ScrubStateStore
             ToParameters(key, slice, 0));
     });
 
-    /// <summary>Clears a slice's suspect flag once it has been verified again.</summary>
+    /// <summary>Clears a model slice's suspect flag once it has been verified again.</summary>
     public void ClearSuspect(LocalModelKey key, int slice) => _database.Write(
         "DELETE FROM doubted_slice WHERE slice = $slice AND local_model = " +
         "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)",
@@ -93,7 +93,7 @@ internal sealed class ScrubStateStore
         "WHERE m.model = $model AND m.folder = $folder ORDER BY d.slice", row => row.GetInt32(0),
         ToKeyParameters(key)));
 
-    /// <summary>Counts the suspect slices of all models.</summary>
+    /// <summary>Counts the model slices that are flagged for re-verification, across all models.</summary>
     public long CountSuspect() =>
         _database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
 

@@ -29,7 +29,7 @@ internal static class SliceRenumbering
         }
     }
 
-    /// <summary>Renumbers one folder's slices and returns the new slices that are only partly present.</summary>
+    /// <summary>Renumbers one folder's model slices; returns the new ones that are only partly present.</summary>
     private static SliceSet Renumber(SqlSession session, long id, SliceSet oldPartial, Entry from, Entry to)
     {
         // Trashed slices are restored, because the proofs that released them applied to the old slices.

@@ -72,24 +72,24 @@ internal sealed class ModelReplicaCounter
 
     public ModelView Model { get; }
 
-    /// <summary>How many more replicas of the current slice may count on new or distrusted nodes.</summary>
+    /// <summary>How many more replicas of this model slice may count on new or distrusted nodes.</summary>
     public int ProbationLeft => _probation.Remaining;
 
-    /// <summary>How many replicas and fetches of the current slice may count on new or distrusted nodes.</summary>
+    /// <summary>Limit on this model slice's replicas and fetches counted on new or distrusted nodes.</summary>
     public int ProbationMax => _probation.GetMax();
 
-    /// <summary>Whether each replica of the current slice counts, in the order of the model's nodes.</summary>
+    /// <summary>Whether each replica of the current model slice counts, in the order of the model's nodes.</summary>
     public ReadOnlySpan<ReplicaCountStatus> Statuses => _statuses;
 
     /// <summary>The node table index of each node that stores the model, or -1.</summary>
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
-    /// <summary>The valid fetch announcements for the current slice, best first, with node indexes.</summary>
+    /// <summary>The valid fetch announcements for the current model slice, best first, with node indexes.</summary>
     public IReadOnlyList<(SliceFetchClaim Claim, int Node)> ValidClaims => _valid;
 
     /// <summary>
-    /// Counts the replicas of one slice and makes it the current slice. The planner leaves out this node's own fetch to
-    /// see whether that fetch is still needed.
+    /// Counts the replicas of one model slice and makes it the current slice. The planner leaves out this node's own
+    /// fetch to see whether that fetch is still needed.
     /// </summary>
     public SliceReplicaTally Count(int slice, bool withOwnClaim)
     {
@@ -105,7 +105,7 @@ internal sealed class ModelReplicaCounter
             ReplicaNeedRule.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
     }
 
-    /// <summary>Returns the index of the first fetch announcement for the given slice or a later one.</summary>
+    /// <summary>Returns the index of the first fetch announcement for this model slice or a later one.</summary>
     public int FindFirstClaim(int slice)
     {
         var low = 0;
@@ -119,7 +119,7 @@ internal sealed class ModelReplicaCounter
         return low;
     }
 
-    /// <summary>Checks a node's announcement that it is fetching a slice, ignoring failure domains.</summary>
+    /// <summary>Checks a node's announcement that it is fetching a model slice, ignoring failure domains.</summary>
     public ClaimCountStatus EvaluateClaim(SliceFetchClaim claim, int node, Urgency urgency) =>
         node < 0 ? ClaimCountStatus.NoRecord
         : _nodes.IsHolding(node) ? ClaimCountStatus.Holds
@@ -186,7 +186,7 @@ internal sealed class ModelReplicaCounter
     private NodePresence GetPresence(int holder) =>
         _nodeIndexes[holder] < 0 ? NodePresence.Lost : _nodes.Presences[_nodeIndexes[holder]];
 
-    /// <summary>Classifies a replica by the longer of its node's and its volume's time unavailable.</summary>
+    /// <summary>Classifies a replica by how long its node or volume has been away, whichever is longer.</summary>
     public NodePresence GetPresence(int holder, int slice)
     {
         var node = GetPresence(holder);
@@ -195,7 +195,7 @@ internal sealed class ModelReplicaCounter
         return volume > node ? volume : node;
     }
 
-    /// <summary>Whether the node reports that the volume with this slice is unavailable.</summary>
+    /// <summary>Whether the node reports that the volume with this model slice is unavailable.</summary>
     public bool IsAway(int holder, int slice) =>
         !Model.Holders[holder].Away.IsEmpty && Model.Holders[holder].Away.Contains(slice);
 
@@ -207,7 +207,7 @@ internal sealed class ModelReplicaCounter
         return awayMs < -_nodes.Timings.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
     }
 
-    /// <summary>Whether the owner wants the slice's space back. The replica counts, but needs a replacement.</summary>
+    /// <summary>Whether the owner wants this replica's space back. It counts, but needs a replacement.</summary>
     private bool IsLeaving(int holder, int slice) =>
         _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Explains to users whether each replica of a slice counts towards the target, as "counted: reason" or "not counted:
-/// reason". It reads state left by counting that slice, so it must run before the next slice is counted.
+/// Explains to users whether each replica of a model slice counts towards the target, as "counted: reason" or "not
+/// counted: reason". It reads state left by counting that slice, so it must run before the next slice is counted.
 /// </summary>
 internal sealed class ReplicaCountExplainer(
     PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, SliceReplicaTally count)

@@ -4,11 +4,11 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Counts the replicas of a slice and explains which of them count. <para> Not every advertised replica is reliable:
-/// two machines behind one router fail together, a node that has been offline for a week may never return, and a
-/// draining node is about to leave. Within a failure domain, the counter prefers a present node, then one in a shorter
-/// absence window, then one that is not draining, then the lowest id. <see cref="ReplicaNeedRule"/> decides how many
-/// more replicas are needed. </para> <para>An instance is valid for one view at one time, and is not
+/// Counts the replicas of a model slice and explains which of them count. <para> Not every advertised replica is
+/// reliable: two machines behind one router fail together, a node that has been offline for a week may never return,
+/// and a draining node is about to leave. Within a failure domain, the counter prefers a present node, then one in a
+/// shorter absence window, then one that is not draining, then the lowest id. <see cref="ReplicaNeedRule"/> decides how
+/// many more replicas are needed. </para> <para>An instance is valid for one view at one time, and is not
 /// thread-safe.</para>
 /// </summary>
 public sealed class SliceReplicaCounter
@@ -19,13 +19,13 @@ public sealed class SliceReplicaCounter
     /// <summary>Creates a replica counter for a snapshot of the network.</summary>
     public SliceReplicaCounter(SwarmView view, Instant now) => _nodes = new PlannerNodeTable(view, now);
 
-    /// <summary>Counts the replicas of one slice, without the per-node explanations.</summary>
+    /// <summary>Counts the replicas of one model slice, without the per-node explanations.</summary>
     public SliceReplicaCount Count(ModelView model, int slice) =>
         ToCount(GetModelTally(model).Count(slice, withOwnClaim: true), []);
 
     /// <summary>
-    /// Counts the replicas of one slice and explains, in node id order, whether each node that holds or fetches it
-    /// counts.
+    /// Counts the replicas of one model slice and explains, in node id order, whether each node that stores or fetches
+    /// it counts.
     /// </summary>
     public SliceReplicaCount Explain(ModelView model, int slice)
     {
@@ -34,7 +34,7 @@ public sealed class SliceReplicaCounter
         return ToCount(count, new ReplicaCountExplainer(_nodes, tally, slice, count).Write());
     }
 
-    /// <summary>Counts the replicas of a single slice. To count many slices, reuse one instance instead.</summary>
+    /// <summary>Counts the replicas of one model slice. To count many, reuse one instance instead.</summary>
     public static SliceReplicaCount Count(ModelView model, int slice, SwarmView view, Instant now) =>
         new SliceReplicaCounter(view, now).Count(model, slice);
 

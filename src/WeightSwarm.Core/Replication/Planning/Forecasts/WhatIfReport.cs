@@ -6,8 +6,8 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
 /// <summary>
-/// The effect of a scenario on one model: the current number of durable replicas of its worst slice, and the median and
-/// worst forecasts over all trials.
+/// The effect of a scenario on one model: the current number of durable replicas of the model's worst slice, and the
+/// median and worst forecasts over all trials.
 /// </summary>
 public sealed record ModelWhatIfResult(int Now, ModelRepairForecast Median, ModelRepairForecast Worst);
 
@@ -19,7 +19,7 @@ public sealed record WhatIfSimulationTotals(
     int Thin, int Endangered, int Critical, int Lost, long BytesToCopy, long BytesUnplaced)
     : IComparable<WhatIfSimulationTotals>
 {
-    /// <summary>Orders worse trials last: by lost models, then by the lower risk levels, then by bytes.</summary>
+    /// <summary>Sorts worse trials last: by models lost, then models at each lesser risk, then bytes.</summary>
     public int CompareTo(WhatIfSimulationTotals? other) => other is null ? 1
         : (Lost, Critical, Endangered, Thin, BytesUnplaced, BytesToCopy).CompareTo(
             (other.Lost, other.Critical, other.Endangered, other.Thin, other.BytesUnplaced, other.BytesToCopy));

@@ -9,7 +9,7 @@ internal readonly record struct FetchCandidateRank(int Rank, int Others, int Ful
     /// <summary>Planner passes to wait: one for others to notice the lost replica, one to hear from them.</summary>
     public const int PassesToBeSeen = 2;
 
-    /// <summary>The per-provider or per-country replica limit that moves this node back in line, or null.</summary>
+    /// <summary>The per-provider or per-country replica limit that lowers this node's rank, or null.</summary>
     public LocationAtReplicaLimit? Share { get; init; }
 
     /// <summary>

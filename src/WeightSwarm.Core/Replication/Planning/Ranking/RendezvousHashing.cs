@@ -7,28 +7,28 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// Weighted rendezvous hashing, which ranks the candidates for a slice without any communication. <para> Every node
-/// computes the same score for each candidate from the epoch salt, the placement group and the node id, and the lowest
-/// score ranks first. A node with twice the weight gets scores half as large, and so ranks first twice as often. Adding
-/// or removing a node changes no other score, so nodes with slightly different views agree on almost the whole ranking.
-/// </para> <para> Score = FixedPointNegativeLog2(H64(salt, group, node)) * 2^16 / weight, with ties broken by node id.
-/// The factor preserves resolution in the division. See Thaler and Ravishankar, "Using name-based mappings to increase
-/// hit rates" (1998), and for the logarithmic weighting Schindelhauer and Schomaker, "Weighted distributed hash tables"
-/// (SPAA 2005). </para> <para> H64 absorbs the 96 bytes as twelve big-endian words with SplitMix64's finaliser. Salt
-/// and group form one chain and the node id another, so that each is mixed only once per pass; the two results are then
-/// mixed together twice. It is not a cryptographic hash. As with any public order, a node that grinds ids can rank
-/// first for some slices until the salt changes. The defence against dishonest nodes is auditing, not the order.
-/// </para>
+/// Weighted rendezvous hashing, which ranks the candidate nodes for a model slice without any communication. <para>
+/// Every node computes the same score for each candidate from the epoch salt, the placement group and the node id, and
+/// the lowest score ranks first. A node with twice the weight gets scores half as large, and so ranks first twice as
+/// often. Adding or removing a node changes no other score, so nodes with slightly different views agree on almost the
+/// whole ranking. </para> <para> Score = FixedPointNegativeLog2(H64(salt, group, node)) * 2^16 / weight, with ties
+/// broken by node id. The factor preserves resolution in the division. See Thaler and Ravishankar, "Using name-based
+/// mappings to increase hit rates" (1998), and for the logarithmic weighting Schindelhauer and Schomaker, "Weighted
+/// distributed hash tables" (SPAA 2005). </para> <para> H64 absorbs the 96 bytes as twelve big-endian words with
+/// SplitMix64's finaliser. Salt and group form one chain and the node id another, so that each is mixed only once per
+/// pass; the two results are then mixed together twice. It is not a cryptographic hash. As with any public order, a
+/// node that grinds ids can rank first for some slices until the salt changes. The defence against dishonest nodes is
+/// auditing, not the order. </para>
 /// </summary>
 public static class RendezvousHashing
 {
-    /// <summary>Consecutive slices placed on the same nodes, since a model is usable only with all of them.</summary>
+    /// <summary>Consecutive model slices placed on the same nodes, since a model needs all its slices.</summary>
     public const int SlicesPerGroup = 8;
 
-    /// <summary>Slices per placement group for models larger than <see cref="LargeModelBytes"/>.</summary>
+    /// <summary>Model slices placed together, for models larger than <see cref="LargeModelBytes"/>.</summary>
     public const int SlicesPerLargeGroup = 32;
 
-    /// <summary>Size above which a model uses larger groups of slices that are placed together: 500 GiB.</summary>
+    /// <summary>Size above which a model's slices are placed on nodes in larger groups: 500 GiB.</summary>
     public const long LargeModelBytes = 500L << 30;
 
     private const int ScoreShift = 16;
@@ -36,7 +36,7 @@ public static class RendezvousHashing
     private const ulong JitterSeed = 0x6A69_7474_6572_2D31;
 
     /// <summary>
-    /// Computes a node's score for a group of slices that are placed together, from the epoch's salt,
+    /// Computes a node's score for a group of model slices that are placed together, from the epoch's salt,
     /// <see cref="GetGroupKey"/> and <see cref="GetWeight"/> (at least 1). Lower is better.
     /// </summary>
     public static ulong ComputeScore(Hash256 salt, Hash256 groupKey, NodeId node, ulong weight) =>
@@ -46,18 +46,18 @@ public static class RendezvousHashing
     public static ulong ComputeScore(ulong orderDigest, ulong nodeDigest, ulong weight) =>
         (FixedPointNegativeLog2.Compute(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
 
-    /// <summary>Hashes the epoch salt, slice placement group and node id to a uniform 64-bit value (H64).</summary>
+    /// <summary>Hashes the epoch salt, model slice group and node id to a uniform 64-bit value (H64).</summary>
     public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
         SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
 
-    /// <summary>Hashes the epoch salt and a placement group's key into a digest reused for all candidates.</summary>
+    /// <summary>Hashes the epoch salt and a model slice group's key into a digest reused for all nodes.</summary>
     public static ulong ComputeOrderDigest(Hash256 salt, Hash256 groupKey) =>
         SplitMix64.Absorb(SplitMix64.Absorb(OrderSeed, salt), groupKey);
 
     /// <summary>Mixes a node id into a digest that is reused for all groups.</summary>
     public static ulong ComputeNodeDigest(NodeId node) => SplitMix64.Absorb(NodeSeed, node.Hash);
 
-    /// <summary>Returns the key of the placement group that contains a slice.</summary>
+    /// <summary>Returns the key of a model slice's group (consecutive slices placed on the same nodes).</summary>
     public static Hash256 GetGroupKey(Entry model, int slice)
     {
         Span<byte> name = stackalloc byte[Hash256.Size + sizeof(int)];
@@ -66,7 +66,7 @@ public static class RendezvousHashing
         return Hash256.Compute(name);
     }
 
-    /// <summary>Returns the number of slices per placement group of a model.</summary>
+    /// <summary>Returns how many consecutive slices of a model are placed on the same nodes.</summary>
     public static int GetGroupSize(Entry model) => model.Bytes > LargeModelBytes ? SlicesPerLargeGroup : SlicesPerGroup;
 
     /// <summary>
@@ -98,7 +98,7 @@ public static class RendezvousHashing
         return rank;
     }
 
-    /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that is stable for a node and slice.</summary>
+    /// <summary>Returns a delay in [0, <paramref name="boundMs"/>), fixed per node and model slice.</summary>
     public static long GetJitterMs(ulong orderDigest, ulong nodeDigest, int slice, long boundMs)
     {
         if (boundMs <= 0) return 0;

@@ -3,13 +3,13 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Limits the slices that a node has announced it will fetch but has not fetched yet. Other nodes leave such slices
-/// alone, so a node announces only what it can fetch soon. <para> The limit is min(4, free space / 100 GiB + 1) nominal
-/// slices (1 GiB, or the policy's slice size if larger). It is applied in bytes, so that small slices are not slow: up
-/// to four times as many of them fit. The first fetch is always allowed, whatever its size. While the circuit breaker
-/// is open, the limit is one nominal slice. </para> <para> Repairs of a last replica (urgency U0) have a separate
-/// limit, which the circuit breaker does not reduce, so that nothing delays them. Without it, when 30 % of 2,000
-/// simulated nodes failed, the slowest of them waited half an hour behind less urgent repairs. </para>
+/// Limits the model slices that a node has announced it will fetch but has not fetched yet. Other nodes leave such
+/// slices alone, so a node announces only what it can fetch soon. <para> The limit is min(4, free space / 100 GiB + 1)
+/// nominal slices (1 GiB, or the policy's slice size if larger). It is applied in bytes, so that small slices are not
+/// slow: up to four times as many fit. The first fetch is always allowed, whatever its size. While the mass-outage
+/// circuit breaker is open, the limit is one nominal slice. </para> <para> Repairs of a last replica (urgency U0) have
+/// a separate limit, which the breaker does not reduce, so that nothing delays them. Without it, when 30 % of 2,000
+/// simulated nodes failed, the slowest such repair waited half an hour behind less urgent ones. </para>
 /// </summary>
 internal sealed class FetchClaimBudget
 {
@@ -28,7 +28,7 @@ internal sealed class FetchClaimBudget
         ClaimsLimit = slots == 0 ? 0 : (int)Math.Min(1 << 10, own.ClaimLimit) * SmallClaimsPerClaim;
     }
 
-    /// <summary>Maximum total size of the unfinished announced fetches. A single slice may exceed it.</summary>
+    /// <summary>Maximum total size of unfinished announced fetches. A single model slice may exceed it.</summary>
     public long BytesLimit { get; }
 
     /// <summary>Maximum number of unfinished announced fetches.</summary>

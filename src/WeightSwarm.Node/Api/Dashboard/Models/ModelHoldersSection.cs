@@ -51,7 +51,7 @@ internal static class ModelHoldersSection
         })}</ul></li>
         """);
 
-    /// <summary>Describes a node's slice count, whether it is offline, and why its copy may not be counted.</summary>
+    /// <summary>Describes a node's model slice count, if it is offline, and why its copy may not count.</summary>
     private static string DescribeHolder(SliceStateRow row, HolderInfo? holder, WhyReply why, string node)
     {
         var has = row.Held == row.Kinds.Length ? "all parts"
