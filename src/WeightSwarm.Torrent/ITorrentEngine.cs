@@ -156,8 +156,8 @@ public sealed record TorrentSpec
     /// <summary>The absolute path of the folder that contains, or will contain, the torrent's own folder.</summary>
     public required string SaveFolder { get; init; }
     /// <summary>
-    /// The number of pieces per slice, for volumes without sparse files; otherwise 0. If set, a file that spans several
-    /// slices is stored as a folder of the same name with one file per slice: PATH/slice-00012.
+    /// The number of torrent pieces per model slice, for volumes without sparse files; otherwise 0. If set, a file that
+    /// spans several slices is stored as a folder of the same name with one file per slice: PATH/slice-00012.
     /// </summary>
     public int SlicePieces { get; init; }
     /// <summary>Initial priorities, one byte per piece: 0 (not wanted) to 7. If empty, all are normal.</summary>

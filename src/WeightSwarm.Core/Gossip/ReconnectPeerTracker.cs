@@ -11,7 +11,7 @@ internal sealed class ReconnectPeerTracker(
 {
     private List<RememberedPeer> _anchors = [];
 
-    /// <summary>Requests that the anchor peers, dialled first after a restart, be saved if they changed.</summary>
+    /// <summary>Asks to save the peers to dial first after a restart (anchors), if they have changed.</summary>
     public void Update()
     {
         Session? oldest = null, second = null;

@@ -36,7 +36,8 @@ internal sealed class Session(
     /// <summary>Whether the peer's hello has been accepted.</summary>
     public bool IsEstablished { get; set => field = links.Track(field, value); }
     /// <summary>
-    /// Whether the peer keeps charters and catalogue entries after their leases expire; false for version 0.1 peers.
+    /// Whether the peer keeps network rules and catalogue entries after their leases expire; false for version 0.1
+    /// peers.
     /// </summary>
     public bool KeepsCatalogue { get; set; }
     /// <summary>The peer's shared liveness state; set after the handshake.</summary>

@@ -27,7 +27,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
 
     private Timings Timings => parts.Records.Timings;
 
-    /// <summary>Notes that the plan may be out of date if the input can affect slices, fetches or space.</summary>
+    /// <summary>Flags the plan as possibly stale if the input can affect model slices, fetches or space.</summary>
     public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
         or CoreInput.Bootstrap or CoreInput.PeersRestored or CoreInput.AddressesDiscovered or CoreInput.DialBackEnded
@@ -49,7 +49,7 @@ internal sealed class PlannerScheduler(SwarmComponents parts)
         return isDue;
     }
 
-    /// <summary>Returns the time (monotonic) at which the next pass is due.</summary>
+    /// <summary>Returns the monotonic time at which the replication planner is next due to run.</summary>
     public long GetNextDueMs(Instant now) =>
         Math.Max(parts.Replication.PlanDueMs, MayDiffer(now) ? long.MinValue : _validUntilMs);
 

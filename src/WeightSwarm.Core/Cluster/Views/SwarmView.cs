@@ -17,11 +17,11 @@ public sealed record SwarmView
     public required long Version { get; init; }
     /// <summary>The node that this view belongs to.</summary>
     public required NodeId Self { get; init; }
-    /// <summary>The network-wide settings from the charter (the signed network rules).</summary>
+    /// <summary>The network-wide settings from the signed network rules.</summary>
     public required Policy Policy { get; init; }
-    /// <summary>The current period's salt for assigning slices by rendezvous hashing; same on all nodes.</summary>
+    /// <summary>This period's salt for placing model slices by rendezvous hashing; same on all nodes.</summary>
     public required Hash256 EpochSalt { get; init; }
-    /// <summary>The current slice placement period. Fetches announced in earlier periods take precedence.</summary>
+    /// <summary>The current period for placing model slices. Fetches announced in earlier ones rank first.</summary>
     public ulong Epoch { get; init; }
     /// <summary>Every node with a live record, this one included.</summary>
     public required ImmutableSortedDictionary<NodeId, NodeView> Nodes { get; init; }
@@ -50,14 +50,14 @@ public sealed record SwarmView
     }
 }
 
-/// <summary>A snapshot of one network member, as known to the node that built the view.</summary>
+/// <summary>A snapshot of one network member, as known to the node that took the snapshot.</summary>
 public sealed record NodeView
 {
     /// <summary>The node's id.</summary>
     public required NodeId Id { get; init; }
     /// <summary>Total disk space that the node donates to the network, in bytes.</summary>
     public required long DonatedBytes { get; init; }
-    /// <summary>Space available for more slices, in bytes.</summary>
+    /// <summary>Space available for more model slices, in bytes.</summary>
     public required long FreeBytes { get; init; }
     /// <summary>The operator label from the node's record; empty for none.</summary>
     public string Operator { get; init; } = "";
@@ -104,7 +104,7 @@ public sealed record NodeView
 /// </summary>
 public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, ImmutableArray<SliceFetchClaim> Claims)
 {
-    /// <summary>Announced slice deletions, including this node's, ordered by slice and then node id.</summary>
+    /// <summary>Announced deletions of model slices, including this node's, ordered by slice, then node id.</summary>
     public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
     /// <summary>When the model's catalogue entry was last changed, in Unix milliseconds; 0 if unknown.</summary>
     public long ChangedMs { get; init; }
@@ -117,13 +117,13 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
     /// <summary>Whether the model is still at its download URL, according to the nodes that store it.</summary>
     public DownloadOriginVerdict Origin { get; init; } = DownloadOriginVerdict.Unwatched;
 
-    /// <summary>Returns the catalogue entry's replica target per slice, or else the network's default.</summary>
+    /// <summary>Returns the replica target per model slice: the catalogue entry's, or the network default.</summary>
     public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
 
     /// <summary>
-    /// Returns the target number of replicas per slice. If the model has changed or disappeared at its download URL,
-    /// the target rises by a third, up to two extra replicas. Any more would be fetched and deleted in a loop, because
-    /// daemons that do not check URLs would treat them as surplus.
+    /// Returns the target number of replicas per model slice. If the model has changed or disappeared at its download
+    /// URL, the target rises by a third, up to two extra replicas. Any more would be fetched and deleted in a loop,
+    /// because daemons that do not check URLs would treat them as surplus.
     /// </summary>
     public int GetTarget(Policy policy)
     {
@@ -132,22 +132,22 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
     }
 }
 
-/// <summary>The slices of a model that one node reports holding.</summary>
+/// <summary>The slices of a model that one node says it stores.</summary>
 /// <param name="Node">The holder.</param>
 /// <param name="Verified">Slices whose pieces it has all verified.</param>
 /// <param name="Releasing">Slices that its owner is reclaiming. They count until others have replaced them.</param>
 /// <param name="InPlace">Whether the data is the owner's own files, outside any donation.</param>
 public sealed record Holder(NodeId Node, SliceSet Verified, SliceSet Releasing, bool InPlace)
 {
-    /// <summary>Slices in the holder's trash. They do not count as replicas, but can still be fetched.</summary>
+    /// <summary>Model slices in the node's trash. They do not count as replicas, but can still be fetched.</summary>
     public SliceSet Trash { get; init; } = SliceSet.Empty;
-    /// <summary>Verified slices on an unavailable volume. Each counts like a replica on an offline node.</summary>
+    /// <summary>Verified model slices on an unavailable volume. Each counts like an offline node's replica.</summary>
     public SliceSet Away { get; init; } = SliceSet.Empty;
-    /// <summary>When the holder's volume became unavailable, in Unix ms by its clock; 0 if it is available.</summary>
+    /// <summary>When the storing node's volume became unavailable, in Unix ms by its clock; 0 if available.</summary>
     public long AwaySinceMs { get; init; }
 }
 
-/// <summary>A node's announcement that it is fetching a slice.</summary>
+/// <summary>A node's announcement that it is fetching a model slice.</summary>
 /// <param name="Node">The claimant.</param>
 /// <param name="Slice">Slice index.</param>
 /// <param name="Epoch">The epoch whose salt was used for the score.</param>
@@ -158,7 +158,7 @@ public sealed record Holder(NodeId Node, SliceSet Verified, SliceSet Releasing, 
 public sealed record SliceFetchClaim(
     NodeId Node, int Slice, ulong Epoch, ulong Score, int ProgressPercent, long ProgressAtMs)
 {
-    /// <summary>When the viewing node first saw this attempt to fetch the slice, on its own monotonic clock.</summary>
+    /// <summary>When the viewing node first saw this fetch attempt, on its own monotonic clock.</summary>
     public long StartedMs { get; init; } = ProgressAtMs;
 
     /// <summary>Whether the fetching node must prove its progress before this announcement is accepted.</summary>

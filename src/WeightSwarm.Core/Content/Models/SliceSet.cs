@@ -12,10 +12,10 @@ public sealed class SliceSet : IEquatable<SliceSet>
     /// <summary>The empty set.</summary>
     public static SliceSet Empty { get; } = new([]);
 
-    /// <summary>Returns slices 0 to <paramref name="count"/> - 1.</summary>
+    /// <summary>Returns model slices 0 to <paramref name="count"/> - 1.</summary>
     public static SliceSet All(int count) => Create(Enumerable.Range(0, count));
 
-    /// <summary>Creates a set of the given slices.</summary>
+    /// <summary>Creates a set of the given model slice numbers.</summary>
     public static SliceSet Create(IEnumerable<int> slices)
     {
         var bits = new List<byte>();
@@ -40,22 +40,22 @@ public sealed class SliceSet : IEquatable<SliceSet>
     /// <summary>Returns the bitmap without trailing zero bytes.</summary>
     public byte[] ToBitmap() => (byte[])_bits.Clone();
 
-    /// <summary>Whether the slice is in the set.</summary>
+    /// <summary>Whether the model slice is in the set.</summary>
     public bool Contains(int slice) => slice >> 3 < _bits.Length && (_bits[slice >> 3] >> (slice & 7) & 1) != 0;
 
-    /// <summary>Number of slices in the set.</summary>
+    /// <summary>Number of model slices in the set.</summary>
     public int Count => _bits.Sum(b => BitOperations.PopCount(b));
 
     /// <summary>Whether the set is empty.</summary>
     public bool IsEmpty => _bits.Length == 0;
 
-    /// <summary>Returns a copy with one slice added.</summary>
+    /// <summary>Returns a copy with one model slice added.</summary>
     public SliceSet With(int slice) => Create(Slices.Append(slice));
 
-    /// <summary>Returns a copy with one slice removed.</summary>
+    /// <summary>Returns a copy with one model slice removed.</summary>
     public SliceSet Without(int slice) => Create(Slices.Where(s => s != slice));
 
-    /// <summary>The slices in ascending order.</summary>
+    /// <summary>The model slice numbers in ascending order.</summary>
     public IEnumerable<int> Slices
     {
         get

@@ -7,10 +7,10 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
 /// Decides whether this node should subscribe to catalogue shards (buckets) that have too few subscribers. A shard
-/// needs twice as many subscribers as the replica target, all online, no longer new and with space for a slice;
-/// otherwise a large model or a few departures could leave no node able to take missing slices. The nodes with space
-/// and the lowest hash score for the shard fill the gap. Each node decides for itself, with approximately the same
-/// result.
+/// needs twice as many subscribers as the replica target. Each must be online, known long enough to be trusted, and
+/// have space for a model slice. Otherwise a large model or a few departures could leave no node able to take missing
+/// slices. The nodes with space and the lowest hash score for the shard fill the gap. Each node decides for itself,
+/// with approximately the same result.
 /// </summary>
 internal static class UndersubscribedShardSelector
 {

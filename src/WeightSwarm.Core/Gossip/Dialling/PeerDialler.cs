@@ -126,7 +126,7 @@ internal sealed class PeerDialler(
         return best.Count == 0 ? null : best[(int)random.NextBelow(best.Count)];
     }
 
-    /// <summary>Returns an address's trust level. A new node has none, unless it is a saved anchor peer.</summary>
+    /// <summary>Returns an address's trust level; none for a new node, unless saved as a long-lived peer.</summary>
     private PeerTrustLevel GetTrust(PeerAddress address) =>
         address.Trust == PeerTrustLevel.Anchor ? PeerTrustLevel.Anchor
         : address.Peer is not { } peer || members.IsOnProbation(peer) ? PeerTrustLevel.None

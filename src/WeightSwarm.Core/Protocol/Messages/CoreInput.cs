@@ -7,7 +7,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>An event for the protocol core to handle.</summary>
+/// <summary>An event for the node's replication state machine to handle.</summary>
 public abstract record CoreInput
 {
     private CoreInput()
@@ -31,16 +31,17 @@ public abstract record CoreInput
     public sealed record FrameArrived(SessionId Session, V1.Frame Frame) : CoreInput;
 
     /// <summary>
-    /// The I/O layer detected a protocol violation that the core cannot see: an invalid frame, an unrequested answer or
-    /// a slow reader. <paramref name="Peer"/> and <paramref name="Remote"/> identify the peer if the stream is gone.
+    /// The I/O layer detected a protocol violation that the replication state machine cannot see: an invalid frame, an
+    /// unrequested answer or a slow reader. <paramref name="Peer"/> and <paramref name="Remote"/> identify the peer if
+    /// the stream is gone.
     /// </summary>
     public sealed record ViolationDetected(
         SessionId Session, NodeId Peer, IPAddress Remote, ProtocolViolation Violation, string Detail) : CoreInput;
 
-    /// <summary>The event loop that drives the core ran late by the given number of milliseconds.</summary>
+    /// <summary>The replication state machine's event loop ran late by this many milliseconds.</summary>
     public sealed record Lagged(long Ms) : CoreInput;
 
-    /// <summary>A dial requested by the core failed.</summary>
+    /// <summary>An attempt to dial a peer, requested by the replication state machine, failed.</summary>
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
 
     /// <summary>An attempt to connect back to a peer, to test that it is reachable, has ended.</summary>
@@ -62,14 +63,15 @@ public abstract record CoreInput
     public sealed record RecordsRestored(IReadOnlyList<ReadOnlyMemory<byte>> Envelopes) : CoreInput;
 
     /// <summary>
-    /// Publish a record, such as a charter or catalogue entry, that was signed with a key held on this machine.
+    /// Publish a record, such as the network rules or a catalogue entry, that was signed with a key held on this
+    /// machine.
     /// </summary>
     public sealed record Publish(Record Record) : CoreInput;
 
     /// <summary>The information that this node publishes about itself has changed.</summary>
     public sealed record DescriptionChanged(NodeSelfDescription Self) : CoreInput;
 
-    /// <summary>The space available for another slice changed.</summary>
+    /// <summary>The disk space available for another model slice changed.</summary>
     public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
     {
         /// <summary>
@@ -80,8 +82,8 @@ public abstract record CoreInput
             ImmutableSortedDictionary<Hash256, long>.Empty;
 
         /// <summary>
-        /// By model id, the slices being fetched whose size is already subtracted from the available space. Null means
-        /// all of them. A fetch that has just started may be missing, because its model must be opened first.
+        /// The model slices being fetched whose size is already subtracted from the available space, by model id. Null
+        /// means all of them. A fetch that has just started may be missing, because its model must be opened first.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, SliceSet>? Reserved { get; init; }
 
@@ -101,28 +103,28 @@ public abstract record CoreInput
     /// </summary>
     public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
 
-    /// <summary>Every piece of a slice is verified and flushed to disk.</summary>
+    /// <summary>Every torrent piece of a model slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>This node has these model slices, from an earlier run or in the user's own seeded files.</summary>
     public sealed record SlicesHeld(Hash256 Model, SliceSet Slices, bool InPlace) : CoreInput;
 
     /// <summary>
-    /// All stored slices from previous runs have been reported through <see cref="SlicesHeld"/>. Any other slice that
-    /// those runs advertised is gone.
+    /// All model slices stored by previous runs have been reported through <see cref="SlicesHeld"/>. Any other slice
+    /// that those runs advertised is gone.
     /// </summary>
     public sealed record StartupLoadCompleted : CoreInput;
 
-    /// <summary>The held slices of a model that are on an unavailable volume; empty once the volume is back.</summary>
+    /// <summary>A model's stored slices that are on an unavailable volume; empty once the volume is back.</summary>
     public sealed record SlicesAway(Hash256 Model, SliceSet Slices) : CoreInput;
 
-    /// <summary>A held slice is no longer known to be intact.</summary>
+    /// <summary>A model slice stored on this node is no longer known to be intact.</summary>
     public sealed record SliceLost(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>This node no longer serves any slice of a model, either from storage or from its trash.</summary>
     public sealed record ModelDropped(Hash256 Model) : CoreInput;
 
-    /// <summary>Progress of a fetch: a percentage, and the parts of the slice that are verified on disk.</summary>
+    /// <summary>A fetch's progress: a percentage, and the parts of the model slice verified on disk.</summary>
     public sealed record SliceProgress(Hash256 Model, int Slice, int Percent, SliceProgressMap Parts) : CoreInput;
 
     /// <summary>A fetch failed.</summary>
@@ -138,8 +140,8 @@ public abstract record CoreInput
     public sealed record ModelsWanted(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>
-    /// A challenge ended in which another node had to prove that it has a slice. <paramref name="TicketMs"/> is when
-    /// that node says it announced that it plans to delete its own copy; 0 if it has not.
+    /// A challenge ended in which another node had to prove that it has a model slice. That node may also plan to
+    /// delete its own copy: <paramref name="TicketMs"/> is when it says it announced this, or 0 if it has not.
     /// </summary>
     public sealed record ProofEnded(
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, StorageChallengeOutcome Outcome, long TicketMs)
@@ -149,7 +151,7 @@ public abstract record CoreInput
     public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
         : CoreInput;
 
-    /// <summary>A challenge ended in which another node had to hash its copy of a slice within a time limit.</summary>
+    /// <summary>A challenge ended in which another node had to hash a stored model slice within a time limit.</summary>
     public sealed record TimedEnded(CopyKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
 
     /// <summary>
@@ -165,7 +167,7 @@ public abstract record CoreInput
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashHeld(Hash256 Model, SliceSet Slices) : CoreInput;
 
-    /// <summary>The time that the core gave in <c>NextBroadcastMs</c> has been reached.</summary>
+    /// <summary>The time for the next gossip broadcast, given by <c>NextBroadcastMs</c>, has come.</summary>
     public sealed record BroadcastDue : CoreInput;
 
     /// <summary>The periodic timer fired.</summary>

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>Identifies a replica: one holder's copy of one slice.</summary>
+/// <summary>Identifies a replica: one node's copy of one model slice.</summary>
 public readonly record struct CopyKey(NodeId Holder, Hash256 Model, int Slice) : IComparable<CopyKey>
 {
     /// <inheritdoc/>

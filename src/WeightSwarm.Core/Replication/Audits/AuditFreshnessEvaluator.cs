@@ -25,7 +25,7 @@ public enum ReplicaEvidence
     NoAuditor,
     /// <summary>The replica is on a local volume that is unavailable.</summary>
     Away,
-    /// <summary>The replica failed this node's audit: its node sent wrong data or said it lacks the slice.</summary>
+    /// <summary>The replica failed this node's audit: its node sent wrong data or denied storing it.</summary>
     Failed,
 }
 

@@ -13,15 +13,15 @@ public enum AuditVerdict
     /// <summary>The replica had failed an audit, and has since proved enough Merkle leaves to count again.</summary>
     Cleared,
     /// <summary>
-    /// The node denied having the slice. It is challenged again once its updated list of stored slices has had time to
-    /// arrive.
+    /// The node denied having the model slice. It is challenged again once its updated list of stored slices has had
+    /// time to arrive.
     /// </summary>
     Denied,
     /// <summary>The replica failed the audit and no longer counts towards the replica target.</summary>
     Failed,
 }
 
-/// <summary>The circumstances in which a challenge ended.</summary>
+/// <summary>The circumstances in which an audit (a challenge to prove that a replica is stored) ended.</summary>
 /// <param name="UnixMs">The time at which it ended.</param>
 /// <param name="IsAdvertised">Whether the holding advertises the slice on an available volume.</param>
 /// <param name="HolderStartMs">The holder's start time according to its own record, in Unix milliseconds.</param>

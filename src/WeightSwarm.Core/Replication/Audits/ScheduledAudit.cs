@@ -11,7 +11,7 @@ internal enum AuditCause
     Restart,
     /// <summary>The replica is newly advertised.</summary>
     FirstHolding,
-    /// <summary>In an earlier challenge, the node said that it did not have the slice.</summary>
+    /// <summary>In an earlier challenge, the node said that it did not have the model slice.</summary>
     Denial,
     /// <summary>This replica, or another on the same node, failed an audit.</summary>
     Failure,

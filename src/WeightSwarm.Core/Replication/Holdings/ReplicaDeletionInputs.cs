@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>Another node that advertises the slice that this node wants to delete.</summary>
+/// <summary>Another node that advertises the model slice that this node wants to delete.</summary>
 /// <param name="Node">The holder's id.</param>
 /// <param name="Domains">The holder's failure domains. Two holders that share one count once.</param>
 /// <param name="Counts">Whether the holder is online, not draining, and not releasing the slice for its owner.</param>
@@ -16,23 +16,23 @@ internal sealed record OtherSliceHolder(
 internal sealed record ReplicaDeletionInputs
 {
     public required int Target { get; init; }
-    /// <summary>Other nodes that advertise the slice, ordered by node id.</summary>
+    /// <summary>Other nodes that advertise the model slice, ordered by node id.</summary>
     public required ImmutableArray<OtherSliceHolder> Holders { get; init; }
-    /// <summary>Other nodes' announced intents to delete their replicas of the slice.</summary>
+    /// <summary>Other nodes' announced plans to delete their replicas of the model slice.</summary>
     public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
-    /// <summary>Whether this node still wants to delete the slice.</summary>
+    /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
     public bool Wanted { get; init; } = true;
     /// <summary>
-    /// Whether the owner's deadline for freeing space has passed, so that the slice is deleted without proof of other
-    /// replicas.
+    /// Whether the owner's deadline for freeing space has passed, so that the model slice is deleted without proof of
+    /// other replicas.
     /// </summary>
     public bool DeadlinePassed { get; init; }
-    /// <summary>The reason why this node may not delete any slice now, or null if it may.</summary>
+    /// <summary>The reason why this node may not delete any model slice now, or null if it may.</summary>
     public string? BlockedReason { get; init; }
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
     public bool MonitorsUnreachable { get; init; }
     public int Neighbours { get; init; }
-    /// <summary>Whether this node may announce one more planned slice deletion.</summary>
+    /// <summary>Whether this node may announce one more planned deletion of a model slice.</summary>
     public bool MayAnnounce { get; init; } = true;
 
     /// <summary>

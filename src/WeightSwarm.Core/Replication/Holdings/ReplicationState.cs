@@ -110,7 +110,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.Trash = SliceSet.Create(slices.Slices.Except(held.Slices.Slices));
     }
 
-    /// <summary>Sets the slices whose space the owner wants back, and which other nodes are asked to replace.</summary>
+    /// <summary>Sets the model slices whose space the owner wants back. Peers are asked to replace them.</summary>
     public void SetReleasing(IReadOnlyDictionary<Hash256, SliceSet> slices)
     {
         foreach (var (model, held) in _held)
@@ -124,8 +124,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Publishes that this node no longer has the slice, before its data moves to the trash. Called only when a replica
-    /// is deliberately deleted.
+    /// Publishes that this node no longer has a model slice, before its data moves to the trash. Called only when a
+    /// replica is deliberately deleted.
     /// </summary>
     public void ReleaseSlice(Hash256 model, int slice, Timings timings, Instant now)
     {
@@ -137,8 +137,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Sets the slices whose volume is unavailable and publishes the change immediately. They remain held, like the
-    /// replicas of an offline node.
+    /// Sets the model slices whose volume is unavailable and publishes the change immediately. They still count as
+    /// stored, like the replicas of an offline node.
     /// </summary>
     public void SetUnavailableSlices(Hash256 model, SliceSet slices, Timings timings, Instant now)
     {
@@ -151,7 +151,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         PublishHolding(model, held, timings, now);
     }
 
-    /// <summary>Starts fetching a slice that a local program wants, unless this node refuses the model.</summary>
+    /// <summary>Starts fetching a model slice for a local program, unless this node refuses the model.</summary>
     public void OnFetchRequested(Entry entry, int slice)
     {
         if (Declines.FindMatchingRule(entry) is null) outbox.Add(new CoreOutput.StartFetch(entry.ModelId, slice));
@@ -160,7 +160,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public void OnSliceVerified(Hash256 model, int slice) =>
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
 
-    /// <summary>Immediately publishes that this node no longer has a lost slice.</summary>
+    /// <summary>Immediately publishes that this node no longer has a lost model slice.</summary>
     public void OnSliceLost(Hash256 model, int slice, Timings timings, Instant now)
     {
         // Even an empty holding would reveal the id of a model that this node never offered.
@@ -171,7 +171,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         PublishHolding(model, held, timings, now);
     }
 
-    /// <summary>Announces that this node no longer holds a model, if it ever announced holding it.</summary>
+    /// <summary>Announces that this node no longer stores a model, if it ever announced storing it.</summary>
     public void DropModel(Hash256 model, Timings timings, Instant now)
     {
         if (!_held.TryGetValue(model, out var held)
@@ -202,8 +202,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public long PlanDueMs => _nextPassMs;
 
     /// <summary>
-    /// Returns the monotonic time at which the next record must be published. While slices from the last run are still
-    /// being loaded, ignores records that must wait for that load.
+    /// Returns the monotonic time at which the next record must be published. While model slices from the last run are
+    /// still being loaded, ignores records that must wait for that load.
     /// </summary>
     public long GetNextDueMs(Timings timings, bool isRecovering, Instant now)
     {
@@ -235,8 +235,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Publishes changes to this node's slice lists and fetch progress. Slices announced before the last restart are
-    /// not retracted until startup loading has finished.
+    /// Publishes changes to this node's fetch progress and its lists of stored model slices. Slices announced before
+    /// the last restart are not retracted until startup loading has finished.
     /// </summary>
     public void Update(Timings timings, bool isRecovering, Instant now)
     {
@@ -254,8 +254,9 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Registers a model's slice list published before the last restart, so that it is replaced even if nothing is
-    /// stored now. Slices that are still unavailable keep their original <paramref name="awaySinceMs"/>.
+    /// Registers the list of a model's stored slices that was published before the last restart, so that it is replaced
+    /// even if nothing is stored now. Slices that are still unavailable keep their original
+    /// <paramref name="awaySinceMs"/>.
     /// </summary>
     public void RestoreHolding(Hash256 model, long awaySinceMs)
     {
@@ -266,21 +267,21 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
 
-    /// <summary>Republishes all slice lists at the next tick, as peers have newer records from this node.</summary>
+    /// <summary>Republishes this node's model slice lists next tick, as peers have newer records from it.</summary>
     public void Republish()
     {
         foreach (var held in _held.Values) held.Dirty = true;
         _idleUntilMs = long.MinValue;
     }
 
-    /// <summary>Monotonic time of the oldest slice list that this node has published since startup.</summary>
+    /// <summary>Monotonic time of the oldest list of stored model slices published since startup.</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>
-    /// Returns up to <paramref name="max"/> current records that list this node's slices. Once startup loading has
-    /// finished, records from before this run are marked for republishing instead, since another node may have used
-    /// this key.
+    /// Returns up to <paramref name="max"/> current records that list the model slices on this node. Once startup
+    /// loading has finished, records from before this run are marked for republishing instead, since another node may
+    /// have used this node's key.
     /// </summary>
     public IReadOnlyList<Record> GetCurrentHoldings(int max, bool isRecovering)
     {

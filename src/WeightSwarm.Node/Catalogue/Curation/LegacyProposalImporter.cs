@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
 /// Imports the model proposals that older versions left in the database, including expired ones, into the queue of
-/// models to be catalogued. Must start before the swarm core, which drops expired records.
+/// models to be catalogued. Must start before the replication state machine, which drops expired records.
 /// </summary>
 internal sealed class LegacyProposalImporter(NodeStore store, NodeKey key) : IHostedService
 {

@@ -178,7 +178,7 @@ internal sealed class ModelRestorer(
 
     /// <summary>
     /// Fetches and verifies the files. If verification fails, rehashes all staged data and retries once, because after
-    /// a system crash the saved progress may claim more than reached the disk.
+    /// a system crash the saved progress may include data that never reached the disk.
     /// </summary>
     private async Task<long> FetchAndVerifyAsync(
         RestoreFileSelection selection, bool swarmOnly, RestoreStagingFolder staging, Action<RestoreProgress> report,

@@ -33,7 +33,7 @@ internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray
     public RestoreFileSelection Except(IReadOnlySet<int> indexes) =>
         new(Content, Indexes.RemoveAll(indexes.Contains));
 
-    /// <summary>Returns the slices that overlap the selected files, ascending.</summary>
+    /// <summary>Returns the model slices that overlap the selected files, ascending.</summary>
     public IEnumerable<int> GetSlices() => Indexes.Select(i => Content.Metainfo.Files[i])
         .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces))
         .Select(Content.Entry.GetSliceIndex).Distinct();

@@ -5,8 +5,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Posts a fixed input to the swarm core's event loop at a requested time. The timer runs only while something is due,
-/// so an idle node sleeps. Call <see cref="Set"/> only on the event loop's thread.
+/// Posts a fixed input to the replication state machine's event loop at a requested time. The timer runs only while
+/// something is due, so an idle node sleeps. Call <see cref="Set"/> only on the event loop's thread.
 /// </summary>
 internal sealed class SwarmCoreTimer : IAsyncDisposable
 {

@@ -33,8 +33,9 @@ internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelM
         cancellation);
 
     /// <summary>
-    /// Removes candidate entries that are a different subset of the same commit: they lack one of the folder's files,
-    /// and the other sizes match. Such a folder is not a damaged copy, so it may be added as a separate entry.
+    /// Removes candidate entries that hold a different subset of the same commit's files. Such an entry lacks one of
+    /// the folder's files, and the files that both have match in size. The folder is then not a damaged copy, so it may
+    /// be added as a separate entry.
     /// </summary>
     public async Task<CatalogueMatchCandidates> ExcludeSelectionsAsync(
         CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)

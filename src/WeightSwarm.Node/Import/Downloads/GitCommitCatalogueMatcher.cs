@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 internal sealed class GitCommitCatalogueMatcher(
     SwarmInbox inbox, ModelMetadataProvider contents, CatalogueKeySelector keys, CatalogueService catalogue)
 {
-    /// <summary>Adds to the plan the entry that has all of its files, if any, and those that lack some.</summary>
+    /// <summary>Records in the plan the catalogue entry with all the planned files, and those lacking some.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {

@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
 /// Discovers other nodes of the network through the mainline DHT (BEP 5). Announces the gossip port under the SHA-1 of
-/// the network id, and passes addresses announced by others to the core. Anyone can announce anything, so an address is
-/// only a dial candidate until a member key responds there. Disabled on loopback.
+/// the network id, and passes addresses announced by others to the replication state machine. Anyone can announce
+/// anything, so an address is only a dial candidate until a member key responds there. Disabled on loopback.
 /// </summary>
 internal sealed partial class DhtPeerDiscovery(
     DaemonOptions options, TorrentEngineHost engine, SwarmInbox inbox, GossipServer server, ReachabilityTracker reach,

@@ -3,9 +3,9 @@ using System.Net.Sockets;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// Restricts the IP addresses that a model's download origin may resolve to. Curators choose origins and every node
-/// contacts them, so a name that resolves into the owner's LAN would allow request forgery (SSRF). Multicast and the
-/// special-purpose ranges of RFC 6890 and RFC 8190 do not count as public.
+/// Restricts the IP addresses that a model's download URL may resolve to. Anyone allowed to add models can choose such
+/// a URL and every node contacts it, so a name that resolves into the owner's LAN would allow request forgery (SSRF).
+/// Multicast and the special-purpose ranges of RFC 6890 and RFC 8190 do not count as public.
 /// </summary>
 /// <param name="Public">Allow internet addresses. False for a daemon that listens on loopback.</param>
 /// <param name="Private">Allow private and link-local addresses, if the owner opts in.</param>

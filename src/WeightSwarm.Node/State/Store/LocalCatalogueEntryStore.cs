@@ -26,7 +26,7 @@ internal sealed class LocalCatalogueEntryStore
     /// <summary>Lists the locally stored catalogue entries, ordered by model id.</summary>
     public IReadOnlyList<Entry> List() => [.. Snapshot.Values.OrderBy(entry => entry.ModelId)];
 
-    /// <summary>Durably stores a catalogue entry, unless the existing one has a different slice size.</summary>
+    /// <summary>Durably stores a catalogue entry, unless the existing one has a different model slice size.</summary>
     public void Save(Entry entry)
     {
         lock (_lock)

@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>A durable flag or value attached to a local model's folder. The names are persisted.</summary>
 internal enum ModelFolderFlag
 {
-    /// <summary>The folder may contain complete slices that the database does not list, and must be scanned.</summary>
+    /// <summary>The folder may have complete model slices that the database lacks, and must be scanned.</summary>
     Scan,
     /// <summary>The owner requested the folder's deletion, which has not finished.</summary>
     Delete,

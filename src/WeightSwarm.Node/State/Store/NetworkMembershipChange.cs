@@ -10,7 +10,7 @@ internal sealed record NetworkMembershipChange(NetworkId? Network)
 {
     /// <summary>The first peers to dial.</summary>
     public IReadOnlyList<InviteBootstrapPeer> Peers { get; init; } = [];
-    /// <summary>The charter (network rules) and catalogue entries of a newly created network.</summary>
+    /// <summary>The signed network rules and catalogue entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];
     public IReadOnlyList<PendingCatalogueSubmission> Offers { get; init; } = [];
     /// <summary>Per-model restrictions on submitting local models to a catalogue. Replaces the stored set.</summary>

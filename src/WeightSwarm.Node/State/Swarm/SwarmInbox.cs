@@ -6,7 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Swarm;
 
-/// <summary>Ordered queue of inputs and queries for the swarm core, a single-threaded state machine.</summary>
+/// <summary>Ordered queue of inputs and queries for the node's single-threaded replication logic.</summary>
 internal sealed class SwarmInbox
 {
     private readonly Channel<Work> _work =
@@ -26,8 +26,8 @@ internal sealed class SwarmInbox
         : Work;
 
     /// <summary>
-    /// A counter that increases whenever the swarm core is replaced, or accepts network rules, a catalogue entry or a
-    /// refusal record.
+    /// A counter that increases whenever the node's replication state machine is replaced, or accepts network rules, a
+    /// catalogue entry or a refusal record.
     /// </summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -39,17 +39,17 @@ internal sealed class SwarmInbox
         "`weightswarm network join INVITE`");
 
     /// <summary>
-    /// Queues an input for the swarm core, or drops it while the node has no network. The callback runs on the core's
-    /// thread once the input has been handled.
+    /// Queues an input for the replication state machine, or drops it while the node has no network. The callback runs
+    /// on the state machine's thread once the input has been handled.
     /// </summary>
     public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new Input(input, handled));
 
-    /// <summary>Runs a callback on the core's thread after all earlier items, without affecting the core.</summary>
+    /// <summary>Runs a callback on the replication thread after all earlier items, changing no state.</summary>
     public void PostMarker(Action reached) => _work.Writer.TryWrite(new Marker(reached));
 
     /// <summary>
-    /// Runs a read-only query on the core's thread, after all earlier items have been handled and persisted. The
-    /// query's argument is null while the node has no network.
+    /// Runs a read-only query on the replication state machine's thread, after all earlier items have been handled and
+    /// persisted. The query's argument is null while the node has no network.
     /// </summary>
     public Task<T> QueryAsync<T>(Func<SwarmCore?, T> query, CancellationToken cancellation)
     {
@@ -58,7 +58,7 @@ internal sealed class SwarmInbox
         return result.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Runs a read-only query on the swarm core.</summary>
+    /// <summary>Runs a read-only query on the node's replication state machine.</summary>
     /// <exception cref="ControlException">The node has no network.</exception>
     public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
         QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
@@ -74,7 +74,7 @@ internal sealed class SwarmInbox
         return QueryAsync(_ => true, cancellation);
     }
 
-    /// <summary>Starts a swarm core on the event loop. Completes when its initial inputs have been handled.</summary>
+    /// <summary>Starts a replication state machine; completes when its initial inputs have been handled.</summary>
     public Task StartCoreAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -83,8 +83,8 @@ internal sealed class SwarmInbox
     }
 
     /// <summary>
-    /// Publishes the swarm core's final records and then discards the core, with no other input in between. The
-    /// callback runs on the core's thread.
+    /// Publishes the replication state machine's final records and then discards it, with no other input in between.
+    /// The callback runs on the state machine's thread.
     /// </summary>
     internal Task StopCoreAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
     {

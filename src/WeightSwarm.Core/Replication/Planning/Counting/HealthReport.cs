@@ -8,19 +8,19 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <summary>A model's risk of being lost.</summary>
 public enum Risk
 {
-    /// <summary>Every slice has its target number of replicas.</summary>
+    /// <summary>Every model slice has its target number of replicas.</summary>
     Safe,
-    /// <summary>At least one slice has fewer replicas than its target.</summary>
+    /// <summary>At least one model slice has fewer replicas than its target.</summary>
     Thin,
-    /// <summary>At least one slice has half of its target number of replicas, or fewer.</summary>
+    /// <summary>At least one model slice has half of its target number of replicas, or fewer.</summary>
     Endangered,
-    /// <summary>At least one slice has only one replica.</summary>
+    /// <summary>At least one model slice has only one replica.</summary>
     Critical,
-    /// <summary>At least one slice has no replica.</summary>
+    /// <summary>At least one model slice has no replica.</summary>
     Lost,
 }
 
-/// <summary>The health of one model, determined by its worst slice.</summary>
+/// <summary>The replication health of one model, determined by its least healthy model slice.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Target">Target number of replicas per slice.</param>
 /// <param name="Counted">Minimum number of durable replicas over all slices.</param>
@@ -32,7 +32,7 @@ public enum Risk
 public sealed record ModelHealth(
     Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget, Risk Risk);
 
-/// <summary>The health of every model in a view, in view order.</summary>
+/// <summary>The replication health of every model in a network snapshot, in the snapshot's order.</summary>
 public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
 {
     /// <summary>Returns the name of a risk level, as read by users and programs.</summary>
@@ -48,7 +48,7 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     /// <summary>Counts the models at a risk level.</summary>
     public int Count(Risk risk) => Models.Count(model => model.Risk == risk);
 
-    /// <summary>Builds the report by counting the replicas of every slice, without formatting explanations.</summary>
+    /// <summary>Builds the report by counting every model slice's replicas, without formatting explanations.</summary>
     public static HealthReport FromView(SwarmView view, Instant now)
     {
         var counter = new SliceReplicaCounter(view, now);

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>The replica counts of one slice that determine how many more replicas it needs.</summary>
+/// <summary>The replica counts of one model slice that determine how many more replicas it needs.</summary>
 /// <param name="Target">Target number of replicas (N).</param>
 /// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
 /// <param name="Recent">Counted replicas seen within the recent window (R).</param>
@@ -21,17 +21,17 @@ internal readonly record struct ReplicaCounts(
 }
 
 /// <summary>
-/// Computes how many additional replicas a slice needs, and how urgently. <para> An offline holder is usually only
+/// Computes how many additional replicas a model slice needs, and how urgently. <para> An offline node is usually only
 /// switched off, so its replica counts for days (D). The fewer replicas remain, the riskier it is to wait, so a repair
 /// starts earlier if fewer than about half were seen in the last day (R) or hardly any are reachable (O). This combines
 /// the low traffic of a long grace period with the low loss rate of a short one: </para> <code>need = max(0, N - D - P,
 /// ceil((N+1)/2) - R - P, (O &lt;= 1 and R &lt;= 2 and P = 0) ? 1 : 0)</code> <para>There are three refinements:</para>
 /// <list type="bullet"> <item>"O &lt;= 1" is evaluated as "O &lt; min(2, N)", so that one online replica satisfies N =
-/// 1. With all holders online, the need is then max(0, N - D - P) for every N. If no holder is draining, it never
-/// exceeds max(0, N - O - P).</item> <item>In this formula only, D and R exclude replicas on draining holders, so the
+/// 1. With all replicas online, the need is then max(0, N - D - P) for every N. If none is on a draining node, it never
+/// exceeds max(0, N - O - P).</item> <item>In this formula only, D and R exclude replicas on draining nodes, so the
 /// need is one higher until a replacement is verified.</item> <item>"R &lt;= 2" and the urgency class use R - S, where
 /// S is the number of replicas affected by a correlated failure (<see cref="CorrelatedFailures"/>). Otherwise they
-/// would count as recent for a day, during which the last holder could fail too. This adds at most one replica, and
+/// would count as recent for a day, during which the last replica could fail too. This adds at most one replica, and
 /// none if two are reachable.</item> </list>
 /// </summary>
 internal static class ReplicaNeedRule
@@ -60,9 +60,9 @@ internal static class ReplicaNeedRule
         : Urgency.U2;
 
     /// <summary>
-    /// Returns a slice's repair urgency, or none if no replica is needed. If there are enough replicas but some share a
-    /// failure domain, it is U3 (lowest) instead of U2. <paramref name="physical"/> counts replicas in any failure
-    /// domain that are not being removed or offline beyond the grace period.
+    /// Returns a model slice's repair urgency, or none if no replica is needed. If there are enough replicas but some
+    /// share a failure domain, the urgency is U3 (lowest) instead of U2. <paramref name="physical"/> counts replicas in
+    /// any failure domain that are not being removed or offline beyond the grace period.
     /// </summary>
     public static Urgency GetUrgency(ReplicaCounts counts, int need, int physical)
     {

@@ -69,7 +69,7 @@ internal sealed class LocationReplicaCounts
     /// <summary>Returns the preferred maximum number of replicas in one country, for a replica target.</summary>
     public static int GetCountryLimit(int target) => ((2 * target) + 2) / 3;
 
-    /// <summary>Clears the counts and sets the target for the next slice.</summary>
+    /// <summary>Clears the counts and sets the replica target for the next model slice.</summary>
     public void StartSlice(int target)
     {
         _mark++;

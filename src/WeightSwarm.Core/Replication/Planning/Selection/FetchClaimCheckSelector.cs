@@ -22,8 +22,8 @@ internal sealed class FetchClaimCheckSelector(PlannerNodeTable nodes, ReplicaPla
     public IReadOnlyList<FetchClaimCheck> Found => _found;
 
     /// <summary>
-    /// Selects which announced fetches of the slice just counted must prove progress. <paramref name="count"/> excludes
-    /// this node's own fetch, and <paramref name="mayTake"/> returns whether this node could store the slice.
+    /// Selects which announced fetches of the model slice just counted must prove progress. <paramref name="count"/>
+    /// excludes this node's own fetch, and <paramref name="mayTake"/> returns whether this node could store the slice.
     /// </summary>
     public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
     {
