@@ -3,9 +3,8 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// An index for set reconciliation of the records that <paramref name="includes"/> selects. It omits expired network
-/// rules and catalogue entries: version 0.1 daemons reject those, so reconciling with such a daemon would never
-/// converge.
+/// A set reconciliation index of the records that <paramref name="includes"/> selects. It omits expired network rules
+/// and catalogue entries: version 0.1 daemons reject those, so reconciling with one would never converge.
 /// </summary>
 internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool> includes)
 {
