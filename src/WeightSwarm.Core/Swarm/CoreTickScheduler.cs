@@ -13,7 +13,7 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
         None,
         /// <summary>A tick may be needed earlier; the components' due times must be checked again.</summary>
         Recheck,
-        /// <summary>Only a tick can determine what is due.</summary>
+        /// <summary>A full tick must run to find out which work is due.</summary>
         Tick,
     }
 
@@ -35,8 +35,8 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     /// <summary>
-    /// Updates the next tick time for a new record. Another node's record of its slices, fetches or audits may change
-    /// the replication plan, but no tick is needed to check whether replanning is due.
+    /// Updates the next tick time for a new record. Another node's record of what it stores, fetches or has audited may
+    /// change the replication plan, but checking for that needs no tick.
     /// </summary>
     public void OnRecord(Record record)
     {
@@ -47,8 +47,8 @@ internal sealed class CoreTickScheduler(SwarmComponents parts, PlannerScheduler 
     }
 
     /// <summary>
-    /// Updates the time of the next tick after an input. Any input other than a tick may bring it forward. The
-    /// exception is a frame that only postpones work, without closing a stream or bringing a peer back online.
+    /// Updates the next tick time after an input. Any input other than a tick may make it earlier, except a frame that
+    /// only postpones work and neither closes a stream nor brings a peer back online.
     /// </summary>
     public void OnInputHandled(CoreInput input, Instant now)
     {

@@ -15,9 +15,9 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
 /// The replication logic of one node, as a state machine without I/O. It builds a view of the network from gossiped
-/// records, plans which slices to fetch, and publishes the results as new records. The daemon and the simulator drive
-/// it in the same way: one thread calls <see cref="Handle"/>, performs the returned outputs and reports the results as
-/// new inputs. This class only routes inputs and ticks to the components.
+/// records, plans which model slices to fetch, and publishes the results as new records. The daemon and the simulator
+/// drive it in the same way: one thread calls <see cref="Handle"/>, performs the returned outputs and reports the
+/// results as new inputs. This class only routes inputs and ticks to the components.
 /// </summary>
 public sealed class SwarmCore
 {
@@ -28,7 +28,7 @@ public sealed class SwarmCore
     private readonly AuditCoordinator _audits;
     private readonly CoreTickScheduler _wake;
 
-    /// <summary>Creates a core without any records.</summary>
+    /// <summary>Creates the node's state machine, with no records yet.</summary>
     public SwarmCore(SwarmCoreDependencies parts, Instant now)
     {
         _parts = new SwarmComponents(parts, now);
@@ -179,24 +179,24 @@ public sealed class SwarmCore
     public NetworkId Network => _parts.Records.Network;
     /// <summary>The time of the input being handled.</summary>
     public Instant Now => _parts.Time.Now;
-    /// <summary>The network's charter (its signed rules), or null until it has been received.</summary>
+    /// <summary>The network's signed rules, or null until they have been received.</summary>
     public Charter? Charter => _parts.Records.Charter;
     /// <summary>This node's current view of the network, or null until the network rules have been received.</summary>
     public SwarmView? View => Charter is null ? null : _parts.View.Get();
-    /// <summary>The planner's latest decisions about which slices to fetch and keep.</summary>
+    /// <summary>The planner's latest decisions about which model slices to fetch and keep.</summary>
     public Plan Plan => _parts.Replication.Plan;
 
     /// <summary>
-    /// The monotonic time at which the core needs its next <see cref="CoreInput.Tick"/>. The caller reads it after
-    /// every input, and ticks at that time rounded up to a multiple of <see cref="Timings.TickMs"/>. Earlier ticks do
-    /// nothing. A change of the wall clock cannot be foreseen: the core detects it at the next input, at the latest
-    /// when it next pings a peer.
+    /// The monotonic time at which this state machine needs its next <see cref="CoreInput.Tick"/>. The caller reads it
+    /// after every input, and ticks at that time rounded up to a multiple of <see cref="Timings.TickMs"/>. Earlier
+    /// ticks do nothing. A change of the wall clock cannot be foreseen: it is detected at the next input, at the latest
+    /// when a peer is next pinged.
     /// </summary>
     public long NextWakeMs => _wake.NextMs;
 
     /// <summary>
-    /// Time (monotonic) at which the core needs a <see cref="CoreInput.BroadcastDue"/>, or <see cref="long.MaxValue"/>
-    /// for never. Deliver it on time rather than at the next tick, because the delay adds up at every hop. A later tick
+    /// Time (monotonic) at which to deliver a <see cref="CoreInput.BroadcastDue"/>, or <see cref="long.MaxValue"/> for
+    /// never. Deliver it on time rather than at the next tick, because the delay adds up at every hop. A later tick
     /// does the same work.
     /// </summary>
     public long NextBroadcastMs => _parts.Gossip.NextBroadcastMs;
@@ -209,15 +209,15 @@ public sealed class SwarmCore
     /// <param name="now">The current time, not earlier than that of the last input.</param>
     public bool IsDue(Instant now) => _wake.IsDue(now);
 
-    /// <summary>The slices that this node holds.</summary>
+    /// <summary>The model slices that this node stores, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Held => _parts.Replication.HeldSlices;
-    /// <summary>The slices that this node is fetching.</summary>
+    /// <summary>The model slices that this node is fetching, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
-    /// <summary>The slices that this node has moved to its trash but not yet deleted.</summary>
+    /// <summary>The model slices in this node's trash that are not yet deleted, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
     /// <summary>The status of each pending deletion of a local replica.</summary>
     public ImmutableArray<ReplicaDeletionStatus> Releases => _parts.Releases.GetStatuses(View, Now);
-    /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>
+    /// <summary>Returns when this node announced that it will delete a model slice, in Unix ms, or 0.</summary>
     public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
 
     /// <summary>All unexpired records known to this node.</summary>

@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>why MODEL</c>: shows where each slice is, which copies count, and the next action.</summary>
+/// <summary><c>why MODEL</c>: shows where each model part is, which copies count, and the next action.</summary>
 internal static class WhyCommand
 {
     internal sealed record Options(string Model);
@@ -73,7 +73,7 @@ internal static class WhyCommand
         }
     }
 
-    /// <summary>Returns the first slice and last index of each run of slices that have the same status.</summary>
+    /// <summary>Returns the first item and last index of each run of model slices with the same status.</summary>
     private static IEnumerable<(WhySlice First, uint Last)> GroupRuns(IEnumerable<WhySlice> slices)
     {
         WhySlice? first = null;
@@ -96,7 +96,7 @@ internal static class WhyCommand
 
     private static uint CountUnaudited(WhySlice slice) => slice.Durable - Math.Min(slice.Durable, slice.Verified);
 
-    /// <summary>Formats a summary such as "2 copies, 1 audited, 2 online; 1 in progress; 1 more wanted".</summary>
+    /// <summary>Formats a slice's status: "2 copies, 1 audited, 2 online; 1 in progress; 1 more wanted".</summary>
     private static string FormatCopies(WhySlice slice)
     {
         var copies = slice.Durable == 1 ? "1 copy" : $"{slice.Durable} copies";

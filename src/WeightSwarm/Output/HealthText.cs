@@ -84,7 +84,7 @@ internal sealed class HealthText
         return summary + missingNote;
     }
 
-    /// <summary>Returns the model's risk level; "safe" becomes "not safe" if annual loss is too likely.</summary>
+    /// <summary>Returns the model's risk level, downgrading "safe" if loss within a year is too likely.</summary>
     private static string GetRisk(ModelHealth model) =>
         model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
             ? "not safe" : model.Risk;

@@ -30,7 +30,7 @@ internal static class ModelLastReadReport
             text.Fact("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, read more recently");
     }
 
-    /// <summary>Formats when a model was last read ("3 days ago") and how many slices may be damaged.</summary>
+    /// <summary>Formats when a model was last read ("3 days ago") and how many parts may be damaged.</summary>
     public static string Format(ModelReadInfo read, DateTimeOffset now)
     {
         var suspect = read.SlicesDoubted == 0 ? ""

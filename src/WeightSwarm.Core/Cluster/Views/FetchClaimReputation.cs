@@ -4,13 +4,13 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Rates how reliably other nodes complete the fetches that they announce, as seen by this node. An announcement
-/// (claim) stops others from fetching that slice, so a false one delays repairs. It counts as kept when its author ends
-/// up storing the slice. It counts as broken when another node copies the slice while the author makes no progress on
-/// any fetch. The slice was then clearly available, so no node is blamed for a dead source or for fetching slices one
-/// at a time. Each node starts with eight kept announcements. If it keeps fewer than four in five, its announcements
-/// are ignored and no node waits for its turn. That ends when it completes a fetch, or announces one at least a day
-/// (the longest claim timeout) after its last broken one. The penalty doubles each time, up to 32 days.
+/// Rates how reliably other nodes complete the fetches that they announce, as seen by this node. An announcement stops
+/// others from fetching that model slice, so a false one delays repairs. It counts as kept when its author ends up
+/// storing the slice. It counts as broken when another node copies the slice while the author makes no progress on any
+/// fetch. The slice was then clearly available, so no node is blamed for a dead source or for fetching slices one at a
+/// time. Each node starts with eight kept announcements. If it keeps fewer than four in five, its announcements are
+/// ignored and no node waits for its turn. That ends when it completes a fetch, or announces one at least a day (the
+/// longest announcement timeout) after its last broken one. The penalty doubles each time, up to 32 days.
 /// </summary>
 internal sealed class FetchClaimReputation
 {

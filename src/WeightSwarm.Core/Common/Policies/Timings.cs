@@ -1,13 +1,13 @@
 namespace WeightSwarm.Core.Common.Policies;
 
-/// <summary>How urgently a slice needs another replica. U0 is the most urgent: only one is left.</summary>
+/// <summary>How urgently a model slice needs another replica. U0 is most urgent: only one is left.</summary>
 public enum Urgency
 {
-    /// <summary>At most one copy is on a recently seen node.</summary>
+    /// <summary>At most one copy of the model slice is on a recently seen node.</summary>
     U0 = 0,
     /// <summary>Only two copies, or fewer than a third of the target, are on recently seen nodes.</summary>
     U1 = 1,
-    /// <summary>There are fewer copies than the target.</summary>
+    /// <summary>The model slice has fewer copies than its target.</summary>
     U2 = 2,
     /// <summary>Enough copies, but a failure-domain rule is broken.</summary>
     U3 = 3,
@@ -26,8 +26,8 @@ public readonly record struct ReplicaFetchDelays(long ConfirmMs, long StepMs, lo
 }
 
 /// <summary>
-/// An immutable timing profile holding every network timer, in milliseconds. The charter selects it so that all nodes
-/// agree. No timer is defined anywhere else.
+/// An immutable timing profile holding every network timer, in milliseconds. The network rules select it so that all
+/// nodes agree. No timer is defined anywhere else.
 /// </summary>
 public sealed record Timings
 {
@@ -54,12 +54,12 @@ public sealed record Timings
     /// <summary>Interval between planner runs.</summary>
     public required long PlanMs { get; init; }
     /// <summary>
-    /// Delay between announcing the intent to delete a replica and asking the other nodes that store the slice to prove
-    /// that they have it (W in the trim theorem).
+    /// Delay between announcing the intent to delete a replica and asking the other nodes to prove that they store
+    /// theirs (W in the safety proof in docs/internals/releases.md).
     /// </summary>
     public required long ReleaseWaitMs { get; init; }
     /// <summary>
-    /// How long other nodes' proofs that they store a slice stay valid for deleting this node's replica (R in
+    /// How long other nodes' proofs that they store a model slice allow this node to delete its own replica (R in
     /// docs/internals/releases.md).
     /// </summary>
     public required long ProofValidityMs { get; init; }
@@ -70,11 +70,11 @@ public sealed record Timings
     public required long IntentTtlMs { get; init; }
     /// <summary>Backoff before retrying an abandoned replica deletion; the actual wait is 1 to 2 times this.</summary>
     public required long ReleaseBackoffMs { get; init; }
-    /// <summary>Extra delay before announcing a surplus replica's deletion, per rank among the slice's nodes.</summary>
+    /// <summary>Extra delay per rank among a model slice's nodes before announcing a surplus deletion.</summary>
     public required long ReleaseStepMs { get; init; }
     /// <summary>Maximum random delay before announcing the intent to delete a replica.</summary>
     public required long ReleaseJitterMs { get; init; }
-    /// <summary>How long a slice must have more replicas than its target before one is deleted.</summary>
+    /// <summary>How long a model slice must have more replicas than its target before one is deleted.</summary>
     public required long SurplusMs { get; init; }
     /// <summary>Time after a catalogue entry changes during which its surplus replicas are not deleted.</summary>
     public required long EntrySettleMs { get; init; }
@@ -88,35 +88,36 @@ public sealed record Timings
     /// <summary>Base timeout of an audit challenge; the transfer time of its bytes is added.</summary>
     public required long AuditTimeoutMs { get; init; }
     /// <summary>
-    /// Delay before re-auditing a node that denied having a slice. Longer than a node takes to start, and than its
-    /// retraction of the slice takes to arrive.
+    /// Delay before re-auditing a node that denied having a model slice. Long enough for a node to start up, and for
+    /// its announcement that it no longer has the slice to arrive.
     /// </summary>
     public required long AuditConfirmMs { get; init; }
     /// <summary>
-    /// Interval between audits in which a peer must hash part of a slice that both nodes store, within a deadline.
+    /// Interval between timed audits, in which a peer must hash part of a model slice that both nodes store before a
+    /// deadline.
     /// </summary>
     public required long TimedChallengeMs { get; init; }
     /// <summary>How long a removed replica's data stays in the trash before it is deleted.</summary>
     public required long TrashMs { get; init; }
-    /// <summary>Approximate period in which the scrub re-reads every byte.</summary>
+    /// <summary>Approximate time that background verification takes to re-read every stored byte.</summary>
     public required long ScrubMs { get; init; }
     /// <summary>Period after startup during which a node does not judge the state of its peers.</summary>
     public required long StartupQuietMs { get; init; }
     /// <summary>Time offline after which a node's copies are dropped from every count.</summary>
     public required long LostMs { get; init; }
-    /// <summary>How long a newly seen node is not yet trusted in an open network.</summary>
+    /// <summary>How long a newly seen node remains untrusted in an open network.</summary>
     public required long ProbationMs { get; init; }
-    /// <summary>Period after a node joins during which it trusts newly seen peers immediately.</summary>
+    /// <summary>Period after joining a network during which a node trusts newly seen peers immediately.</summary>
     public required long SettleMs { get; init; }
     /// <summary>Maximum clock skew between two nodes before records are rejected.</summary>
     public required long ClockSkewMs { get; init; }
-    /// <summary>Window over which the circuit breaker for mass outages averages its baseline.</summary>
+    /// <summary>Time window over which the mass-outage detector (a circuit breaker) averages its baseline.</summary>
     public required long BreakerWindowMs { get; init; }
     /// <summary>Interval between anti-entropy rounds with each neighbour.</summary>
     public required long ReconcileMs { get; init; }
     /// <summary>Interval between anti-entropy rounds with a uniformly random member.</summary>
     public required long ReconcileFarMs { get; init; }
-    /// <summary>Minimum interval between a node's announcements of which slices of a model it holds.</summary>
+    /// <summary>Minimum interval between a node's announcements of which parts of a model it stores.</summary>
     public required long HoldingGapMs { get; init; }
     /// <summary>Initial backoff for a failing origin server; doubles with each failure.</summary>
     public required long OriginRetryMs { get; init; }

@@ -26,7 +26,7 @@ public sealed record Entry
     public required long PieceLength { get; init; }
     /// <summary>Number of pieces, padding included.</summary>
     public required int Pieces { get; init; }
-    /// <summary>Number of pieces per slice. The last slice may have fewer.</summary>
+    /// <summary>Number of torrent pieces per model slice (unit of replication). The last may have fewer.</summary>
     public required int PiecesPerSlice { get; init; }
     /// <summary>File bytes, padding excluded.</summary>
     public required long Bytes { get; init; }
@@ -50,24 +50,24 @@ public sealed record Entry
     public int Copies { get; init; }
     /// <summary>False once a curator (a key allowed to add models) has withdrawn the model.</summary>
     public bool Active { get; init; } = true;
-    /// <summary>The size of each slice's file data, as a number of 16 KiB Merkle leaves, rounded up.</summary>
+    /// <summary>The size of each model slice's file data, in 16 KiB Merkle leaves, rounded up.</summary>
     public required ImmutableArray<int> SliceLeaves { get; init; }
     /// <summary>Metadata from the weight files' headers; null if they were not inspected.</summary>
     public ModelWeightMetadata? Facts { get; init; }
 
-    /// <summary>Number of slices.</summary>
+    /// <summary>Number of slices: runs of torrent pieces that nodes fetch and store as a unit.</summary>
     public int Slices => SliceLeaves.Length;
 
-    /// <summary>Returns a slice's size on disk in bytes, rounded up to a multiple of 16 KiB.</summary>
+    /// <summary>Returns a model slice's size on disk in bytes, rounded up to a multiple of 16 KiB.</summary>
     public long GetSliceBytes(int slice) => (long)SliceLeaves[slice] << 14;
 
-    /// <summary>Returns a slice's first piece and piece count.</summary>
+    /// <summary>Returns a model slice's first torrent piece and its number of pieces.</summary>
     public (int First, int Count) GetPieceRange(int slice)
     {
         var first = slice * PiecesPerSlice;
         return (first, Math.Min(PiecesPerSlice, Pieces - first));
     }
 
-    /// <summary>Returns the slice that contains a piece.</summary>
+    /// <summary>Returns the index of the model slice that contains a torrent piece.</summary>
     public int GetSliceIndex(int piece) => piece / PiecesPerSlice;
 }

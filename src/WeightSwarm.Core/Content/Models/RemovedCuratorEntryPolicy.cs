@@ -3,7 +3,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// <summary>Decides which entries the founder re-signs after revoking a key's right to add models.</summary>
 public static class RemovedCuratorEntryPolicy
 {
-    /// <summary>Returns the entry or withdrawal for the founder to re-sign, or null to drop it.</summary>
+    /// <summary>Returns the entry or withdrawal for the network's founder to re-sign, or null to drop it.</summary>
     /// <param name="entry">The curator's entry.</param>
     /// <param name="isWithinBudget">False if the entry never counted; taking it over would bypass the budget.</param>
     /// <param name="sinceMs">When the key was stolen, Unix milliseconds; 0 if it was not.</param>

@@ -5,8 +5,8 @@ namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
 /// Rate limits for each peer's unrequested traffic and each author's records. Bursts allow for legitimate spikes, such
-/// as a third of the network failing together or a node renewing its holdings for thousands of models. Rates scale with
-/// the timing profile, because faster timers produce more traffic.
+/// as a third of the network failing together or a node announcing again the thousands of models it stores. Rates scale
+/// with the timing profile, because faster timers produce more traffic.
 /// </summary>
 internal sealed record AdmissionLimits
 {
@@ -37,9 +37,9 @@ internal sealed record AdmissionLimits
     public required TokenBucketRate Contents { get; init; }
     /// <summary>Rate limit for all other frames: pings, hellos and unknown kinds.</summary>
     public required TokenBucketRate Control { get; init; }
-    /// <summary>Rate limit for records a peer announces but never sends, perhaps as they were replaced.</summary>
+    /// <summary>Rate limit for records that a peer announces but never sends (perhaps since replaced).</summary>
     public required TokenBucketRate Promises { get; init; }
-    /// <summary>Rate limit per author for record kinds published in bulk: one per model, slice or node.</summary>
+    /// <summary>Rate limit per author for bulk record kinds: one record per model, model slice or node.</summary>
     public required TokenBucketRate WideKind { get; init; }
     /// <summary>Rate limit per author for record kinds of which an author has only a few.</summary>
     public required TokenBucketRate NarrowKind { get; init; }

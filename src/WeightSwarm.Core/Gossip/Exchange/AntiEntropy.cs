@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// </summary>
 internal sealed class AntiEntropy(RecordSet records, GossipSessionTable sessions, ReconciliationExchange comparisons)
 {
-    /// <summary>Ids of two sets to reconcile: all records, and the records in no catalogue shard.</summary>
+    /// <summary>Ids of the two record sets to reconcile: all records, and those outside catalogue shards.</summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
     private long _lastRandomMs = long.MinValue;

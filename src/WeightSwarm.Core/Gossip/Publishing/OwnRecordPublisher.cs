@@ -48,8 +48,8 @@ internal sealed class OwnRecordPublisher(
         records.Find(RecordKey.Create(author.Id, kind, subject));
 
     /// <summary>
-    /// Returns the remaining lease of the record being replaced. If its replacement expired first, a node that still
-    /// had the old record could reintroduce it to nodes that had dropped both.
+    /// Returns the remaining lifetime of the record being replaced. The new record must last as long, or a node that
+    /// still had the old one could reintroduce it after the new one expired.
     /// </summary>
     private long GetRemainingLeaseMs(RecordKind kind, ReadOnlySpan<byte> subject) => Find(kind, subject) is { } old
         ? Math.Min(old.IssuedMs + old.TtlMs + 999 - time.Now.UnixMs, records.Timings.LeaseTtlMs) : 0;

@@ -1,13 +1,13 @@
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>The outcome of challenging a node to prove that it stores a slice.</summary>
+/// <summary>The outcome of challenging a node to prove that it stores a model slice.</summary>
 public enum StorageChallengeOutcome
 {
-    /// <summary>The peer proved the selected Merkle leaves and confirmed that it stores the slice.</summary>
+    /// <summary>The peer proved the selected Merkle leaves and confirmed that it stores the model slice.</summary>
     Proven,
     /// <summary>The peer answered with wrong bytes.</summary>
     Failed,
-    /// <summary>The peer does not have the slice, or has it only in its trash.</summary>
+    /// <summary>The peer does not have the model slice, or has it only in its trash.</summary>
     NotHeld,
     /// <summary>The answer was inconclusive: the peer is busy or lacks the metadata.</summary>
     Unknown,

@@ -45,8 +45,8 @@ public sealed class Record
     internal uint TtlS { get; }
 
     /// <summary>
-    /// Whether the record is a charter (network rules) or a catalogue entry. These are kept after they expire, except
-    /// by version 0.1 daemons.
+    /// Whether the record holds network rules or a catalogue entry. These are kept after they expire, except by version
+    /// 0.1 daemons.
     /// </summary>
     public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
 

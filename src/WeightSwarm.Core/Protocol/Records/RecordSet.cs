@@ -8,13 +8,13 @@ namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
 /// This node's copy of the gossiped records, from which all shared state is derived. For each key (author, kind and
-/// subject) it holds the record with the highest sequence number, until its lease ends. No tombstones are needed: an
-/// old copy that reappears is rejected as stale before then, and as expired afterwards. Charters and catalogue entries
+/// subject) it keeps the record with the highest sequence number until that expires. No tombstones are needed: an old
+/// copy that reappears is rejected as stale before then, and as expired afterwards. Network rules and catalogue entries
 /// are permanent, and stay until they are replaced or their author is no longer authorised.
 /// </summary>
 public sealed class RecordSet
 {
-    /// <summary>Maximum lease of network rules or a catalogue entry. Version 0.1 drops the record after it.</summary>
+    /// <summary>Maximum lifetime of network rules or a catalogue entry. Only version 0.1 then drops them.</summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
     /// <summary>Maximum lease of a record that proposes a model or rejects a proposal, in milliseconds.</summary>
@@ -45,15 +45,15 @@ public sealed class RecordSet
 
     /// <summary>The network whose records these are.</summary>
     public NetworkId Network { get; }
-    /// <summary>The newest charter (network rules) signed by the founder, or null if none has arrived.</summary>
+    /// <summary>The newest network rules signed by the network's founder, or null if none have arrived.</summary>
     public Charter? Charter { get; private set; }
     /// <summary>The timings set by the network rules, or the production timings until the rules arrive.</summary>
     public Timings Timings { get; private set; } = Timings.Real;
     /// <summary>The allowed clock skew between nodes, in milliseconds.</summary>
     public long ClockSkewMs => Timings.ClockSkewMs;
     /// <summary>
-    /// Milliseconds by which the local clock is ahead of most peers; 0 while they agree. A lease ends only when both
-    /// clocks say so, or a node whose clock jumped forward would drop all other nodes.
+    /// Milliseconds by which the local clock is ahead of most peers; 0 while they agree. A record expires only when
+    /// both local and peer time say so. Otherwise a node whose clock jumped forward would drop all other nodes.
     /// </summary>
     public long AheadMs { get; set; }
     /// <summary>
@@ -120,7 +120,9 @@ public sealed class RecordSet
         return Sorted([.. found]);
     }
 
-    /// <summary>Removes and returns an author's future-dated records, except charters and catalogue entries.</summary>
+    /// <summary>
+    /// Removes and returns an author's future-dated records, except network rules and catalogue entries.
+    /// </summary>
     public IReadOnlyList<Record> RemoveFutureDated(NodeId author, Instant now)
     {
         var horizon = now.UnixMs + ClockSkewMs;
@@ -135,8 +137,8 @@ public sealed class RecordSet
     public AddRecordResult Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
 
     /// <summary>
-    /// Tries to add a record that this node saved or signed. A charter or catalogue entry is accepted whatever its
-    /// date, so that a wrong clock never hides the catalogue.
+    /// Tries to add a record that this node saved or signed. Network rules and catalogue entries are accepted whatever
+    /// their date, so that a wrong clock never hides the catalogue.
     /// </summary>
     public AddRecordResult OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
 

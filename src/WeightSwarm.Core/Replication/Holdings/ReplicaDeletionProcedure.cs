@@ -6,19 +6,19 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>The action that the node must take after one step of the procedure for deleting a slice.</summary>
+/// <summary>The action that the node must take after one step of the procedure for deleting a replica.</summary>
 internal enum ReplicaDeletionAction
 {
     None,
-    /// <summary>Announce the intent to delete the slice, with a ticket that decides which node goes first.</summary>
+    /// <summary>Announce the intent to delete the replica, with a timestamp that decides who goes first.</summary>
     Announce,
     /// <summary>Ask the nodes in <see cref="ReplicaDeletionAttempt.Challenged"/> to prove their replicas.</summary>
     Challenge,
-    /// <summary>Publish that this node no longer intends to delete the slice.</summary>
+    /// <summary>Publish that this node no longer intends to delete its replica.</summary>
     Withdraw,
-    /// <summary>Enough other replicas are proven: stop advertising the slice, then move it to the trash.</summary>
+    /// <summary>Enough other replicas are proven: stop advertising this one, then move it to the trash.</summary>
     Complete,
-    /// <summary>Delete the slice without proof of other replicas: the deadline to free space has passed.</summary>
+    /// <summary>Delete the replica without proof of other copies: the deadline to free space has passed.</summary>
     CompleteUnproven,
     /// <summary>Abandon the attempt: the deletion is no longer needed and is not currently announced.</summary>
     Drop,
@@ -28,8 +28,8 @@ internal sealed record ReplicaDeletionStep(ReplicaDeletionAttempt Release, Repli
 
 /// <summary>
 /// The procedure for safely deleting a replica: announce the intent, wait, then collect fresh proofs that other nodes
-/// store the slice. It is the only way in which this node gives up a verified slice. Deterministic for the same inputs,
-/// time and random numbers. See docs/internals/releases.md for the safety proof.
+/// store the same model slice. It is the only way in which this node gives up verified data. Deterministic for the same
+/// inputs, time and random numbers. See docs/internals/releases.md for the safety proof.
 /// </summary>
 internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, SplitMix64 random)
 {
@@ -61,8 +61,8 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
 
     /// <summary>
     /// Records another node's answer to a storage challenge. <paramref name="ticketMs"/> is when that node announced
-    /// that it will delete the slice too, or 0. If it announced first, its replica is not counted, even if gossip has
-    /// not yet delivered the announcement.
+    /// deleting its own replica, or 0. If it announced before this node did, its replica is not counted, even if gossip
+    /// has not yet delivered the announcement.
     /// </summary>
     public static ReplicaDeletionAttempt RecordProof(
         ReplicaDeletionAttempt release, NodeId holder, StorageChallengeOutcome outcome, long ticketMs)
@@ -161,8 +161,8 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, Timings timings, Spl
     }
 
     /// <summary>
-    /// Returns a reason to withdraw the intent to delete a slice if the machine slept or its clock was changed, since
-    /// the intent may have expired on other nodes. Returns null otherwise.
+    /// Returns a reason to call off an announced replica deletion if the machine slept or its clock was changed, since
+    /// the announcement may have expired on other nodes. Otherwise null.
     /// </summary>
     private string? CheckClockJump(ReplicaDeletionAttempt release, Instant now)
     {

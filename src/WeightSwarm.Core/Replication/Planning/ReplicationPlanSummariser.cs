@@ -5,19 +5,19 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// Consecutive slices of one model, <c>First</c> to <c>Last</c> inclusive, for which the planner chose the same action,
-/// urgency and reason. <c>Bytes</c> is their total size on disk, and <c>DueInMs</c> their shortest wait.
+/// Consecutive parts (slices) of one model, <c>First</c> to <c>Last</c> inclusive, for which the planner chose the same
+/// action, urgency and reason. <c>Bytes</c> is their total size on disk, and <c>DueInMs</c> their shortest wait.
 /// </summary>
 public sealed record PlannedSliceRange(
     PlanAction Action, Hash256 Model, int First, int Last, Urgency Urgency, long Bytes, long DueInMs, string Reason);
 
 /// <summary>
-/// Condenses a plan for display, so that a thousand slices waiting for the same reason take one line. Ranges are
-/// ordered by their earliest step in the plan.
+/// Condenses a replication plan for display, so that a thousand model slices waiting for the same reason take one line.
+/// Ranges are ordered by their earliest step in the plan.
 /// </summary>
 public static class ReplicationPlanSummariser
 {
-    /// <summary>Joins consecutive slices with the same action, urgency and reason.</summary>
+    /// <summary>Joins consecutive model slices with the same action, urgency and reason.</summary>
     public static ImmutableArray<PlannedSliceRange> Collapse(Plan plan)
     {
         var steps = plan.Steps.Select((step, place) => (Step: step, Place: place))

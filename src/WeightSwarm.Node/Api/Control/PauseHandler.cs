@@ -43,7 +43,7 @@ internal sealed class PauseHandler(
         return reply;
     }
 
-    /// <summary>Counts the models with a local slice that no other online node holds.</summary>
+    /// <summary>Counts the models of which this node stores a part that no other online node has.</summary>
     private static uint CountModelsOnlyHere(SwarmCore? core) =>
         core?.View is not { } view ? 0 : (uint)view.Models.Count(model =>
         core.Held.TryGetValue(model.Entry.ModelId, out var held) && held.Slices.Any(slice => !model.Holders.Any(h =>

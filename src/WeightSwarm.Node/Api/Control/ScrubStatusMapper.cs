@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ScrubStatusMapper
 {
     /// <summary>
-    /// Maps the verification state of every model that has stored, possibly corrupt or under-repair slices.
+    /// Maps the verification state of each model with stored, possibly corrupt or under-repair parts.
     /// </summary>
     public static IEnumerable<ModelReadInfo> MapAll(IStoredModelSource models, ScrubProgressTracker scrub)
     {

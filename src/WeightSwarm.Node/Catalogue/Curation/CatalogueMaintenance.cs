@@ -8,8 +8,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Periodically renews the charter (network rules) and catalogue entries signed by this node's keys. On the founder's
-/// node, also removes expired curators (keys allowed to add models). Runs only while
+/// Periodically renews the network rules and catalogue entries signed by this node's keys. On the node of the network's
+/// founder, also removes expired curators (keys allowed to add models). Runs only while
 /// <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueMaintenance(

@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Detects when this node's timers or input queue run late, and tells the swarm core, so that peers are not penalised
-/// for responses that this node was slow to read.
+/// Detects when this node's timers or input queue run late, and tells its state machine, so that peers are not
+/// penalised for responses that this node was slow to read.
 /// </summary>
 internal sealed class EventLoopLagMonitor(Clock clock, SwarmInbox inbox)
 {

@@ -12,15 +12,15 @@ namespace WeightSwarm.Node.Networking.Manifests;
 internal sealed record ModelDiskFile(string Path, long Bytes, int FirstPiece, int Pieces);
 
 /// <summary>
-/// The on-disk layout of a model: whole files, or files split ("cut") at slice boundaries. A cut file becomes a folder
-/// of the same name with one file per slice, so that a slice takes only its own size on a volume without sparse files.
-/// The torrent engine cuts files the same way.
+/// How a model's files are stored: whole, or split ("cut") into model slices, the parts that nodes replicate. A cut
+/// file becomes a folder of the same name with one file per slice, so a slice takes only its own size even without
+/// sparse files. The torrent engine cuts files the same way.
 /// </summary>
 internal sealed class ModelDiskLayout
 {
     /// <summary>
-    /// Name of the file in a torrent's save folder that records the slice size (in pieces) at which its files were
-    /// split, if the catalogue entry now has a different slice size.
+    /// Name of a file in a torrent's save folder. It records how many pieces each model slice had when the files were
+    /// split, if the catalogue entry now gives a different number.
     /// </summary>
     public const string CutFileName = ".slice-pieces";
 
@@ -35,16 +35,16 @@ internal sealed class ModelDiskLayout
     /// <summary>Every file, in the torrent's order.</summary>
     public ImmutableArray<ModelDiskFile> All { get; }
 
-    /// <summary>Slice size, in pieces, at which files are split on disk; 0 if they are stored whole.</summary>
+    /// <summary>Torrent pieces per model slice, at which files are split on disk; 0 if stored whole.</summary>
     public int SlicePieces { get; }
 
-    /// <summary>Creates a model's disk layout, with its files either split per slice or stored whole.</summary>
+    /// <summary>Creates a model's disk layout, with files either stored whole or split per model slice.</summary>
     public static ModelDiskLayout Create(ModelContent content, bool perSlice) =>
         perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
 
     /// <summary>
-    /// Reads the layout of a torrent's save folder. Files already split per slice keep their boundaries even if the
-    /// model's slice size has changed.
+    /// Reads the layout of a torrent's save folder. Files already split into model slices keep their boundaries even if
+    /// the slice size has changed.
     /// </summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
     public static ModelDiskLayout Open(ModelContent content, bool perSlice, string saveFolder) =>
@@ -52,7 +52,7 @@ internal sealed class ModelDiskLayout
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);
 
-    /// <summary>Durably records the slice size at which a folder's files are split, unless already recorded.</summary>
+    /// <summary>Durably records the model slice size at which a folder's files are split, if not yet set.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public static void PinCut(string saveFolder, int pieces)
     {
@@ -67,7 +67,7 @@ internal sealed class ModelDiskLayout
     public static ModelDiskLayout CreateUncut(Metainfo metainfo) =>
         new([.. metainfo.Files.Select(CreateUncut)], slicePieces: 0);
 
-    /// <summary>Creates the layout with files cut at slice boundaries.</summary>
+    /// <summary>Creates the layout with files split at the boundaries between model slices.</summary>
     public static ModelDiskLayout CreatePerSlice(Metainfo metainfo, Entry entry) => new(
         [.. metainfo.Files.SelectMany(file => CreatePerSlice(file, metainfo.PieceLength, entry))],
         entry.PiecesPerSlice);

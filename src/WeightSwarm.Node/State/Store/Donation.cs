@@ -14,14 +14,14 @@ internal sealed record Donation(
     FailedDiskEvacuation? Drain = null)
 {
     /// <summary>
-    /// The <see cref="DeletionDeadlineClock"/> time after which data over the donation's quota is deleted even if it
-    /// has no replicas elsewhere; null for never.
+    /// The <see cref="DeletionDeadlineClock"/> time after which data over this folder's quota is deleted even if it has
+    /// no replicas elsewhere; null for never.
     /// </summary>
     public long? DeadlineMs { get; init; }
 }
 
 /// <summary>
-/// The state of a donation folder whose disk has failed: it accepts no new data, and its replicas are moved to other
+/// The state of a donated folder whose disk has failed: it accepts no new data, and its replicas are moved to other
 /// storage.
 /// </summary>
 /// <param name="SinceMs">Unix milliseconds.</param>

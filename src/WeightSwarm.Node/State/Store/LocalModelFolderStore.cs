@@ -4,8 +4,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Stores the location of each model's files and which slices are verified. Every change is on disk before the call
-/// returns, so whatever is advertised afterwards survives a crash. Thread-safe.
+/// Stores where each model's files are and which of its parts (slices) are verified. Every change is on disk before the
+/// call returns, so whatever is advertised afterwards survives a crash. Thread-safe.
 /// </summary>
 internal sealed class LocalModelFolderStore
 {
@@ -58,8 +58,8 @@ internal sealed class LocalModelFolderStore
     });
 
     /// <summary>
-    /// Adds a model with no verified slices; <paramref name="donation"/> is null for the owner's own files. An existing
-    /// model keeps its slices and donated folder, but its file stamps are replaced.
+    /// Adds a model with no verified data; <paramref name="donation"/> is null for the owner's own files. An existing
+    /// model keeps its verified parts and donated folder, but its file stamps are replaced.
     /// </summary>
     public void Add(LocalModelKey key, Guid? donation, IEnumerable<InPlaceFileStamp> files) =>
         _database.Write(session =>
@@ -83,7 +83,7 @@ internal sealed class LocalModelFolderStore
             "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
     });
 
-    /// <summary>Atomically flags a model's folders in donated space for deletion and forgets their slices.</summary>
+    /// <summary>Atomically flags a model's folders in donated space for deletion and forgets their data.</summary>
     internal void MarkForDeletion(Hash256 model) => _database.Write(session =>
     {
         foreach (var row in session.Query(
@@ -96,14 +96,14 @@ internal sealed class LocalModelFolderStore
         return true;
     });
 
-    /// <summary>Deletes every row that refers to a slice of a folder.</summary>
+    /// <summary>Deletes every row that refers to a model slice in the given folder.</summary>
     internal static void ClearSlices(SqlSession session, long id)
     {
         foreach (var table in new[] { "local_slice", "local_trash", "doubted_slice", "scrub_read", "scrub_cursor" })
             session.Execute($"DELETE FROM {table} WHERE local_model = $id", ("$id", id));
     }
 
-    /// <summary>Records a slice as verified. Its files and folder must already be synced to disk.</summary>
+    /// <summary>Records a model slice as verified. Its files and folder must already be synced to disk.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void MarkSliceVerified(LocalModelKey key, int slice)
     {
@@ -116,7 +116,7 @@ internal sealed class LocalModelFolderStore
         if (changed == 0) throw CreateUnknownModelError(key);
     }
 
-    /// <summary>Records that a slice is no longer held. Does nothing if it was not held.</summary>
+    /// <summary>Records that a model slice is no longer stored here. Does nothing if it was not stored.</summary>
     public void WithdrawSlice(LocalModelKey key, int slice) => _database.Write(
         $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice",
         [.. ToKeyParameters(key), ("$slice", slice)]);

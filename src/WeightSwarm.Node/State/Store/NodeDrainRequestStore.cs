@@ -18,7 +18,6 @@ internal sealed class NodeDrainRequestStore
         "SELECT since_ms, deadline_ms FROM drain",
         row => new NodeDrainRequest(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))));
 
-    /// <summary>Durably replaces the owner's drain request; null ends the drain.</summary>
     public void Save(NodeDrainRequest? request) => _database.Write(session =>
     {
         session.Execute("DELETE FROM drain WHERE true");

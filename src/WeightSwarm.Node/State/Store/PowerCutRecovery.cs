@@ -2,7 +2,7 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Guards against flushed data being lost in a power cut, since disks may acknowledge writes early and a controller
-/// without a battery loses its cache. Slices verified shortly before the cut are marked suspect, so that they are
+/// without a battery loses its cache. Model slices verified shortly before the cut are marked suspect, so that they are
 /// re-verified before they are advertised again.
 /// </summary>
 /// <remarks>
@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.State.Store;
 internal static class PowerCutRecovery
 {
     /// <summary>
-    /// After a power cut, slices verified up to this many milliseconds before the last verified slice are re-verified.
-    /// The time of the cut is unknown but later, so at least this long before the cut is covered.
+    /// After a power cut, model slices verified up to this many milliseconds before the last one are re-verified. The
+    /// cut came at an unknown later time, so this covers at least as long before the cut.
     /// </summary>
     internal const long SuspectWindowMs = 10 * 60_000;
 
@@ -34,8 +34,8 @@ internal static class PowerCutRecovery
     internal static string ReadBootId() => File.Exists(BootFile) ? File.ReadAllText(BootFile).Trim() : "";
 
     /// <summary>
-    /// Marks slices suspect after a possible power cut, in one transaction, and returns their number. Call once per
-    /// run, before the store is used, with the current boot id and Unix time.
+    /// Marks model slices for re-verification after a possible power cut, in one transaction, and returns their number.
+    /// Call once per run, before the store is used, with the current boot id and Unix time.
     /// </summary>
     internal static int Run(Database database, bool closedCleanly, string bootId, long nowMs) =>
         database.Write(session =>

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A model's replica count from a time (Unix milliseconds) onwards. This is the number of counted replicas of its least
-/// replicated slice.
+/// A model's replica count from a time (Unix milliseconds) onwards. A model is replicated in parts (slices), so this is
+/// the number of counted replicas of its least replicated part.
 /// </summary>
 internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int Copies);
 

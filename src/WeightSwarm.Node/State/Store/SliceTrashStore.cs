@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A slice that the node no longer keeps, but whose bytes are still on disk.</summary>
+/// <summary>A model slice that the node no longer keeps, but whose bytes are still on disk.</summary>
 /// <param name="Key">The model and its folder.</param>
 /// <param name="Slice">The slice index.</param>
 /// <param name="TrashedMs">The release time, by the <see cref="DeletionDeadlineClock"/>.</param>
@@ -17,9 +17,9 @@ internal sealed record TrashedSlice(
     bool Emptying);
 
 /// <summary>
-/// Tracks the slices in the trash: no longer kept, but not yet deleted. A slice is either verified or trashed, never
-/// both. It is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted data.
-/// Thread-safe.
+/// Tracks the model slices in the trash: no longer kept, but not yet deleted. A slice is either verified or trashed,
+/// never both. It is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted
+/// data. Thread-safe.
 /// </summary>
 internal sealed class SliceTrashStore
 {
@@ -32,7 +32,7 @@ internal sealed class SliceTrashStore
     internal SliceTrashStore(Database database, TimeProvider time, DeletionDeadlineClock deadlines) =>
         (_database, _time, _deadlines) = (database, time, deadlines);
 
-    /// <summary>Lists all trashed slices, oldest first.</summary>
+    /// <summary>Lists all model slices in the trash, oldest first.</summary>
     public IReadOnlyList<TrashedSlice> List() => _database.Read(session => session.Query(
         "SELECT model, folder, slice, trashed_ms, reason, copies_left, unproven, emptying FROM local_trash " +
         "JOIN local_model ON local_model.id = local_trash.local_model ORDER BY trashed_ms, model, folder, slice",
@@ -40,12 +40,12 @@ internal sealed class SliceTrashStore
             new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
             Enum.Parse<SliceDeletionReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
 
-    /// <summary>Returns a model's trashed slices that are still intact.</summary>
+    /// <summary>Returns the parts (slices) of a model that are in the trash and still intact.</summary>
     public SliceSet GetRestorable(LocalModelKey key) => _database.Read(session => SliceSet.Create(session.Query(
         $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery} AND emptying = 0 ORDER BY slice",
         row => row.GetInt32(0), ToKeyParameters(key))));
 
-    /// <summary>Moves a verified slice to the trash. Returns false, changing nothing, if it is unverified.</summary>
+    /// <summary>Trashes a verified model slice. Returns false, changing nothing, if it is unverified.</summary>
     public bool Put(LocalModelKey key, int slice, SliceDeletionReason reason, int copiesLeft, bool unproven)
     {
         var trashedMs = _deadlines.StartTimer();
@@ -65,7 +65,7 @@ internal sealed class SliceTrashStore
         });
     }
 
-    /// <summary>Restores a trashed slice as verified. Returns false unless it is in the trash and intact.</summary>
+    /// <summary>Restores a trashed model slice as verified; false unless it is in the trash and intact.</summary>
     public bool Restore(LocalModelKey key, int slice) => _database.Write(session =>
     {
         (string, object?)[] parameters = [.. ToKeyParameters(key), ("$slice", slice)];
@@ -79,7 +79,7 @@ internal sealed class SliceTrashStore
         return kept;
     });
 
-    /// <summary>Marks trashed slices whose bytes are about to be deleted from disk.</summary>
+    /// <summary>Marks trashed model slices whose bytes are about to be deleted from disk.</summary>
     public void MarkEmptying(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
     {
         session.ExecuteEach(
@@ -88,7 +88,7 @@ internal sealed class SliceTrashStore
         return true;
     });
 
-    /// <summary>Removes the rows of trashed slices whose bytes have been deleted from disk.</summary>
+    /// <summary>Removes the rows of trashed model slices whose bytes have been deleted from disk.</summary>
     public void RemoveEmptied(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
     {
         session.ExecuteEach(

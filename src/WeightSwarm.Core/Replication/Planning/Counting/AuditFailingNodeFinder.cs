@@ -4,8 +4,8 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Finds the nodes that failed this node's audits for at least two slices. Their other slices may be bad too, so only a
-/// limited number of their replicas and announced fetches count, as for new, untrusted nodes
+/// Finds the nodes that failed this node's audits for at least two model slices. Their other data may be bad too, so
+/// only a limited number of their replicas and announced fetches count, as for new, untrusted nodes
 /// (<see cref="ModelReplicaCounter"/>). The limit is lifted when fewer than two failures remain. A failure ends when it
 /// is cleared, or long after the node stops advertising the slice. <para> Counting each replica as half would be
 /// fairer, but the planner works with whole replicas, and the limit has a similar effect. If such a node has a slice's
@@ -16,7 +16,7 @@ internal static class AuditFailingNodeFinder
 {
     private const int FailedSlices = 2;
 
-    /// <summary>Returns the nodes that failed audits for at least two slices. The input is ordered by holder.</summary>
+    /// <summary>Returns the nodes that failed audits for two or more model slices. Input is in node order.</summary>
     public static ImmutableSortedSet<NodeId> Find(ImmutableSortedDictionary<CopyKey, long> failed)
     {
         if (failed.Count < FailedSlices) return [];

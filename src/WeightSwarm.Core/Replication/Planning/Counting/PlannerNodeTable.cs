@@ -83,7 +83,7 @@ internal sealed class PlannerNodeTable
     public int[][] Domains { get; }
     public ulong[] Digests { get; }
     public ulong[] Weights { get; }
-    /// <summary>Each node's free bytes for new slices; -1 if it is offline, being emptied or accepts none.</summary>
+    /// <summary>Each node's free bytes for new replicas; -1 if it is offline, draining or accepts none.</summary>
     public long[] FreeBytes { get; }
 
     public DeclinedModelIndex Declines { get; }
@@ -91,7 +91,7 @@ internal sealed class PlannerNodeTable
     /// <summary>For each node, whether it was first seen only recently.</summary>
     public bool[] Young { get; }
 
-    /// <summary>For each node, whether it is new or has failed audits. Few replicas on such nodes count.</summary>
+    /// <summary>For each node, whether it is new or failed audits, which caps how many replicas count.</summary>
     public bool[] OnProbation { get; }
 
     /// <summary>For each node, whether it went offline in a mass outage and still counts as recently seen.</summary>
@@ -119,7 +119,7 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public LocationReplicaCounts? Locations { get; }
 
-    /// <summary>Clears the per-slice flags, and sets the target replica count for the next model slice.</summary>
+    /// <summary>Clears the flags of the previous model slice and sets the next one's target replica count.</summary>
     public void ClearMarks(int target)
     {
         _mark++;
@@ -128,20 +128,20 @@ internal sealed class PlannerNodeTable
 
     public void MarkHolding(int node) => _holding[node] = _mark;
 
-    /// <summary>Whether the node stores the current slice or has validly announced that it is fetching it.</summary>
+    /// <summary>Whether the node stores the current model slice or has validly announced fetching it.</summary>
     public bool IsHolding(int node) => _holding[node] == _mark;
 
     public void MarkIdle(int node) => _idle[node] = _mark;
 
-    /// <summary>Whether the node announced that it would fetch the current slice, but then timed out.</summary>
+    /// <summary>Whether the node announced a fetch of the current model slice, but then timed out.</summary>
     public bool IsIdle(int node) => _idle[node] == _mark;
 
     /// <summary>Marks the node's failure domains as containing a counted replica.</summary>
     public void MarkCounted(int node) => Mark(node, _counted, _countedBy);
 
     /// <summary>
-    /// Marks the node's failure domains as taken, so that no other node in them is chosen for the slice, and adds the
-    /// node to the replica count of its location.
+    /// Marks the node's failure domains as taken, so that no other node in them is chosen for the model slice, and adds
+    /// the node to the replica count of its location.
     /// </summary>
     public void MarkOccupied(int node)
     {
@@ -153,8 +153,8 @@ internal sealed class PlannerNodeTable
     public int FindCountedConflict(int node, out int by) => FindConflict(node, _counted, _countedBy, out by);
 
     /// <summary>
-    /// Finds a failure domain that the node shares with another node that stores or fetches the slice; -1 if there is
-    /// none. <paramref name="by"/> is that other node.
+    /// Finds a failure domain that the node shares with another node that stores or fetches the current model slice; -1
+    /// if there is none. <paramref name="by"/> is that other node.
     /// </summary>
     public int FindOccupiedConflict(int node, out int by) => FindConflict(node, _occupied, _occupiedBy, out by);
 
@@ -169,7 +169,7 @@ internal sealed class PlannerNodeTable
         return true;
     }
 
-    /// <summary>Returns the node that stores or fetches the current slice in a failure domain, or -1.</summary>
+    /// <summary>Returns the node that stores or fetches the current model slice in a failure domain, or -1.</summary>
     public int GetOccupant(int domain) => _occupied[domain] == _mark ? _occupiedBy[domain] : -1;
 
     private void Mark(int node, int[] marks, int[] by)

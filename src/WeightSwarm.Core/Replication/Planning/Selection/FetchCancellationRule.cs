@@ -6,16 +6,16 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
 /// Decides whether a running fetch should be cancelled. Two nodes that could not see each other may have started to
-/// fetch the same slice. All nodes rank competing fetches in the same way, so only the lower-ranked one is cancelled. A
-/// fetch that is at least 90 % done continues, since it is cheaper to finish.
+/// fetch the same model slice. All nodes rank competing fetches in the same way, so only the lower-ranked one is
+/// cancelled. A fetch that is at least 90 % done continues, since it is cheaper to finish.
 /// </summary>
 internal static class FetchCancellationRule
 {
     private const int NoCancelPercent = 90;
 
     /// <summary>
-    /// Returns why the fetch should be cancelled, or null to continue. This must be the last slice that
-    /// <paramref name="tally"/> counted, and the count must exclude this node's own fetch.
+    /// Returns why this node should stop fetching a model slice, or null to continue. The slice must be the last one
+    /// that <paramref name="tally"/> counted, and the count must exclude this node's fetch.
     /// </summary>
     public static string? FindCancelReason(
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, SliceFetchClaim claim,
@@ -53,7 +53,7 @@ internal static class FetchCancellationRule
         return null;
     }
 
-    /// <summary>Returns this node's announcement that it is fetching a slice, as peers will see it.</summary>
+    /// <summary>Returns this node's announcement that it is fetching a model slice, as peers will see it.</summary>
     public static SliceFetchClaim GetOwnClaim(PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, ulong score)
     {
         var claims = tally.Model.Claims;

@@ -6,17 +6,17 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>The action of a plan step.</summary>
 public enum PlanAction
 {
-    /// <summary>Announce to other nodes that this node will fetch the slice, and start fetching.</summary>
+    /// <summary>Announce to other nodes that this node will fetch the model slice, and start fetching.</summary>
     Take,
-    /// <summary>Continue fetching the slice.</summary>
+    /// <summary>Continue fetching the model slice.</summary>
     Fetch,
-    /// <summary>Stop fetching, for example because a higher-ranked node is fetching the same slice.</summary>
+    /// <summary>Stop fetching, for example because a higher-ranked node is fetching the same model slice.</summary>
     Cancel,
     /// <summary>Wait, because other nodes are ahead in line or the need for a replica is not confirmed yet.</summary>
     Wait,
     /// <summary>The model slice needs more replicas, but this node cannot store one.</summary>
     Blocked,
-    /// <summary>Keep the slice.</summary>
+    /// <summary>Keep storing the model slice.</summary>
     Keep,
 }
 

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>A slice that needs more replicas, with the data needed to decide whether this node fetches it.</summary>
+/// <summary>A model slice with too few replicas, and the data for deciding whether to fetch it here.</summary>
 internal sealed record ReplicaDeficit
 {
     public required Entry Model { get; init; }
@@ -14,11 +14,11 @@ internal sealed record ReplicaDeficit
     public bool IsAddition { get; init; }
     public required SliceReplicaTally Tally { get; init; }
     public required long Bytes { get; init; }
-    /// <summary>This node's rendezvous hash score for the slice; lower is better.</summary>
+    /// <summary>This node's rendezvous hash score for the model slice; lower is better.</summary>
     public required ulong Score { get; init; }
     public required FetchCandidateRank Candidates { get; init; }
     public required long JitterMs { get; init; }
-    /// <summary>Why this node cannot take the slice regardless of free space, or null if it can.</summary>
+    /// <summary>Why this node cannot store the model slice, free space aside; null if it can.</summary>
     public required string? Obstacle { get; init; }
 
     public Urgency Urgency => Tally.Urgency;
@@ -26,13 +26,14 @@ internal sealed record ReplicaDeficit
     /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Tally.Copies;
 
-    /// <summary>Whether this slice has a strictly higher repair priority than the other.</summary>
+    /// <summary>Whether this model slice has a strictly higher repair priority than the other.</summary>
     public bool IsBefore(ReplicaDeficit other) =>
         (IsAddition, Urgency, Copies).CompareTo((other.IsAddition, other.Urgency, other.Copies)) < 0;
 
     /// <summary>
-    /// Orders slices for repair: recently added models last, whoever added them; then by urgency, fewest replicas and
-    /// fewest online replicas; then by this node's rank and score, so that nodes start on different slices.
+    /// Orders model slices for repair. Recently added models come last, whoever added them. Ties go by urgency, fewest
+    /// replicas and fewest online replicas, then by this node's rank and score, so that nodes start on different
+    /// slices.
     /// </summary>
     public static int Compare(ReplicaDeficit a, ReplicaDeficit b)
     {

@@ -6,9 +6,10 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Ranks this node among the nodes that could store a slice. These are reachable, trusted (not new), accept new slices,
-/// have space, do not already store, fetch or decline the slice, and share no failure domain with a replica. Scores are
-/// computed once per placement group, so a slice costs a few nanoseconds per candidate.
+/// Ranks this node among the candidates to store a model slice. A candidate is reachable, trusted (not new), accepts
+/// new data and has space. It does not already store, fetch or decline the slice, and shares no failure domain with a
+/// replica. Scores are computed once per placement group (a run of consecutive slices), so a slice costs a few
+/// nanoseconds per candidate.
 /// </summary>
 internal sealed class ReplicaPlacementRanker
 {
@@ -45,8 +46,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Estimates how many bytes of the missing slices other nodes can store. Each node contributes the smaller of 3/4
-    /// of its free space and the size of the slices counted so far that it could take.
+    /// Estimates how many bytes of the missing model slices other nodes can store. Each node contributes the size of
+    /// the slices counted so far that it could take, up to 3/4 of its free space.
     /// </summary>
     public Int128 OthersUsableBytes
     {
@@ -63,13 +64,13 @@ internal sealed class ReplicaPlacementRanker
     public static Int128 GetUsableBytes(long freeBytes, Int128 requested) =>
         Int128.Min(requested, (Int128)freeBytes * 3 / 4);
 
-    /// <summary>This node's rendezvous hash score for the current group of slices.</summary>
+    /// <summary>This node's rendezvous hash score for the current group of model slices.</summary>
     public ulong OwnScore { get; private set; }
 
-    /// <summary>Hash of the epoch salt and the current placement group, used to compute node scores.</summary>
+    /// <summary>Hash of the epoch salt and the current group of model slices, used to score nodes.</summary>
     public ulong OrderDigest { get; private set; }
 
-    /// <summary>Selects a slice's placement group. Must be called before any query about the slice.</summary>
+    /// <summary>Selects the group of model slices that share this one's node ranking. Call before queries.</summary>
     public void SelectGroup(Entry model, int slice)
     {
         _entry = model;
@@ -83,7 +84,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Counts the nodes that could store the last counted slice, which must be in the selected placement group.
+    /// Counts the nodes that could store the model slice whose replicas were last counted. Call
+    /// <see cref="SelectGroup"/> for that slice first.
     /// </summary>
     public FetchCandidateRank Count(long bytes)
     {
@@ -94,7 +96,7 @@ internal sealed class ReplicaPlacementRanker
         return count;
     }
 
-    /// <summary>Like <see cref="Count"/>, but does not add the slice to the bytes asked of each node.</summary>
+    /// <summary>Like <see cref="Count"/>, but leaves each node's total of requested bytes unchanged.</summary>
     public FetchCandidateRank Peek(long bytes)
     {
         if (!_scored) ScoreAll();
@@ -118,8 +120,9 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Returns the highest-ranked node, possibly this one, that could store the last counted slice, or -1. The slice
-    /// must be in the selected placement group. <paramref name="freeBytes"/> is each node's remaining space, by index.
+    /// Returns the highest-ranked node, possibly this one, that could store the last counted model slice, or -1. Call
+    /// <see cref="SelectGroup"/> for that slice first. <paramref name="freeBytes"/> is each node's remaining space, by
+    /// index.
     /// </summary>
     public int FindFirst(long bytes, long[] freeBytes)
     {
@@ -138,11 +141,11 @@ internal sealed class ReplicaPlacementRanker
         }
     }
 
-    /// <summary>Returns this node's pseudo-random extra delay before fetching a slice of the selected group.</summary>
+    /// <summary>Returns this node's pseudo-random extra delay before fetching a model slice.</summary>
     public long GetJitterMs(int slice, long boundMs) =>
         RendezvousHashing.GetJitterMs(OrderDigest, _ownDigest, slice, boundMs);
 
-    /// <summary>Whether a node is eligible to fetch the slice, so that lower-ranked nodes wait for it.</summary>
+    /// <summary>Whether a node may fetch the model slice, so that lower-ranked nodes wait for it.</summary>
     public bool IsCandidate(int node) =>
         _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;
 
