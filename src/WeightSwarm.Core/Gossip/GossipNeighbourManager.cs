@@ -43,7 +43,7 @@ internal sealed class GossipNeighbourManager(
 
     private Timings Timings => records.Timings;
 
-    /// <summary>Whether this node dialled the peer itself and the peer is past its trial period.</summary>
+    /// <summary>Whether this node dialled the peer itself and the peer is no longer a new, untrusted node.</summary>
     public bool IsOwnChoice(Session session) => session.Outbound && !members.IsOnProbation(session.Peer);
 
     /// <summary>Requests links from peers that are already connected.</summary>

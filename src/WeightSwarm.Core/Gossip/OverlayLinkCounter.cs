@@ -8,7 +8,7 @@ internal sealed class OverlayLinkCounter
     /// <summary>Number of overlay links that both ends have agreed to.</summary>
     public int Active { get; private set; }
 
-    /// <summary>Number of neighbour links (target: six) that this node has requested, pending or accepted.</summary>
+    /// <summary>Number of neighbour links that this node asked for, pending or accepted. The target is six.</summary>
     public int Requested { get; private set; }
 
     /// <summary>Invalidates the cached link counts after a stream closes.</summary>

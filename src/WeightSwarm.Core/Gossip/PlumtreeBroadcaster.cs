@@ -129,9 +129,10 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>
-    /// Makes a link eager, after it delivered a new record or a graft. If it was lazy, the peer may still act on an
-    /// earlier prune, so a graft is sent. Otherwise the two ends would disagree, the link would carry nothing, and the
-    /// next duplicate would prune the other link too.
+    /// Makes a link eager (carrying full records) after it delivered a new record or a graft (a request for full
+    /// records). If the link was lazy (ids only), also sends a graft, as the peer may still act on an earlier prune.
+    /// Otherwise the ends would disagree, the link would carry nothing, and the next duplicate would prune the other
+    /// link too.
     /// </summary>
     public void MakeEager(Session session)
     {

@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>ls</c>: lists the catalogue and how much of each model this node holds.</summary>
+/// <summary><c>ls</c>: lists the catalogue and how much of each model this node stores.</summary>
 internal static class LsCommand
 {
     internal sealed record Options(string[] Disks, bool Verify);
@@ -60,7 +60,7 @@ internal static class LsCommand
         UncataloguedModelHints.WriteHint(text, reply.Models);
     }
 
-    /// <summary>Formats how much of a model this node holds, and whether from the user's own folder.</summary>
+    /// <summary>Formats how much of a model this node stores, and whether in the user's own folder.</summary>
     private static string FormatLocalShare(ModelInfo model)
     {
         if (model.SlicesHeld == 0) return "-";

@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// slow node, all others appear silent. The score rises when the node runs late or hears from fewer than half of the
 /// nodes it monitors, and otherwise falls by one per probe period. Silence timeouts are multiplied by the score plus
 /// one. At <see cref="DegradedScore"/> or above, the node reports no peer as down, and neither fetches nor deletes
-/// slices.
+/// model slices.
 /// </summary>
 internal sealed class LocalNodeHealthScore
 {

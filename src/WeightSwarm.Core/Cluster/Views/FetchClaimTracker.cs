@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Tracks announcements that a node is fetching a slice: which are active, when each times out, and which nodes finish
-/// their fetches. Only the per-node history is stored here; the announcements are stored with their model.
+/// Tracks announcements that a node is fetching a model slice: which are active, when each times out, and which nodes
+/// finish their fetches. Stores only the per-node history; the announcements are stored with their model.
 /// </summary>
 internal sealed class FetchClaimTracker(NodeId self)
 {
@@ -47,8 +47,8 @@ internal sealed class FetchClaimTracker(NodeId self)
     }
 
     /// <summary>
-    /// Closes the announced fetches of slices that a node has just acquired. That node's fetches count as completed,
-    /// and other nodes' stalled fetches count as abandoned. Returns the nodes whose reliability changed.
+    /// Closes the announced fetches of model slices that a node has just acquired. That node's fetches count as
+    /// completed, and other nodes' stalled fetches count as abandoned. Returns the nodes whose reliability changed.
     /// </summary>
     public IReadOnlyList<NodeId> Settle(
         ModelRecords parts, NodeId holder, V1.Holding? before, V1.Holding after, Timings timings, Instant now)
@@ -124,7 +124,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         return next;
     }
 
-    /// <summary>Whether an attempt to fetch a slice has failed, stalled or exceeded the maximum fetch time.</summary>
+    /// <summary>Whether a fetch of a model slice has failed, stalled or exceeded the maximum fetch time.</summary>
     private bool IsAbandoned(FetchClaimAttempt attempt, NodeId author, Timings timings, Instant now)
     {
         var (atMs, waits) = (now.MonotonicMs, timings.U0);
@@ -145,7 +145,7 @@ internal sealed class FetchClaimTracker(NodeId self)
     private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
         slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
 
-    /// <summary>Returns a fetch announcement with its progress reduced to what this node believes.</summary>
+    /// <summary>Returns a peer's fetch announcement with only the progress that this node has accepted.</summary>
     private static SliceFetchClaim WithAcceptedProgress(SliceFetchClaim claim, FetchClaimAttempt attempt) => claim with
     {
         ProgressAtMs = attempt.AcceptedAtMs,

@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record AuthoredCatalogueEntry(NodeId Author, Entry Entry, CatalogueEntryDates Dates)
 {
     /// <summary>
-    /// Whether the founder re-signed this withdrawal of a model on behalf of a removed curator. Unlike the founder's
-    /// own withdrawals, it does not override other curators' entries.
+    /// Whether the network's founder re-signed this withdrawal of a model for a removed curator (a key allowed to add
+    /// models). Unlike the founder's own withdrawals, it does not override other curators' entries.
     /// </summary>
     public bool IsInherited { get; init; }
 }
@@ -30,14 +30,14 @@ public sealed class CatalogueStorageBudgetChecker
     private readonly SortedSet<(NodeId Author, Hash256 Model)> _overBudget = [];
     private readonly SortedDictionary<NodeId, CuratorBudgetUsage> _accounts = [];
 
-    /// <summary>The storage budget usage of each curator that has an active catalogue entry.</summary>
+    /// <summary>The storage budget used by each key that has signed an active catalogue entry.</summary>
     public IReadOnlyDictionary<NodeId, CuratorBudgetUsage> Accounts => _accounts;
 
     /// <summary>Whether an active catalogue entry fits in its author's storage budget.</summary>
     public bool IsWithinBudget(AuthoredCatalogueEntry entry) =>
         !_overBudget.Contains((entry.Author, entry.Entry.ModelId));
 
-    /// <summary>Checks all catalogue entries against the curators' storage budgets in the charter.</summary>
+    /// <summary>Checks all catalogue entries against their signers' storage budgets in the network rules.</summary>
     public static CatalogueStorageBudgetChecker Compute(Charter? charter, IEnumerable<AuthoredCatalogueEntry> entries)
     {
         var curation = new CatalogueStorageBudgetChecker();

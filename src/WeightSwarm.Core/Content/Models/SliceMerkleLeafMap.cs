@@ -3,8 +3,8 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// The range of one file's 16 KiB Merkle leaves that lies within a slice. <c>File</c> is an index in torrent order, and
-/// <c>FirstLeaf</c> an index within that file. Leaves are never split, since slices and files start on piece
+/// The range of one file's 16 KiB Merkle leaves that lies within a model slice. <c>File</c> is an index in torrent
+/// order, and <c>FirstLeaf</c> an index within that file. Leaves are never split, since slices and files start on piece
 /// boundaries.
 /// </summary>
 public readonly record struct MerkleLeafRange(int File, long FirstLeaf, long Leaves);
@@ -46,13 +46,13 @@ public sealed class SliceMerkleLeafMap
     /// <summary>The piece length in bytes.</summary>
     public long PieceLength { get; }
 
-    /// <summary>Number of slices.</summary>
+    /// <summary>Number of slices that the model is divided into.</summary>
     public int Slices => (_pieces - 1) / _piecesPerSlice + 1;
 
     /// <summary>Returns a file by its index.</summary>
     public MetainfoFile GetFile(int index) => _files[index];
 
-    /// <summary>Returns a slice's Merkle leaves, one range per file. Empty if the slice does not exist.</summary>
+    /// <summary>Returns a model slice's Merkle leaves, one range per file; empty if there is no such slice.</summary>
     public ImmutableArray<MerkleLeafRange> GetRuns(int slice)
     {
         if (slice < 0 || slice >= Slices) return [];
@@ -69,8 +69,8 @@ public sealed class SliceMerkleLeafMap
     }
 
     /// <summary>
-    /// Returns the Merkle leaves in the given portions of a slice, one range per piece. Ignores portions that do not
-    /// exist.
+    /// Returns the Merkle leaves in the given parts of a model slice, one range per torrent piece. Ignores parts that
+    /// do not exist.
     /// </summary>
     public ImmutableArray<MerkleLeafRange> GetRuns(int slice, SliceProgressMap parts)
     {
@@ -81,7 +81,7 @@ public sealed class SliceMerkleLeafMap
             .Where(piece => parts.Contains((piece - first) / perPart)).Select(GetPieceRun)];
     }
 
-    /// <summary>Returns the number of 16 KiB Merkle leaves in a slice.</summary>
+    /// <summary>Returns the number of 16 KiB Merkle leaves in a model slice.</summary>
     public long CountLeaves(int slice) => GetRuns(slice).Sum(run => run.Leaves);
 
     /// <summary>Returns the index of the torrent piece that contains a Merkle leaf.</summary>

@@ -3,13 +3,13 @@ using System.Numerics;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// An immutable bitmap, least significant bit first, of the parts of a slice that a fetching node reports as stored and
-/// verified. A part is one piece or, if the slice has more than <see cref="MaxParts"/> pieces, a run of consecutive
-/// pieces; the last may be shorter. Pieces arrive in any order, so larger parts would hide a fetch's progress.
+/// An immutable bitmap, least significant bit first, of the parts of a model slice that a fetching node reports stored
+/// and verified. A part is one piece or, in a slice of over <see cref="MaxParts"/> pieces, a run of consecutive pieces;
+/// the last may be shorter. Pieces arrive in any order, so larger parts would hide fetch progress.
 /// </summary>
 public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
 {
-    /// <summary>Maximum number of bits in the map, each covering one part (a run of pieces) of the slice.</summary>
+    /// <summary>Maximum number of bits in the map. Each covers one part (a run of pieces) of a model slice.</summary>
     public const int MaxParts = 1024;
 
     /// <summary>Maximum size of the bitmap.</summary>
@@ -22,16 +22,16 @@ public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
     /// <summary>The empty map.</summary>
     public static SliceProgressMap Empty { get; } = new([]);
 
-    /// <summary>Whether no part of the slice is marked as downloaded.</summary>
+    /// <summary>Whether no part of the model slice is marked as downloaded.</summary>
     public bool IsEmpty => _bits.Length == 0;
 
-    /// <summary>Number of parts of the slice that are marked as downloaded.</summary>
+    /// <summary>Number of parts of the model slice that are marked as downloaded.</summary>
     public int Count => _bits.Sum(b => BitOperations.PopCount(b));
 
-    /// <summary>Returns how many pieces each bit covers (at least one) in a slice with this piece count.</summary>
+    /// <summary>Returns how many pieces each bit covers (at least one), given a model slice's piece count.</summary>
     public static int GetPiecesPerPart(int pieces) => (pieces - 1) / MaxParts + 1;
 
-    /// <summary>Creates a map from a slice's piece flags. A part is set if all its pieces are.</summary>
+    /// <summary>Creates a map from a model slice's piece flags. A part is set if all its pieces are.</summary>
     public static SliceProgressMap FromPieces(ReadOnlySpan<bool> pieces)
     {
         var bits = new byte[MaxBytes];
@@ -52,7 +52,7 @@ public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
     /// <summary>Returns the bitmap without trailing zero bytes.</summary>
     public byte[] ToArray() => (byte[])_bits.Clone();
 
-    /// <summary>Whether the given part of the slice is marked as downloaded.</summary>
+    /// <summary>Whether the given part of the model slice is marked as downloaded.</summary>
     public bool Contains(int part) => part >> 3 < _bits.Length && (_bits[part >> 3] >> (part & 7) & 1) != 0;
 
     /// <summary>Returns the parts that are in this map but not the other.</summary>

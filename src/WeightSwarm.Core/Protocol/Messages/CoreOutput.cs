@@ -7,7 +7,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>An action that the protocol core asks the I/O layer (its driver) to perform.</summary>
+/// <summary>An action that the node's protocol state machine asks the I/O layer to perform.</summary>
 public abstract record CoreOutput
 {
     private CoreOutput()
@@ -28,7 +28,7 @@ public abstract record CoreOutput
     /// <summary>Close a stream and send the reason to the peer.</summary>
     public sealed record Close(SessionId Session, string Reason) : CoreOutput;
 
-    /// <summary>Reject a peer's connections early. Its address is blocked too if on the ban list.</summary>
+    /// <summary>Reject a banned peer's connections early, and block its address too if that is banned.</summary>
     public sealed record Ban(Messages.PeerBan Details) : CoreOutput;
 
     /// <summary>Save the address of a peer that was dialled successfully.</summary>
@@ -43,31 +43,31 @@ public abstract record CoreOutput
     /// <summary>Delete a saved record whose lease has ended.</summary>
     public sealed record Forget(Record Record) : CoreOutput;
 
-    /// <summary>Fetch a slice.</summary>
+    /// <summary>Fetch a model slice.</summary>
     public sealed record StartFetch(Hash256 Model, int Slice) : CoreOutput;
 
-    /// <summary>Cancel the fetch of a slice.</summary>
+    /// <summary>Cancel the fetch of a model slice.</summary>
     public sealed record StopFetch(Hash256 Model, int Slice) : CoreOutput;
 
-    /// <summary>Challenge a node to prove that it has a slice. The core is always given the outcome.</summary>
+    /// <summary>Challenge a node to prove it stores a model slice. The outcome is always reported back.</summary>
     public sealed record RequestProof(NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long TimeoutMs)
         : CoreOutput;
 
     /// <summary>
-    /// Send an audit challenge for 1 to <see cref="StorageChallengeBlockSelector.MaxLeaves"/> leaves, selected by the
-    /// nonce. The outcome is always reported to the core.
+    /// Challenge a node to prove that it stores 1 to <see cref="StorageChallengeBlockSelector.MaxLeaves"/> Merkle
+    /// leaves, selected by the nonce. The outcome is always reported back.
     /// </summary>
     public sealed record RequestAudit(CopyKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Ask a node to hash 1 to <see cref="TimedChallengeSpanSelector.MaxSpans"/> spans of a slice that this node also
-    /// holds. The nonce selects the spans. The outcome is always reported to the core.
+    /// Ask a node to hash 1 to <see cref="TimedChallengeSpanSelector.MaxSpans"/> byte ranges, selected by the nonce, of
+    /// a model slice that this node also stores. The outcome is always reported back.
     /// </summary>
     public sealed record RequestTimedHash(CopyKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Challenge a node that is fetching a slice to prove that it has one Merkle leaf. The nonce selects the leaf from
-    /// the parts that the node has announced as downloaded. The outcome is always reported to the core.
+    /// Challenge a node that is fetching a model slice to prove that it has one Merkle leaf. The nonce selects the leaf
+    /// from the parts that the node has announced as downloaded. The outcome is always reported back.
     /// </summary>
     public sealed record RequestProgressProof(CopyKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
         : CoreOutput;
@@ -76,13 +76,13 @@ public abstract record CoreOutput
     public sealed record SaveAudits(CopyKey Copy, ReplicaAuditHistory? Audits) : CoreOutput;
 
     /// <summary>
-    /// Move a slice that is no longer advertised to the trash. <c>CopiesLeft</c> counts the replicas on other nodes,
-    /// either proven or as this node last knew them. <c>Unproven</c> means that the owner's deadline passed, so the
-    /// slice is being deleted without proof of those replicas.
+    /// Move a model slice that is no longer advertised to the trash. <c>CopiesLeft</c> counts the replicas on other
+    /// nodes, either proven or as this node last knew them. <c>Unproven</c> means that the owner's deadline passed, so
+    /// the slice is being deleted without proof of those replicas.
     /// </summary>
     public sealed record MoveToTrash(
         Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
-    /// <summary>A content or proof request or response that the core passes on for the I/O layer to handle.</summary>
+    /// <summary>A request or response for content or a proof, passed on for the I/O layer to handle.</summary>
     public sealed record Content(SessionId Session, V1.Frame Frame) : CoreOutput;
 }

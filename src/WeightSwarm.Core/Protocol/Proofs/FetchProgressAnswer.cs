@@ -7,8 +7,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated request that a node prove its progress in fetching a slice. <paramref name="Parts"/> is a non-empty set
-/// of parts that it has reported as downloaded but not yet proven. The nonce selects one Merkle leaf from them.
+/// A validated request that a node prove its progress in fetching a model slice. The nonce selects one Merkle leaf from
+/// <paramref name="Parts"/>, a non-empty set of parts that the node has reported as downloaded but not yet proven.
 /// </summary>
 public sealed record FetchProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, SliceProgressMap Parts)
 {

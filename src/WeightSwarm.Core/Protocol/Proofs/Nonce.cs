@@ -27,7 +27,7 @@ public readonly record struct Nonce(UInt128 Value)
         return bytes.Length == Size;
     }
 
-    /// <summary>Derives a nonce: the truncated SHA-256 of a secret, the attempt, slice and audited node.</summary>
+    /// <summary>Derives a nonce: the truncated SHA-256 of a secret, attempt, model slice and audited node.</summary>
     public static Nonce Derive(ReadOnlySpan<byte> secret, long attempt, Hash256 model, int slice, NodeId holder)
     {
         var bytes = new byte[Domain.Length + secret.Length + sizeof(long) + sizeof(int) + 2 * Hash256.Size];

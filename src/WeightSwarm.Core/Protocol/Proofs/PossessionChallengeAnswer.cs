@@ -32,7 +32,7 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
 
 /// <summary>
 /// The result of checking a node's answer to a challenge. <c>TicketMs</c> is when that node announced that it intends
-/// to delete the slice, or 0 if it has not. <c>Fault</c> is empty if there is none.
+/// to delete the model slice, or 0 if it has not. <c>Fault</c> is empty if there is none.
 /// </summary>
 public sealed record ChallengeVerdict(StorageChallengeOutcome Outcome, long TicketMs, string Fault);
 

@@ -15,9 +15,9 @@ public sealed record ReplicaAuditHistory
     public long FailedMs { get; init; }
     /// <summary>Description of the last audit failure.</summary>
     public string Fault { get; init; } = "";
-    /// <summary>When the audited node first denied having a slice that it advertises.</summary>
+    /// <summary>When the audited node first denied having a model slice that it advertises.</summary>
     public long DeniedMs { get; init; }
-    /// <summary>Start time, by the audited node's clock, of its process that denied having the slice.</summary>
+    /// <summary>Start time of the process that denied having the model slice, by the audited node's clock.</summary>
     public long DeniedStartMs { get; init; }
     /// <summary>When a restart of the audited node last triggered a burst of audits.</summary>
     public long RestartMs { get; init; }
@@ -25,7 +25,7 @@ public sealed record ReplicaAuditHistory
     public int LeavesSince { get; init; }
     /// <summary>Number of audit challenges passed.</summary>
     public int Passes { get; init; }
-    /// <summary>Number of challenges answered with wrong bytes, or by denying an advertised slice.</summary>
+    /// <summary>Number of challenges answered with wrong bytes, or by denying an advertised model slice.</summary>
     public int Fails { get; init; }
     /// <summary>Challenges with an inconclusive answer: neither a proof nor a denial.</summary>
     public int Unknown { get; init; }

@@ -5,9 +5,9 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// Selects the 4 MiB spans that a timed challenge hashes, at unpredictable offsets derived from the nonce. A slice no
-/// larger than all spans together is hashed completely. The spans are large enough that downloading them takes longer
-/// than reading them.
+/// Selects the 4 MiB byte ranges (spans) that a timed challenge hashes, at unpredictable offsets derived from the
+/// nonce. A model slice no larger than all spans together is hashed completely. The spans are large enough that
+/// downloading them takes longer than reading them.
 /// </summary>
 public static class TimedChallengeSpanSelector
 {
@@ -18,8 +18,8 @@ public static class TimedChallengeSpanSelector
     public const int LeavesPerSpan = 256;
 
     /// <summary>
-    /// Minimum slice size for a timed challenge, in 16 KiB leaves. A smaller slice downloads almost as fast as it can
-    /// be read from disk.
+    /// Minimum size of a model slice for a timed challenge, in 16 KiB leaves. A smaller slice downloads almost as fast
+    /// as it can be read from disk.
     /// </summary>
     public const int MinLeaves = 2048;
 

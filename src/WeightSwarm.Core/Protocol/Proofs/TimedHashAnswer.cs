@@ -5,8 +5,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated request to hash 1 to <see cref="TimedChallengeSpanSelector.MaxSpans"/> byte ranges (spans) of a slice
-/// within a time limit. The nonce selects the ranges and is hashed before them.
+/// A validated request to hash 1 to <see cref="TimedChallengeSpanSelector.MaxSpans"/> byte ranges (spans) of a model
+/// slice within a time limit. The nonce selects the ranges and is hashed before them.
 /// </summary>
 public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, int Spans)
 {
@@ -37,13 +37,13 @@ public enum TimedHashOutcome
     InTime,
     /// <summary>The hash was correct, but arrived too late to have been read from the peer's own disk.</summary>
     Slow,
-    /// <summary>The peer reports that it does not have the slice.</summary>
+    /// <summary>The peer reports that it does not have the model slice.</summary>
     NotHeld,
     /// <summary>The peer's hash differs from this node's. A Merkle proof then shows whose data is wrong.</summary>
     Different,
 }
 
-/// <summary>Creates and checks signed answers to timed challenges, which test that a slice is stored locally.</summary>
+/// <summary>Creates and checks signed answers to timed tests that a peer itself stores a model slice.</summary>
 public static class TimedHashAnswer
 {
     // Read speed of an ordinary hard disk. Provers are allowed three times as long.

@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 internal readonly record struct ReceivedReconcileRange(
     int Position, ReconcileRangeBound Lower, ReconcileRangeBound Upper, V1.Range Wire);
 
-/// <summary>Validates a complete message before it is processed.</summary>
+/// <summary>Validates a whole set reconciliation message before any of it is processed.</summary>
 internal static class ReconcileMessageReader
 {
     /// <summary>Returns the ranges that are not skipped, or null and a reason if the message is malformed.</summary>

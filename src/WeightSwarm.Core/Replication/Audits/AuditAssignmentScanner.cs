@@ -17,7 +17,7 @@ internal sealed class AuditAssignmentScanner(NodeId self, AuditTracker tracker, 
     /// <summary>Merkle leaves to request from a node after it restarts; a regular audit requests one.</summary>
     private const int RestartLeaves = 4;
 
-    /// <summary>After a node restart triggers an audit, the audit periods before another restart may do so.</summary>
+    /// <summary>Audit periods that must pass between two audits triggered by a node's restart.</summary>
     private const int RestartPeriods = 30;
 
     private const int MaxDoublings = 5;

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <summary>
 /// Computes who audits whom, and when. Nodes with the same view get the same schedule without communicating. <para> An
 /// epoch is one audit period on the wall clock; epochs start at six different offsets to spread the load. A replica's
-/// auditors for an epoch are selected by rendezvous hashing of ("aud", slice, holder, epoch). Of the sixteen
+/// auditors for an epoch are chosen by rendezvous hashing of ("aud", model slice, audited node, epoch). Of the sixteen
 /// lowest-scoring nodes, the first three are taken that share no failure domain with each other or the audited node.
 /// New, untrusted nodes are excluded, or anyone could create keys to audit their own replicas. </para> <para> The first
 /// auditor's turn is in the first third of the epoch, and the others follow at intervals of a third. An auditor skips

@@ -7,13 +7,13 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>Reads from the network view the facts that decide whether a local slice may be deleted.</summary>
+/// <summary>Reads from the network view the facts that decide if a local model slice may be deleted.</summary>
 internal sealed class ReplicaDeletionInputsReader(SwarmView view, NodeId self, Instant now)
 {
     private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
     private readonly ImmutableSortedSet<NodeId> _discredited = AuditFailingNodeFinder.Find(view.FailedAudits);
 
-    /// <summary>Returns the inputs for one slice, or null if the model is not in the network view.</summary>
+    /// <summary>Returns the facts that decide if a model slice may be deleted; null for an unknown model.</summary>
     public ReplicaDeletionInputs? Read(Hash256 model, int slice)
     {
         if (view.Find(model) is not { IsWatched: true } seen) return null;

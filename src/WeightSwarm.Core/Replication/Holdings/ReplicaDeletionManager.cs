@@ -49,7 +49,7 @@ internal sealed class ReplicaDeletionManager(
     /// <summary>Whether there is work to do between planner passes.</summary>
     public bool IsBusy => _releases.Count > 0 || _staleIntents.Count > 0;
 
-    /// <summary>Whether the passage of time alone can change which slices are deleted.</summary>
+    /// <summary>Whether the passage of time alone can change which model slices are deleted.</summary>
     public bool MayChange => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
 
     public void SetDemands(ImmutableArray<FreeUpSpaceRequest> demands) => _demands = demands;
@@ -57,7 +57,7 @@ internal sealed class ReplicaDeletionManager(
     /// <summary>Schedules the withdrawal of a deletion notice published before the last restart.</summary>
     public void WithdrawStaleIntent(Hash256 model, int slice) => _staleIntents.Add((model, slice));
 
-    /// <summary>Returns when this node announced its pending deletion of a slice, in Unix milliseconds, or 0.</summary>
+    /// <summary>Returns when this node announced it would delete a model slice (Unix milliseconds), or 0.</summary>
     public long GetTicketMs(Hash256 model, int slice) =>
         _releases.TryGetValue((model, slice), out var release) && release.IsPending ? release.Ticket.IssuedMs : 0;
 
@@ -120,8 +120,8 @@ internal sealed class ReplicaDeletionManager(
     }
 
     /// <summary>
-    /// Records whether another node proved that it has a slice. Immediately advances the replica deletion that asked
-    /// for the proof, while the proofs are fresh.
+    /// Records whether another node proved that it stores a model slice. Immediately advances the replica deletion that
+    /// asked for the proof, while the proofs are fresh.
     /// </summary>
     public void OnProofReceived(
         CoreInput.ProofEnded proof, SwarmView? view, ReplicaDeletionConditions conditions, Instant now)
@@ -142,8 +142,8 @@ internal sealed class ReplicaDeletionManager(
     private ReplicaDeletionProcedure CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
 
     /// <summary>
-    /// Adds this node's own state to the deletion inputs read from the network view. No node can prove that it holds a
-    /// slice of an unknown model, so such a slice is deleted only when a deadline passes.
+    /// Adds this node's own state to the facts that decide whether a model slice may be deleted. If the model is
+    /// unknown, no node can prove that it stores the slice, so the slice is deleted only when a deadline passes.
     /// </summary>
     private ReplicaDeletionInputs CompleteFacts(
         ReplicaDeletionAttempt release, ReplicaDeletionInputs? facts, ReplicaDeletionConditions conditions, Instant now)
@@ -207,8 +207,8 @@ internal sealed class ReplicaDeletionManager(
     }
 
     /// <summary>
-    /// Announces that this node no longer holds the slice, then moves its data to the trash. The earlier notice of the
-    /// planned deletion is left to expire, since it only makes other nodes more cautious.
+    /// Announces that this node no longer stores the model slice, then moves its data to the trash. The earlier notice
+    /// of the planned deletion is left to expire, since it only makes other nodes more cautious.
     /// </summary>
     private void CompleteRelease(
         ReplicaDeletionAttempt release, int copiesLeft, bool unproven, Timings timings, Instant now)

@@ -7,19 +7,19 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// Decides which slices this node fetches and keeps. It never decides for other nodes. <para> Level-triggered: each
-/// pass recomputes every deficit from the current view, so nothing depends on having observed a change. The only state
-/// is when each deficit was first seen, which turns a rank into a due time. A pass counts every slice once
-/// (<see cref="SliceReplicaCounter"/>), ranks this node for those that need replicas (<see cref="RendezvousHashing"/>),
-/// and gives an action and a reason for each. The same view, situation, time and state produce the same plan. </para>
-/// <para> After a Take, the caller publishes the claim and lists the slice in <see cref="LocalPlannerInput.Fetching"/>.
-/// Not thread-safe. </para>
+/// Decides which model slices this node fetches and keeps. It never decides for other nodes. <para> Each pass
+/// recomputes every replica shortage from the current network view, so a missed change does no harm. The only state is
+/// when each shortage was first seen, which turns a rank into a due time. A pass counts every slice's replicas once
+/// (<see cref="SliceReplicaCounter"/>), ranks this node for those that need more (<see cref="RendezvousHashing"/>), and
+/// gives an action and a reason for each. The same view, local input, time and state produce the same plan. </para>
+/// <para> After a Take action, the caller announces the fetch to other nodes and lists the slice in
+/// <see cref="LocalPlannerInput.Fetching"/>. Not thread-safe. </para>
 /// </summary>
 internal sealed class ReplicationPlanner
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> _firstSeen = [];
 
-    /// <summary>Number of slices that this node was waiting its turn to fetch in the last pass.</summary>
+    /// <summary>Number of model slices that this node was waiting its turn to fetch in the last pass.</summary>
     public int Waiting => _firstSeen.Count;
 
     /// <summary>Runs one pass. <paramref name="now"/> must use the same clock as the view's offline times.</summary>

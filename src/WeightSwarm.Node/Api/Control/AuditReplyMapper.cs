@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class AuditReplyMapper
 {
-    /// <summary>Adds the number of audited slices of each holder to a <c>show</c> reply.</summary>
+    /// <summary>Adds to a <c>show</c> reply the number of audited model slices on each node.</summary>
     public static void AddTo(ShowReply reply, SwarmCore core, ModelView model)
     {
         if (core.AuditFreshness is not { } freshness) return;
@@ -60,7 +60,7 @@ internal static class AuditReplyMapper
         };
     }
 
-    /// <summary>Describes a replica's audit status without times, so that identical slices can be grouped.</summary>
+    /// <summary>Describes a replica's audit status without times, so that equal statuses can be grouped.</summary>
     private static string DescribeEvidence(ReplicaEvidence evidence) => evidence switch
     {
         ReplicaEvidence.Own => "; this node's own",

@@ -100,7 +100,7 @@ internal sealed class UnshareHandler(
             .Union(store.Scrubs.ListSuspect(local.Key));
 
     /// <summary>
-    /// Counts a slice's replicas on other nodes that are online, intend to keep it, and have not failed an audit.
+    /// Counts a model slice's replicas on other nodes that are online, intend to keep it, and have not failed an audit.
     /// </summary>
     private static int CountOtherCopies(SwarmView view, ModelView model, int slice) => model.Holders.Count(holder =>
         holder.Node != view.Self && holder.Verified.Contains(slice)

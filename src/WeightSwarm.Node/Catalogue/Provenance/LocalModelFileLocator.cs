@@ -3,7 +3,7 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>Locates the files of a model that this node holds completely.</summary>
+/// <summary>Locates those files of a model that are completely stored on this node.</summary>
 internal static class LocalModelFileLocator
 {
     /// <summary>Returns a function that gives a file's local path, or null if it is missing or incomplete.</summary>

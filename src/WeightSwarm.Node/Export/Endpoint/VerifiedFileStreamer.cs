@@ -8,7 +8,7 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Streams a file: held data from disk, and the rest as it arrives from peers. Each piece is verified in memory before
+/// Streams a file: local data from disk, and the rest as it arrives from peers. Each piece is verified in memory before
 /// any of it is sent; a corrupt one is repaired from peers, or the response fails.
 /// </summary>
 internal sealed partial class VerifiedFileStreamer(
@@ -106,7 +106,7 @@ internal sealed partial class VerifiedFileStreamer(
     }
 
     /// <summary>
-    /// Verifies a piece on disk again. If it is corrupt, its slice is no longer advertised and is repaired.
+    /// Re-verifies a piece on disk. If corrupt, its model slice is no longer advertised and is repaired.
     /// </summary>
     private async Task ReportDamageAsync(LocalReplica replica, int piece, CancellationToken cancellation)
     {
@@ -123,8 +123,8 @@ internal sealed partial class VerifiedFileStreamer(
     }
 
     /// <summary>
-    /// Reports a slice as damaged and verifies all of it now, so that repair does not wait up to a minute for the
-    /// background scrub. Continues if the request is cancelled, so that the client's retry finds it repaired.
+    /// Reports a model slice as damaged and verifies all of it now, so that repair does not wait up to a minute for the
+    /// background scrub. Continues if the request is cancelled, so that the client's retry finds the slice repaired.
     /// </summary>
     private async Task RepairAsync(StoredModelSnapshot model, SliceVerificationResult damage)
     {

@@ -6,8 +6,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// The BitTorrent peers from which a restore can download. <c>NeedsOrigin</c> is set if some slices have so few online
-/// holders that the model's original URL should be used too.
+/// The BitTorrent peers from which a restore can download. <c>NeedsOrigin</c> is set if so few online nodes store some
+/// model slices that the model's original URL should be used too.
 /// </summary>
 internal sealed record RestoreSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
 

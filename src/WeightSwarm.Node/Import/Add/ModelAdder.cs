@@ -207,7 +207,7 @@ internal sealed class ModelAdder(
         return new AddModelResult(entry, true, notes, GetPaths(add.Scan)) { Facts = facts };
     }
 
-    /// <summary>Catalogues a new model with <paramref name="key"/>, or proposes it if there is no key.</summary>
+    /// <summary>Adds a new model to the catalogue with <paramref name="key"/>; without a key, proposes it.</summary>
     private async Task<AddModelResult> PublishAsync(
         PendingModelAdd add, CatalogueSigningKey? key, string licence, ModelInspectionResult facts, HashedModel model,
         CancellationToken cancellation)
@@ -370,8 +370,8 @@ internal sealed class ModelAdder(
             : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
 
     /// <summary>
-    /// Starts seeding a new model, then catalogues or proposes it, so that no node looks for data that is not yet
-    /// available.
+    /// Adds a new model to the catalogue or proposes it. Starts seeding first, so that no node looks for data that is
+    /// not yet available.
     /// </summary>
     private async Task CatalogueAsync(
         CatalogueSigningKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,

@@ -8,8 +8,8 @@ using OfferSelection = WeightSwarm.V1.OfferSelection;
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
-/// A local model that the owner may submit to a network's catalogue. <c>Slices</c> counts its verified slices on this
-/// node. <c>Restriction</c> says why choosing "all models" would skip it.
+/// A local model that the owner may submit to a network's catalogue. <c>Slices</c> counts the verified model slices on
+/// this node. <c>Restriction</c> says why choosing "all models" would skip the model.
 /// </summary>
 internal sealed record CatalogueSubmissionCandidate(
     Entry Entry, int Slices, CatalogueSubmissionRestriction Restriction, bool IsUnshared);

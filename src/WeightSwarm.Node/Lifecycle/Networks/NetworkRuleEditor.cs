@@ -29,7 +29,7 @@ internal sealed class NetworkRuleEditor(
 
     /// <summary>
     /// Signs a model's catalogue entry with a new replica target (1 to 64, or 0 for the network's default), and returns
-    /// the model's previous state. <paramref name="find"/> runs on the swarm core's thread.
+    /// the model's previous state. <paramref name="find"/> runs on the protocol state machine's thread.
     /// </summary>
     /// <exception cref="ControlException">This node has no key with authority over the model.</exception>
     public async Task<ModelView> SetCopiesAsync(

@@ -9,7 +9,7 @@ internal static class ModelSourcePeers
 {
     private const int EnoughHolders = 2;
 
-    /// <summary>Returns the BitTorrent addresses of other online nodes holding or fetching part of the model.</summary>
+    /// <summary>Returns the BitTorrent addresses of other online nodes storing or fetching any of the model.</summary>
     public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmCore? core, Hash256 model) =>
         [.. GetSourceNodes(core, model).SelectMany(node => PeerAddresses.GetTorrentAddresses(core, node))];
 
@@ -30,14 +30,14 @@ internal static class ModelSourcePeers
             .SelectMany(h => PeerAddresses.GetTorrentAddresses(core, h.Node))];
     }
 
-    /// <summary>Returns the other online nodes that hold a slice of the model or have one in their trash.</summary>
+    /// <summary>Returns the other online nodes that store part of the model or have part of it in the trash.</summary>
     public static IReadOnlyList<NodeId> GetHolders(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Find(model);
         return view is null ? [] : [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core!, n))];
     }
 
-    /// <summary>Returns the other online nodes that hold every slice of the model.</summary>
+    /// <summary>Returns the other online nodes that store the whole model.</summary>
     public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Find(model);
@@ -46,7 +46,7 @@ internal static class ModelSourcePeers
         return [.. complete.Select(h => h.Node).Where(n => IsPresent(core!, n))];
     }
 
-    /// <summary>Returns the slices that no online node holds, including this one.</summary>
+    /// <summary>Returns the model slices that neither this node nor any other online node stores.</summary>
     public static SliceSet GetSlicesWithoutSource(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Find(model);
@@ -58,8 +58,8 @@ internal static class ModelSourcePeers
     }
 
     /// <summary>
-    /// Returns the slices that fewer than two other online nodes hold. These may also be fetched from the model's
-    /// download origin, if it has one.
+    /// Returns the model slices that fewer than two other online nodes store. These may also be fetched from the
+    /// model's download origin, if it has one.
     /// </summary>
     public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model)
     {

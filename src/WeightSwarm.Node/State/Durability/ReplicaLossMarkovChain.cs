@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.State.Durability;
 #endif
 
 /// <summary>
-/// A Markov chain for the replica count of a group of slices that are stored together. Each replica is lost at rate 1 /
+/// A Markov chain for the replica count of model slices that are stored together. Each replica is lost at rate 1 /
 /// lifetime, replicas are repaired one at a time, and zero replicas is absorbing. Solved by uniformisation (Jensen
 /// 1953), which only adds and multiplies non-negative numbers, so a probability of 10^-15 is as accurate as one of 1/2.
 /// </summary>

@@ -16,8 +16,8 @@ internal sealed record StoredRecordKey(NodeId Author, uint Kind, ReadOnlyMemory<
 internal sealed record StoredRecord(StoredRecordKey Register, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope);
 
 /// <summary>
-/// Stores the signed gossip records that this node has accepted. Writes always replace the stored value; the swarm core
-/// decides which of two conflicting records wins. Thread-safe.
+/// Stores the signed gossip records that this node has accepted. Writes always replace the stored value; the protocol
+/// state machine decides which of two conflicting records wins. Thread-safe.
 /// </summary>
 internal sealed class GossipRecordStore
 {

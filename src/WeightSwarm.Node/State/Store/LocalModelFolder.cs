@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Identifies a model in one folder. A model can be in several, each with its own slices.</summary>
+/// <summary>Identifies a model in one folder. Several folders can each store part of the same model.</summary>
 /// <param name="Model">Model id.</param>
 /// <param name="Folder">The torrent's save folder, as an absolute path.</param>
 internal sealed record LocalModelKey(Hash256 Model, string Folder);
@@ -23,8 +23,8 @@ internal sealed record InPlaceFileStamp(string Path, long Bytes, long ModifiedNs
 }
 
 /// <summary>
-/// A model's files in one local folder. Immutable. Verified slices are complete and synced to disk. If these are the
-/// user's own files, seeded where they are, there is no donated folder. Only such files have file stamps.
+/// A model's files in one local folder. Immutable. Verified model slices are complete and synced to disk. The user's
+/// own files, seeded where they are, have no donated folder, and only they have file stamps.
 /// </summary>
 internal sealed record LocalModelFolder(
     LocalModelKey Key, Guid? Donation, SliceSet Verified, ImmutableArray<InPlaceFileStamp> Files)

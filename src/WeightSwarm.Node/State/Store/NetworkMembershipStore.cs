@@ -57,7 +57,7 @@ internal sealed class NetworkMembershipStore
         });
 
     /// <summary>
-    /// Leaves the current network, if any, and joins the new one, in one durable transaction. The old network's charter
+    /// Leaves the current network, if any, and joins the new one, in one durable transaction. The old network's rules
     /// and catalogue entries are archived and restored on rejoining, because no other node may have them.
     /// </summary>
     public void Replace(NetworkMembershipChange change) => _database.Write(session =>

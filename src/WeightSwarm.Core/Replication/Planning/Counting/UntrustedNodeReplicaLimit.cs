@@ -28,7 +28,7 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelVie
     /// <summary>How many more replicas or announced fetches on untrusted nodes would count.</summary>
     public int Remaining => GetMax() - _counted;
 
-    /// <summary>Resets the count for another slice.</summary>
+    /// <summary>Resets the count for another model slice.</summary>
     public void StartSlice(int slice) => (_slice, _counted, _established, _max) = (slice, 0, 0, null);
 
     /// <summary>Records a replica on a trusted node that intends to keep it.</summary>

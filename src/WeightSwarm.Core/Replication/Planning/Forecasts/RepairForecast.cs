@@ -20,8 +20,8 @@ public sealed record ModelRepairForecast(
 
 /// <summary>
 /// Predicts the outcome of all pending repairs by applying the planner's rules to every node, ignoring time. Replicas
-/// are placed in rounds, starting with the slices that have the fewest, and each uses up free space. Deterministic and
-/// not thread-safe.
+/// are placed in rounds, starting with the model slices that have the fewest, and each uses up free space.
+/// Deterministic and not thread-safe.
 /// </summary>
 internal sealed class RepairForecast
 {
@@ -130,8 +130,8 @@ internal sealed class RepairForecast
     }
 
     /// <summary>
-    /// Orders slices by repair priority like <see cref="ReplicaDeficit.Compare"/>, but without the criteria that differ
-    /// between nodes.
+    /// Orders model slices by repair priority like <see cref="ReplicaDeficit.Compare"/>, but without the criteria that
+    /// differ between nodes.
     /// </summary>
     private static int Compare(SliceNeed a, SliceNeed b)
     {

@@ -6,11 +6,12 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Allocates scarce free space among the slices that need replicas, assigning each slice to one node. <para> Normally
-/// nodes avoid duplicate work by announcing their fetches, but announcements take time to spread. Nearly full nodes
-/// that plan at the same moment would fill up with the same slices, while other slices never got a second replica. Each
-/// node therefore computes the whole allocation: slices with the fewest replicas first, each to the highest-ranked node
-/// that still has space. Free space is read from the published node records, so all nodes get the same result. </para>
+/// Allocates scarce free space among the model slices that need replicas, assigning each slice to one node. <para>
+/// Normally nodes avoid duplicate work by announcing their fetches, but announcements take time to spread. Nearly full
+/// nodes that plan at the same moment would fill up with the same slices, while other slices never got a second
+/// replica. Each node therefore computes the whole allocation: slices with the fewest replicas first, each to the
+/// highest-ranked node that still has space. Free space is read from the published node records, so all nodes get the
+/// same result. </para>
 /// </summary>
 internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
 {
@@ -20,8 +21,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         ModelReplicaCounter Tally, int Slice, (bool IsAddition, Urgency Urgency, int Copies) Level);
 
     /// <summary>
-    /// Adds the current slice to the allocation if it needs replicas. This applies even if this node has or is fetching
-    /// the slice, since another node may need to copy it. <paramref name="count"/> includes this node's own fetch.
+    /// Adds the current model slice to the allocation if it needs replicas. This applies even if this node has or is
+    /// fetching the slice, since another node may need to copy it. <paramref name="count"/> includes this node's own
+    /// fetch.
     /// </summary>
     public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
     {
@@ -31,9 +33,8 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     }
 
     /// <summary>
-    /// Ranks this node first for the slices allocated to it, and behind other nodes for the rest. If other nodes are
-    /// eligible, this node first waits for them to announce their fetches, because it has no space to correct a bad
-    /// choice.
+    /// Ranks this node first for the model slices allocated to it, and behind other nodes for the rest. If others are
+    /// eligible, this node first waits for them to announce their fetches, as it has no space to correct a bad choice.
     /// </summary>
     public void Apply(List<ReplicaDeficit> deficits)
     {
@@ -75,7 +76,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         return own;
     }
 
-    /// <summary>Returns a slice's urgency as if all running fetches had finished, which keeps it stable.</summary>
+    /// <summary>Returns a model slice's repair urgency. Running fetches count as done, to keep it stable.</summary>
     private static Urgency GetUrgency(SliceReplicaTally count) => count.Urgency == Urgency.U3
         ? Urgency.U3 : ReplicaNeedRule.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
 }

@@ -7,27 +7,27 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The second half of a planner pass: decides what to do about each deficit. <para> All candidates see a deficit at
-/// about the same time, so each waits for its turn. The first ranks in rendezvous order act immediately, each later
-/// rank one step later, and a wait ends when enough claims are seen: </para> <code>due = firstSeen + confirm + max(0,
-/// rank - need + 1) * step + jitter</code> <para>The count restarts whenever this node's turn moves forward; see
-/// <see cref="SliceFetchWaitState"/>.</para> <para> In urgent classes a step is shorter than the interval between
-/// passes, so a higher-ranked node may not have planned yet. That is normally harmless, but a crowded node
-/// (<see cref="LocationReplicaCounts"/>) delays its turn by a few passes to let less crowded ones go first
-/// (<see cref="FetchCandidateRank.PassesToYield"/>). </para> <para> Two more rules apply when space is scarce. First, a
-/// node that ranks high for a slice with few replicas reserves space for it and takes other slices only with the
-/// remainder. Second, if the needed replicas would fill more than three quarters of the available space, they are
-/// placed one layer at a time, so that no slice gets its third replica while another waits for its second. The need is
-/// then treated as one, and <see cref="ScarceSpaceAllocator"/> decides who goes first. </para> <para> First-seen times
-/// are kept only for deficits that this node can act on. When a source returns or the circuit breaker closes, all nodes
-/// therefore restart from the confirmation time, staggered rather than all together. </para>
+/// The second half of a planner pass: decides what to do about each deficit (a model slice with too few replicas).
+/// <para> All candidate nodes see a deficit at about the same time, so each waits for its turn. The first ranks in
+/// rendezvous order act immediately, and each later rank one step later. A wait ends when enough nodes have announced a
+/// fetch: </para> <code>due = firstSeen + confirm + max(0, rank - need + 1) * step + jitter</code> <para>The wait
+/// restarts whenever this node's turn moves forward; see <see cref="SliceFetchWaitState"/>.</para> <para> For urgent
+/// repairs a step is shorter than the interval between passes, so a higher-ranked node may not have planned yet. That
+/// is normally harmless, but a node in a crowded location (<see cref="LocationReplicaCounts"/>) waits a few more passes
+/// to let less crowded ones go first (<see cref="FetchCandidateRank.PassesToYield"/>). </para> <para> Two more rules
+/// apply when space is scarce. First, a node that ranks high for a slice with few replicas reserves space for it and
+/// takes other slices only with the remainder. Second, if the needed replicas would fill more than three quarters of
+/// the available space, they are placed in rounds, so that no slice gets its third replica while another waits for its
+/// second. The need is then treated as one, and <see cref="ScarceSpaceAllocator"/> decides who goes first. </para>
+/// <para> First-seen times are kept only for deficits that this node can act on. When a source returns or the circuit
+/// breaker closes, all nodes therefore restart from the confirmation time, staggered rather than all together. </para>
 /// </summary>
 internal sealed class SliceFetchScheduler(
     PlannerNodeTable nodes, LocalPlannerInput own, FetchClaimBudget budget,
     SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes,
     ScarceSpaceAllocator? allocation)
 {
-    /// <summary>A node further back than this in the line to fetch a slice reserves no space for it.</summary>
+    /// <summary>A node further back than this in the queue to fetch a model slice reserves no space for it.</summary>
     private const int LastReservingSlot = 16;
 
     private readonly Timings _timings = nodes.Timings;
@@ -35,10 +35,10 @@ internal sealed class SliceFetchScheduler(
     private Int128 _reserved, _reservedInLevel;
     private bool _spaceIsScarce;
 
-    /// <summary>Under-replicated slices that this node is waiting to fetch, kept for the next planner pass.</summary>
+    /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> StillWaiting { get; } = [];
 
-    /// <summary>Returns one plan step per under-replicated slice, in order of repair priority.</summary>
+    /// <summary>Returns one plan step per under-replicated model slice, in order of repair priority.</summary>
     public List<PlanStep> Decide(List<ReplicaDeficit> deficits)
     {
         _spaceIsScarce = IsSpaceScarce(deficits);
@@ -85,7 +85,7 @@ internal sealed class SliceFetchScheduler(
         return WaitOrTake(deficit);
     }
 
-    /// <summary>Returns the free space for the slice. All slices of a model must share one donated folder.</summary>
+    /// <summary>Returns the free space for a model slice. A model's slices must share one donated folder.</summary>
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
 

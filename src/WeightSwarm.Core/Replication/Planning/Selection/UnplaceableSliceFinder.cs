@@ -23,7 +23,7 @@ public sealed class UnplaceableSliceFinder
         _nodes = _counter.Nodes;
     }
 
-    /// <summary>Explains why the model's first unplaceable slice cannot be placed; null if there is none.</summary>
+    /// <summary>Explains the first slice of the model that no node can store; null if there is none.</summary>
     public string? Explain(ModelView model)
     {
         for (var slice = 0; slice < model.Entry.Slices; slice++)
@@ -33,8 +33,8 @@ public sealed class UnplaceableSliceFinder
     }
 
     /// <summary>
-    /// Explains why no node will take a slice. Returns null if it needs no replica, has no source, or some node can
-    /// take it.
+    /// Explains why no node will store a model slice. Returns null if the slice needs no more replicas, has no source
+    /// to copy from, or can be stored by some node.
     /// </summary>
     public string? Explain(ModelView model, int slice)
     {
@@ -49,7 +49,7 @@ public sealed class UnplaceableSliceFinder
         return obstacles.Describe();
     }
 
-    /// <summary>Whether another node could take an additional replica of a slice if one were needed.</summary>
+    /// <summary>Whether another node could store one more replica of a model slice if it were needed.</summary>
     public bool HasCandidate(ModelView model, int slice)
     {
         _counter.TallySlice(model, slice);
@@ -61,13 +61,13 @@ public sealed class UnplaceableSliceFinder
         return false;
     }
 
-    /// <summary>Counts the reasons why nodes cannot take a slice.</summary>
+    /// <summary>Counts the reasons why nodes cannot store a model slice.</summary>
     private sealed class ObstacleCounts
     {
         private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
         private int _total, _offline, _closed, _sameDomain, _noDonation, _full;
 
-        /// <summary>Records why a node cannot take the slice. Returns false if it can.</summary>
+        /// <summary>Records why a node cannot store the model slice. Returns false if it can.</summary>
         public bool TryRecord(PlannerNodeTable nodes, int node, Entry model, long bytes)
         {
             _total++;

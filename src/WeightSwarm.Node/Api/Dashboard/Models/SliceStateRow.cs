@@ -13,17 +13,17 @@ internal sealed record SliceStateRow(string[] Kinds)
         ("idle", "not counted"), ("missing", "not held"),
     ];
 
-    /// <summary>Adjacent slices in the same state.</summary>
+    /// <summary>Adjacent model slices in the same state.</summary>
     internal readonly record struct SliceRun(string Kind, int First, int Count);
 
-    /// <summary>Number of slices stored, including those that do not count as replicas of the model.</summary>
+    /// <summary>Number of model slices stored, including those that do not count as replicas.</summary>
     public int Held => Kinds.Count(kind => kind is not ("missing" or "coming"));
 
-    /// <summary>Builds one node's slice states from the reply to the <c>why</c> command.</summary>
+    /// <summary>Builds the state of each model slice on one node from the reply to the <c>why</c> command.</summary>
     public static SliceStateRow FromWhyReply(WhyReply why, string node, bool isHere) => new(
         [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 
-    /// <summary>Groups adjacent slices by state, unless there are at most <paramref name="maxSeparate"/>.</summary>
+    /// <summary>Groups adjacent model slices by state if there are more than <paramref name="maxSeparate"/>.</summary>
     public List<SliceRun> GetRuns(int maxSeparate)
     {
         var runs = new List<SliceRun>();
