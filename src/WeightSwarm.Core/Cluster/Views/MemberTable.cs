@@ -37,9 +37,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Increases whenever a member leaves or loses its address.</summary>
     public long Departures { get; private set; }
 
-    /// <summary>
-    /// Members that joined or gained an address, in order, since the last <see cref="Departures"/> change.
-    /// </summary>
+    /// <summary>Members that joined or gained an address, in order; reset when one leaves or loses its own.</summary>
     public IReadOnlyList<MemberArrival> Arrivals => _arrivals;
 
     /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>

@@ -93,8 +93,7 @@ public sealed record Timings
     /// </summary>
     public required long AuditConfirmMs { get; init; }
     /// <summary>
-    /// Interval between timed audits, in which a peer must hash part of a model slice that both nodes store before a
-    /// deadline.
+    /// Interval between audits in which a peer must hash part of a model slice that both nodes store, by a deadline.
     /// </summary>
     public required long TimedChallengeMs { get; init; }
     /// <summary>How long a removed replica's data stays in the trash before it is deleted.</summary>

@@ -120,9 +120,7 @@ public sealed class RecordSet
         return Sorted([.. found]);
     }
 
-    /// <summary>
-    /// Removes and returns an author's future-dated records, except network rules and catalogue entries.
-    /// </summary>
+    /// <summary>Removes and returns an author's future-dated records, except network rules and the catalogue.</summary>
     public IReadOnlyList<Record> RemoveFutureDated(NodeId author, Instant now)
     {
         var horizon = now.UnixMs + ClockSkewMs;

@@ -31,9 +31,8 @@ internal sealed record ReplicaDeficit
         (IsAddition, Urgency, Copies).CompareTo((other.IsAddition, other.Urgency, other.Copies)) < 0;
 
     /// <summary>
-    /// Orders model slices for repair. Recently added models come last, whoever added them. Ties go by urgency, fewest
-    /// replicas and fewest online replicas, then by this node's rank and score, so that nodes start on different
-    /// slices.
+    /// Orders model slices for repair: recently added models last, whoever added them; then by urgency, fewest replicas
+    /// and fewest online replicas; then by this node's rank and score, so that nodes start on different slices.
     /// </summary>
     public static int Compare(ReplicaDeficit a, ReplicaDeficit b)
     {

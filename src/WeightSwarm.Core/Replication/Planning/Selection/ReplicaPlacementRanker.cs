@@ -84,8 +84,7 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Counts the nodes that could store the model slice whose replicas were last counted. Call
-    /// <see cref="SelectGroup"/> for that slice first.
+    /// Counts the nodes that could store the last counted model slice. Call <see cref="SelectGroup"/> for it first.
     /// </summary>
     public FetchCandidateRank Count(long bytes)
     {
@@ -121,8 +120,7 @@ internal sealed class ReplicaPlacementRanker
 
     /// <summary>
     /// Returns the highest-ranked node, possibly this one, that could store the last counted model slice, or -1. Call
-    /// <see cref="SelectGroup"/> for that slice first. <paramref name="freeBytes"/> is each node's remaining space, by
-    /// index.
+    /// <see cref="SelectGroup"/> for it first. <paramref name="freeBytes"/> is each node's remaining space, by index.
     /// </summary>
     public int FindFirst(long bytes, long[] freeBytes)
     {
