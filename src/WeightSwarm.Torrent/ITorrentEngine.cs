@@ -238,6 +238,9 @@ public sealed record TorrentFileError(string Key, string File, string Message, b
 {
     /// <summary>Whether the disk or its file system is faulty (EIO or EUCLEAN).</summary>
     public bool IsDiskError { get; init; }
+
+    /// <summary>The errno of the failed call; 0 if the system reported none, as for a file that is too short.</summary>
+    public int Errno { get; init; }
 }
 
 /// <summary>Thrown when the BitTorrent engine rejects a call. The message gives the cause and a remedy.</summary>

@@ -142,6 +142,7 @@ internal sealed class LibtorrentAlertReader
         Publish(torrent, new TorrentFileError(torrent.Key, file, message, code is NoSpace or QuotaExceeded)
         {
             IsDiskError = code is InputOutput or Unclean,
+            Errno = code,
         });
     }
 

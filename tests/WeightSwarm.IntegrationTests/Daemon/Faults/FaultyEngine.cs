@@ -166,6 +166,7 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
         {
             AdditionId = piece.AdditionId,
             IsDiskError = !isFull,
+            Errno = isFull ? 28 : 5, // ENOSPC, EIO
         };
     }
 }
