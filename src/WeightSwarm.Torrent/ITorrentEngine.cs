@@ -160,6 +160,13 @@ public sealed record TorrentSpec
     /// spans several slices is stored as a folder of the same name with one file per slice: PATH/slice-00012.
     /// </summary>
     public int SlicePieces { get; init; }
+    /// <summary>
+    /// All save folders of a torrent that spans 2 to 256 of them, starting with <see cref="SaveFolder"/>; otherwise
+    /// empty. File errors always name a path in the first one.
+    /// </summary>
+    public IReadOnlyList<TorrentSaveFolder> Folders { get; init; } = [];
+    /// <summary>For each piece, the index of the one entry of <see cref="Folders"/> that stores it.</summary>
+    public ReadOnlyMemory<byte> PieceFolders { get; init; }
     /// <summary>Initial priorities, one byte per piece: 0 (not wanted) to 7. If empty, all are normal.</summary>
     public ReadOnlyMemory<byte> PiecePriorities { get; init; }
     /// <summary>
@@ -182,6 +189,12 @@ public sealed record TorrentSpec
     /// </summary>
     public long AdditionId { get; init; }
 }
+
+/// <summary>One of the folders over which a torrent's pieces are spread.</summary>
+/// <param name="Path">As <see cref="TorrentSpec.SaveFolder"/>.</param>
+/// <param name="SlicePieces">As <see cref="TorrentSpec.SlicePieces"/>.</param>
+/// <param name="ReadOnly">Whether nothing may be created there. None of its missing pieces may be wanted.</param>
+public sealed record TorrentSaveFolder(string Path, int SlicePieces, bool ReadOnly);
 
 /// <summary>
 /// A snapshot of one torrent's state. "Finished" means that it has all wanted pieces, and <c>Error</c> is empty unless

@@ -13,6 +13,14 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
     public void Add(TorrentSpec spec, ReadOnlySpan<byte> have)
     {
         var folderBytes = Encoding.UTF8.GetBytes(spec.SaveFolder);
+        using var pins = new PinnedMemoryScope();
+        var folders = spec.Folders.Select(each => new NativeSaveFolder
+        {
+            Path = pins.Pin(Encoding.UTF8.GetBytes(each.Path)),
+            SlicePieces = each.SlicePieces,
+            ReadOnly = each.ReadOnly ? 1 : 0,
+        }).ToArray();
+        fixed (NativeSaveFolder* allFolders = folders)
         fixed (byte* metainfo = spec.Metainfo.Span)
         fixed (byte* priorities = spec.PiecePriorities.Span)
         fixed (byte* pieces = have)
@@ -29,6 +37,9 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
                 Flags = (spec.ReadOnly ? NativeAddTorrentParams.ReadOnly : 0) | (spec.Private
                     ? NativeAddTorrentParams.Private : 0),
                 SlicePieces = spec.SlicePieces,
+                FolderCount = folders.Length,
+                Folders = allFolders,
+                PieceFolders = pins.Pin(spec.PieceFolders),
             };
             Check(NativeMethods.ws_torrent_add(session, &add, &error), &error, $"add a torrent in {spec.SaveFolder}");
         }

@@ -110,7 +110,15 @@ internal struct NativeAlert
 }
 
 [StructLayout(LayoutKind.Sequential)]
-internal struct NativeAddTorrentParams
+internal struct NativeSaveFolder
+{
+    public NativeSpan Path;
+    public int SlicePieces;
+    public int ReadOnly;
+}
+
+[StructLayout(LayoutKind.Sequential)]
+internal unsafe struct NativeAddTorrentParams
 {
     public const int ReadOnly = 1, Private = 2;
 
@@ -125,6 +133,9 @@ internal struct NativeAddTorrentParams
     public int DownloadLimit;
     public int MaxConnections;
     public int SlicePieces;
+    public int FolderCount;
+    public NativeSaveFolder* Folders;
+    public NativeSpan PieceFolders;
 }
 
 [StructLayout(LayoutKind.Sequential)]

@@ -9,7 +9,7 @@ endif()
 
 add_library(weightswarm_torrent SHARED
   alerts.cpp cut_files.cpp dht.cpp error.cpp magnet.cpp metainfo.cpp metainfo_create.cpp read_ahead.cpp session.cpp
-  settings.cpp torrent_add.cpp torrent_calls.cpp torrent_state.cpp)
+  settings.cpp spanning_disk.cpp torrent_add.cpp torrent_calls.cpp torrent_state.cpp)
 target_link_libraries(weightswarm_torrent PRIVATE LibtorrentRasterbar::torrent-rasterbar)
 target_compile_options(weightswarm_torrent PRIVATE -Wall -Wextra -Werror -ffile-prefix-map=${CMAKE_SOURCE_DIR}=.)
 set_target_properties(weightswarm_torrent PROPERTIES
@@ -22,5 +22,5 @@ set_target_properties(weightswarm_torrent PROPERTIES
   VISIBILITY_INLINES_HIDDEN ON
   BUILD_RPATH "$ORIGIN" # a libtorrent that lies beside it is taken first
   LINK_OPTIONS "-Wl,--no-undefined")
-# A class of its header has members of types that are the file's own, which compilers refuse in an included file.
-set_source_files_properties(read_ahead.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# Their classes have members of file-local types, which compilers reject in an included file.
+set_source_files_properties(read_ahead.cpp spanning_disk.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cut_files.hpp"
+#include "spanning_disk.hpp"
 #include "weightswarm_torrent.h"
 
 #include <condition_variable>
@@ -30,6 +31,7 @@ struct ws_tag;
 
 struct ws_session {
     std::shared_ptr<ws::cut_folders> cut_folders = std::make_shared<ws::cut_folders>();
+    std::shared_ptr<ws::span_layouts> span_layouts = std::make_shared<ws::span_layouts>();
     std::unique_ptr<lt::session> session;
 
     // Guards torrents and removing.

@@ -68,7 +68,7 @@ int32_t ws_session_create(ws_span settings, ws_span state, int32_t plain_peers, 
     return ws::guarded(error, [&] {
         auto session = std::make_unique<ws_session>();
         auto params = make_params(settings, state);
-        params.disk_io_constructor = ws::with_cut_files(session->cut_folders);
+        params.disk_io_constructor = ws::with_spans(ws::with_cut_files(session->cut_folders), session->span_layouts);
         session->session = std::make_unique<lt::session>(std::move(params));
         add_extensions(*session->session, plain_peers != 0);
         apply_limits_to_all_peers(*session->session);

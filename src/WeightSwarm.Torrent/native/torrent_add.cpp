@@ -1,6 +1,8 @@
 // Adding and removing torrents.
 #include "internal.hpp"
 
+#include <algorithm>
+
 #include <libtorrent/add_torrent_params.hpp>
 #include <libtorrent/file_storage.hpp>
 #include <libtorrent/read_resume_data.hpp>
@@ -96,6 +98,26 @@ lt::add_torrent_params make_params(ws_add const& add)
     return params;
 }
 
+// Registers the folders of a torrent with the disk implementation, which reads them when the torrent is added.
+void register_folders(ws_session& session, ws_add const& add, lt::add_torrent_params const& params)
+{
+    session.cut_folders->set(params.save_path, add.slice_pieces);
+    std::shared_ptr<ws::span_layout> layout;
+    if (add.folder_count > 0) {
+        layout = std::make_shared<ws::span_layout>();
+        auto& pieces = layout->piece_folders;
+        pieces.assign(add.piece_folders.data, add.piece_folders.data + add.piece_folders.length);
+        if (add.piece_folders.length != params.ti->num_pieces()
+            || *std::max_element(pieces.begin(), pieces.end()) >= add.folder_count)
+            throw ws::failure("every piece must be assigned to one of the torrent's folders");
+        for (auto const* folder = add.folders; folder != add.folders + add.folder_count; ++folder) {
+            layout->folders.push_back({std::string(ws::text_of(folder->path)), folder->read_only != 0});
+            session.cut_folders->set(layout->folders.back().path, folder->slice_pieces);
+        }
+    }
+    session.span_layouts->set(params.save_path, std::move(layout));
+}
+
 } // namespace
 
 namespace ws {
@@ -121,7 +143,7 @@ int32_t ws_torrent_add(ws_session* session, ws_add const* add, ws_error* error) 
         auto params = make_params(*add);
         // Under the lock: the thread that pops may see the torrent's first alert before add_torrent returns.
         std::lock_guard<std::mutex> lock(session->torrents_mutex);
-        session->cut_folders->set(params.save_path, add->slice_pieces);
+        register_folders(*session, *add, params);
         session->torrents[add->tag] = session->session->add_torrent(std::move(params));
         return 0;
     });

@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 2
+#define WS_ABI_VERSION 3
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -92,6 +92,13 @@ enum ws_add_flags {
     WS_ADD_PRIVATE = 2 /* no DHT, no peer exchange, no local discovery */
 };
 
+/* One of the save folders of a torrent that spans several (spanning_disk.hpp). */
+typedef struct ws_folder {
+    ws_span path;
+    int32_t slice_pieces; /* as in ws_add */
+    int32_t read_only;
+} ws_folder;
+
 typedef struct ws_add {
     uint64_t tag;
     ws_span metainfo;
@@ -104,6 +111,9 @@ typedef struct ws_add {
     int32_t download_limit; /* bytes per second; 0: none */
     int32_t max_connections; /* 0: no limit but the session's */
     int32_t slice_pieces; /* files are cut where a multiple of so many pieces ends (cut_files.hpp); 0: whole files */
+    int32_t folder_count;     /* 0: every piece is in save_folder */
+    ws_folder const* folders; /* the first is save_folder */
+    ws_span piece_folders;    /* one byte per piece: an index into folders */
 } ws_add;
 
 /* What a metainfo says of itself. */
