@@ -168,6 +168,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         var held = GetOrAddHeld(model);
         held.Slices = held.Slices.Without(slice);
         held.Away = held.Away.Without(slice);
+        // Slices that arrive later may be in a donated folder, and must then be releasable.
+        held.InPlace &= !held.Slices.IsEmpty;
         PublishHolding(model, held, timings, now);
     }
 
