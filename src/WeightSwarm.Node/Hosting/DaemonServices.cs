@@ -31,9 +31,12 @@ using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Node.Storage.Replicas.Moves;
 using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
@@ -119,7 +122,15 @@ internal static class DaemonServices
         .AddSingleton<SliceRepair>()
         .AddSingleton<TorrentEngineEventHandler>()
         .AddSingleton<OriginFallbackManager>()
-        .AddSingleton<SliceImporter>()
+        .AddSingleton<SliceMover>()
+        .AddSingleton<SlicePlacer>()
+        .AddSingleton(s => new DonationGenerationCounter(
+            s.GetRequiredService<NodeStore>().Donations, s.GetRequiredService<DonationLedger>()))
+        .AddSingleton<DonatedReplicaLoader>()
+        .AddSingleton<DonatedDataEraser>()
+        .AddSingleton<AbsentSliceReplacer>()
+        .AddSingleton<ChangedFileVerifier>()
+        .AddSingleton<DiskInspector>()
         .AddSingleton<LocalModelContentResolver>()
         .AddSingleton<LocalReplicaLoader>()
         .AddSingleton<ReplicaReconciler>()
@@ -261,6 +272,8 @@ internal static class DaemonServices
         var ledger = new DonationLedger(
             store.Donations, s.GetRequiredService<NodeKey>().Id, s.GetRequiredService<StateFolder>().FolderPath,
             s.GetRequiredService<IVolumeInspector>(), s.GetRequiredService<TimeProvider>());
+        ledger.FollowStateFolder();
+        ModelSymlinkFolders.FollowStateFolder(s.GetRequiredService<StateFolder>(), store.Models);
         if (store.WasRebuilt) ledger.RecoverDefault();
         return ledger;
     }

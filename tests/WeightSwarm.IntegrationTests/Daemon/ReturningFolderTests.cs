@@ -39,7 +39,7 @@ public sealed class ReturningFolderTests
     }
 
     [Fact]
-    public async Task UnavailableVolume_ItsModelIsNotFetchedIntoOtherDonations()
+    public async Task UnavailableVolume_IsJoinedWithWhatOtherDonationsFetchedMeanwhile()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
         ModelFolder.Write(swarm.At("model"), "a.bin", 12 * ModelFolder.MiB, seed: 2);
@@ -51,14 +51,12 @@ public sealed class ReturningFolderTests
 
         await swarm[1].AskAsync("donate", "50MB", swarm.At("other"));
 
-        await swarm.UntilAsync(
-            async () => (await swarm[1].RunAsync("why", Model)).Output
-                .Contains("no space in the donation that holds this model", StringComparison.Ordinal),
-                "the remaining slices to wait for space", Model);
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 6, "the other slices", Model);
         Directory.Move(swarm.At("away"), swarm.GetDonation(1));
         await swarm[1].WaitForLogAsync("is back");
-        await swarm.DonateAsync(1, "50MB");
         await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
-        Assert.Empty(Directory.EnumerateFileSystemEntries(swarm.At("other", "models")));
+        await swarm[0].KillAsync();
+        await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
+        ModelFolder.AssertSame(swarm.At("model"), swarm.At("restored"));
     }
 }

@@ -2,14 +2,14 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>On a node with two donations, all slices of a model go into the donation that already holds it.</summary>
+/// <summary>On a node with two donations, a model continues in the second once the first is full.</summary>
 public sealed class TwoDonationsTests
 {
     private const string Model = "org/model";
     private const int Slices = 6, MiB = ModelFolder.MiB;
 
     [Fact]
-    public async Task Model_InFullDonation_IsNotClaimed_AndWhyGivesTheReason()
+    public async Task Model_InFullDonation_ContinuesInAnother_AndIsServedFromBoth()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
         // Space for two of the six slices, plus folder overhead.
@@ -21,19 +21,14 @@ public sealed class TwoDonationsTests
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 2, "a full donation", Model);
 
         await swarm.DonateAsync(1, "100MB");
-        await swarm.UntilAsync(
-            async () => await CountSlicesWithReasonAsync(
-                swarm, "no space in the donation that holds this model") == Slices - 2,
-            "the remaining slices to be blocked", Model);
-        // The node must not claim them: a claim it cannot fulfil would stop other nodes from fetching.
-        Assert.Equal(0, (await Swarm.GetHealthAsync(swarm[0], Model)).GetProperty("copies").GetProperty("fetching")
-            .GetInt32());
-
-        await swarm[1].AskAsync("donate", "50MB", small);
         await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
-    }
+        var held = (await swarm[1].AskAsync("donations")).GetProperty("donations").EnumerateArray()
+            .Select(donation => donation.GetProperty("slices_held").GetInt32());
+        Assert.Equal([2, Slices - 2], held);
 
-    private static async Task<int> CountSlicesWithReasonAsync(Swarm swarm, string text) =>
-        (await swarm[1].AskAsync("why", Model)).GetProperty("slices").EnumerateArray()
-            .Count(slice => slice.GetProperty("next").GetString()!.Contains(text, StringComparison.Ordinal));
+        await swarm[0].KillAsync();
+        await swarm[1].AskAsync("verify");
+        await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
+        ModelFolder.AssertSame(swarm.At("model"), swarm.At("restored"));
+    }
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
@@ -38,7 +39,7 @@ internal sealed class SimulatedTorrent
     {
         if (!ReadOnly)
             foreach (var file in Metainfo.Files.Where(static file => file.Length == 0))
-                OpenForWriting(file).Dispose();
+                OpenForWriting(GetPath(file)).Dispose();
         var trusted = GetTrustedPieces();
         if (trusted is not null && AreAllOnDisk(trusted))
             Have = trusted;
@@ -112,9 +113,9 @@ internal sealed class SimulatedTorrent
     private bool[]? GetTrustedPieces() => _spec.VerifiedPieces.Count > 0 ? [.. _spec.VerifiedPieces] : null;
 
     private bool AreAllOnDisk(bool[] pieces) => Enumerable.Range(0, Metainfo.Pieces).Where(piece => pieces[piece])
-        .SelectMany(Metainfo.GetRanges).Where(static part => !part.File.Pad)
-        .All(part => new FileInfo(GetPath(part.File)) is { Exists: true } file
-            && file.Length >= part.Offset + part.Length);
+        .All(piece => Metainfo.GetRanges(piece).All(part => part.File.Pad
+            || new FileInfo(GetPath(part.File, piece)) is { Exists: true } file
+            && file.Length >= part.Offset + part.Length));
 
     private void HashAll()
     {
@@ -145,7 +146,7 @@ internal sealed class SimulatedTorrent
             try
             {
                 if (!file.Pad)
-                    ReadPart(file, offset, part);
+                    ReadPart(GetPath(file, piece), offset, part);
             }
             catch (IOException error)
             {
@@ -156,9 +157,9 @@ internal sealed class SimulatedTorrent
         return [.. bytes];
     }
 
-    private void ReadPart(SimulatedFile file, long offset, byte[] part)
+    private static void ReadPart(string path, long offset, byte[] part)
     {
-        using var open = File.OpenRead(GetPath(file));
+        using var open = File.OpenRead(path);
         open.Position = offset;
         open.ReadExactly(part);
     }
@@ -173,7 +174,7 @@ internal sealed class SimulatedTorrent
                 continue;
             try
             {
-                using var open = OpenForWriting(file);
+                using var open = OpenForWriting(GetPath(file, piece));
                 open.SetLength(file.Length);
                 open.Position = offset;
                 open.Write(bytes, at - length, length);
@@ -187,10 +188,10 @@ internal sealed class SimulatedTorrent
         return true;
     }
 
-    private FileStream OpenForWriting(SimulatedFile file)
+    private static FileStream OpenForWriting(string path)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(GetPath(file))!);
-        return File.OpenWrite(GetPath(file));
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        return File.OpenWrite(path);
     }
 
     private void Stop(string file, string message)
@@ -200,4 +201,7 @@ internal sealed class SimulatedTorrent
     }
 
     private string GetPath(SimulatedFile file) => Path.Combine(_spec.SaveFolder, file.Path);
+
+    private string GetPath(SimulatedFile file, int piece) => _spec.Folders.Count == 0 ? GetPath(file)
+        : Path.Combine(_spec.Folders[_spec.PieceFolders.Span[piece]].Path, file.Path);
 }

@@ -75,8 +75,8 @@ public abstract record CoreInput
     public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
     {
         /// <summary>
-        /// Available bytes for each model that can grow only in the donated folder where it is already stored, and so
-        /// has less space than the whole node. 0 means no space.
+        /// Available bytes for each model that has less space than the whole node: 0 for a model that is served from
+        /// the owner's own files, or that the owner has stopped sharing.
         /// </summary>
         public ImmutableSortedDictionary<Hash256, long> AvailableByModel { get; init; } =
             ImmutableSortedDictionary<Hash256, long>.Empty;

@@ -6,6 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
@@ -14,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>donate</c>, <c>donations</c> and <c>drain</c>.</summary>
 internal sealed class DonatedSpaceHandler(
     SwarmInbox inbox, Clock clock, NetworkMembershipService network, DonationLedger ledger, ReplicaTable table,
-    NodeStore store, ReplicaWorkQueue replica, OrphanedDonatedFolderImporter takeOver)
+    NodeStore store, ReplicaWorkQueue replica, OrphanedDonatedFolderImporter takeOver, ReplicaStatePoller poller)
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
     private const uint FullShare = 10_000;
@@ -30,11 +31,10 @@ internal sealed class DonatedSpaceHandler(
             throw ControlException.Usage(
                 "bad-take-over", "--take-over keeps all models in the folder, so it requires a size above 0 and " +
                 "cannot be used with --deadline");
-        // The replica manager must know which withdrawals preceded this request.
-        if (bytes == 0) await replica.ReconcileAsync().WaitAsync(cancellation);
+        
         List<string> warnings = [];
         var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
-            : ledger.Donate(bytes, request.Path, ComputeDeadline(request.DeadlineS));
+            : await ChangeAsync(bytes, request.Path, ComputeDeadline(request.DeadlineS)).WaitAsync(cancellation);
         if (result.Accepted)
         {
             var reply = await GetDonationsAsync(cancellation);
@@ -42,6 +42,7 @@ internal sealed class DonatedSpaceHandler(
             reply.Warnings.AddRange(warnings);
             if (request.TakeOver && result.Outcome == DonateOutcome.Created)
                 reply.Notes.Add($"{result.Message}. Its models count once they are verified: see `weightswarm ls`");
+            if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
             if (bytes > 0)
                 reply.Notes.AddRange(
                     await inbox.QueryAsync(core => FailureDomainWarnings.Build(core?.View), cancellation));
@@ -79,6 +80,19 @@ internal sealed class DonatedSpaceHandler(
         var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };
         return DonatedFolderReplyMapper.Map(status with { Donation = donation }, table);
     });
+
+    /// <summary>
+    /// Changes a donation on the replica loop. It must know which withdrawals preceded the request, and must not use a
+    /// folder's records while they are moved or forgotten.
+    /// </summary>
+    private Task<DonateResult> ChangeAsync(long bytes, string path, long? deadlineMs) => replica.InvokeAsync(
+        async stopping =>
+        {
+            await poller.ReconcileAsync(stopping);
+            var result = ledger.Donate(bytes, path, deadlineMs);
+            await poller.ReconcileAsync(stopping);
+            return result;
+        });
 
     /// <summary>Converts a share of the free space to bytes, rounded down to whole megabytes for readability.</summary>
     private long ComputeShareBytes(DonateRequest request)

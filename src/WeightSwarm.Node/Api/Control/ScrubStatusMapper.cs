@@ -14,12 +14,22 @@ internal static class ScrubStatusMapper
     {
         var reads = scrub.GetReadTimes().ToLookup(read => read.Key);
         return models.List().Where(model => !model.IsEmpty)
-            .Select(model => Map(model, reads[model.Key])).OrderBy(info => info.Name, StringComparer.Ordinal);
+            .Select(model => Map(model, reads[model.Key]))
+            .GroupBy(info => info.InfoHashV2, (_, folders) => folders.Aggregate(Combine))
+            .OrderBy(info => info.Name, StringComparer.Ordinal);
     }
 
     /// <summary>Maps when one model was last verified; null if this node stores none of it.</summary>
     public static ModelReadInfo? Map(IStoredModelSource models, ScrubProgressTracker scrub, Hash256 model) =>
         MapAll(models, scrub).FirstOrDefault(info => info.InfoHashV2 == model.ToString());
+
+    /// <summary>Combines the figures of two folders of one model.</summary>
+    private static ModelReadInfo Combine(ModelReadInfo one, ModelReadInfo other) => new(one)
+    {
+        Slices = one.Slices + other.Slices,
+        SlicesDoubted = one.SlicesDoubted + other.SlicesDoubted,
+        ReadMs = one.Slices == 0 ? other.ReadMs : other.Slices == 0 ? one.ReadMs : Math.Min(one.ReadMs, other.ReadMs),
+    };
 
     private static ModelReadInfo Map(StoredModelSnapshot model, IEnumerable<SliceScrubTime> reads) => new()
     {

@@ -3,6 +3,7 @@ using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.V1;
@@ -12,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
     SwarmInbox inbox, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
-    ReplicaWorkQueue replica)
+    DiskInspector inspector)
 {
     public async Task VerifyAsync(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
@@ -21,17 +22,21 @@ internal sealed class VerifyHandler(
         var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
             : await inbox.QueryAsync(core => ModelLookup.FindEntry(core, store, request.Model).ModelId, cancellation);
-        // Reconcile first, or a model that is being reloaded would be skipped.
-        await replica.ReconcileAsync().WaitAsync(cancellation);
+        await inspector.InspectAsync(only, cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
-        if (only is not null && models.Count == 0)
+        var unreadable = table.Unavailable.Values.SelectMany(folders => folders)
+            .Where(folder => folder.UnreadablePath is not null && (only is null || folder.Key.Model == only)).ToList();
+        if (only is not null && models.Count + unreadable.Count == 0)
             throw new ControlException(
                 ControlExit.NotFound, "not-held",
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +
                 $"{ShellText.Quote(request.Model)}` lists its holders");
         var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };
         foreach (var model in models) result.Models.Add(await MapResultAsync(model, cancellation));
+        foreach (var folder in unreadable)
+            if (store.Entries.Get(folder.Key.Model) is { } entry)
+                result.Models.Add(await MapUnreadableAsync(entry, folder, cancellation));
         await stream.FinishAsync(new VerifyEvent { Result = result });
     }
 
@@ -54,10 +59,27 @@ internal sealed class VerifyHandler(
             Bytes = (ulong)content.Metainfo.GetPieceBytes(bad.Piece),
             Fault = FormatFault(bad.Fault),
             Detail = bad.Detail,
-            Mending = !holding.Model.InPlace && bad.Fault != PieceFault.Unreadable,
+            Mending = !holding.Model.InPlace && table.Find(holding.Model.Key) is { Folder.IsWritable: true }
+                && bad.Fault is not (PieceFault.Unreadable or PieceFault.TooManyOpenFiles),
         }));
         return result;
     }
+
+    private async Task<VerifiedModel> MapUnreadableAsync(
+        Core.Content.Models.Entry entry, UnavailableFolder folder, CancellationToken cancellation) => new()
+        {
+            Model = await inbox.QueryAsync(core => ModelReplyMapper.Describe(core, entry, table), cancellation),
+            Folder = folder.Key.Folder,
+            Bad =
+            {
+                new BadPieceInfo
+                {
+                    Path = Path.GetRelativePath(folder.Key.Folder, folder.UnreadablePath!).Split('/', 2)[^1],
+                    Fault = FormatFault(PieceFault.AccessDenied),
+                    Detail = $"{folder.UnreadablePath} cannot be read: permission denied",
+                },
+            },
+        };
 
     private static string FormatFault(PieceFault fault) => fault switch
     {

@@ -138,9 +138,8 @@ internal sealed class OnDemandFetcher(
         if (replica is { InPlace: true })
             throw CreateNoSpaceError(
                 $"{entry.Model} is shared from the node owner's own folder, which is never written to");
-        var available = ledger.GetStatus().Where(d => d.State == DonatedFolderState.Present && !d.IsSuspended)
-            .Where(d => replica is null || d.Donation.Id == replica.Donation)
-            .Select(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id)).DefaultIfEmpty(0).Max();
+        var available = ledger.GetStatus().Where(d => d.AcceptsSlices)
+            .Sum(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
         if (available < bytes)
             throw CreateNoSpaceError(
                 $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donations have only " +

@@ -110,7 +110,7 @@ internal sealed partial class VerifiedFileStreamer(
     /// </summary>
     private async Task ReportDamageAsync(LocalReplica replica, int piece, CancellationToken cancellation)
     {
-        var model = replica.ToHeldModel();
+        var model = replica.GetSnapshot(replica.GetFolder(replica.Entry.GetSliceIndex(piece)));
         var reading = new SliceVerifier(model, replica.Entry.GetSliceIndex(piece), piece, readers(), clock.Now.UnixMs);
         if ((await Task.Run(reading.VerifyNextPiece, cancellation)).Bad is not null)
         {

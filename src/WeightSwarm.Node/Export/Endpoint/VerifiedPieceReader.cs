@@ -40,12 +40,13 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
 
     private void Fill(LocalReplica replica, int piece)
     {
-        var folder = new PieceSourceFolder(replica.ToHeldModel().Root, replica.DiskFiles);
+        
         for (var next = piece + _ahead.Count; next <= Math.Min(piece + _depth, lastPiece); next++)
         {
             if (next > piece && replica[replica.Entry.GetSliceIndex(next)] != SliceState.Held) return;
-            var wanted = next;
-            _ahead.Enqueue((wanted, Task.Run(() => Read(folder, wanted))));
+            var (wanted, folder) = (next, replica.GetFolder(replica.Entry.GetSliceIndex(next)));
+            var source = new PieceSourceFolder(replica.GetRoot(folder), folder.Files);
+            _ahead.Enqueue((wanted, Task.Run(() => Read(source, wanted))));
         }
     }
 

@@ -252,7 +252,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     private Donation ChooseDonation(StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Guid? earlier)
     {
-        var present = _ledger.GetStatus().Where(d => d.State == DonatedFolderState.Present).ToList();
+        var present = _ledger.GetStatus().Where(d => d is { State: DonatedFolderState.Present, IsWritable: true })
+            .ToList();
         // A download that has already started stays in its donation.
         if (present.Find(d => d.Donation.Id == earlier
             || Directory.Exists(wanted.GetDownloadFolder(d.Donation.Path).Path)) is { } started)

@@ -46,7 +46,7 @@ internal sealed class DownloadJobRunner(
                 return await AttemptAsync(job, cancellation);
             }
             catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e)
-                || ledger.GetStatus(job.Stored.Donation) is { State: DonatedFolderState.Away })
+                || ledger.GetStatus(job.Stored.Donation) is { IsWritable: false })
             {
                 job.Progress.SetWaiting(e.Message);
                 await DelayAsync(cancellation);
@@ -91,7 +91,7 @@ internal sealed class DownloadJobRunner(
     /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
     public async Task DiscardAsync(StoredDownloadJob stored)
     {
-        if (ledger.GetStatus(stored.Donation) is not { State: not DonatedFolderState.Away } status) return;
+        if (ledger.GetStatus(stored.Donation) is not { IsWritable: true } status) return;
         var folder = stored.GetDownloadFolder(status.Donation.Path);
         await Task.Run(folder.Delete);
         await ledger.RecountAsync(stored.Donation, CancellationToken.None);
@@ -168,7 +168,7 @@ internal sealed class DownloadJobRunner(
                 ControlExit.Failure, "donation-gone",
                 $"the donation that held {job.Stored.Model} has been taken back: add the model again to download it " +
                 "to another one");
-            if (status.State != DonatedFolderState.Away) return status.Donation;
+            if (status.IsWritable) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
             await DelayAsync(cancellation);
         }

@@ -34,7 +34,8 @@ internal sealed class OrphanedDonatedFolderImporter(
         foreach (var (id, _) in DonatedFolderStructure.ListModels(folder.Path))
             if (table.Models.TryGetValue(id, out var served) && served.InPlace
                 && served.Held.Count < served.Entry.Slices)
-                warnings.Add($"this node serves {served.Entry.Model} from {served.LocalKey.Folder}, so its parts in " +
+                warnings.Add(
+                    $"this node serves {served.Entry.Model} from {served.Folders[0].Key.Folder}, so its parts in " +
                     $"{folder.Path} are kept but not served. To use them: `weightswarm restore " +
                     $"{id.ToString()[..16]} DIR --from {ShellText.Quote(folder.Path)}`");
         return ledger.TakeOver(quotaBytes, folder);

@@ -41,7 +41,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
         try
         {
             importer.Import(donation.Path, stopping);
-            BackfillSpareFolders(donation);
+            if (ledger.GetStatus(donation.Id) is { IsWritable: true }) BackfillSpareFolders(donation);
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -51,11 +51,11 @@ internal sealed partial class RecoveryMetadataImportLoop(
         }
     }
 
-    // RecoveryMetadataUpdateLoop covers only the one folder that each model is served from.
+    // RecoveryMetadataUpdateLoop covers only the folders that each model is served from.
     private void BackfillSpareFolders(Donation donation)
     {
         foreach (var (id, folder) in DonatedFolderStructure.ListModels(donation.Path))
-            if (table.Models.TryGetValue(id, out var served) && served.LocalKey.Folder != folder
+            if (table.Models.TryGetValue(id, out var served) && table.Find(new LocalModelKey(id, folder)) is null
                 && new ModelFoundOnDisks(id, [folder]).Load().Content is null)
                 writer.Write(served.Content, donation.Id, folder, signed: null);
     }

@@ -26,7 +26,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
-    private readonly ConcurrentDictionary<LocalReplica, Attempt> _attempts = new();
+    private readonly ConcurrentDictionary<(LocalReplica Replica, ReplicaFolder Folder), Attempt> _attempts = new();
 
     /// <summary>The values whose change triggers a metadata update. <c>Epoch</c> rises with each daily check.</summary>
     private sealed record Inputs(ModelContent Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
@@ -46,12 +46,16 @@ internal sealed class RecoveryMetadataUpdateLoop(
         RunLockedAsync(donation, () => 0, stopping);
 
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(
-        _attempts.Where(pair => pair.Value.Outcome.Error is not null && table.IsCurrent(pair.Key))
-            .DistinctBy(pair => pair.Key.Donation)
-            .Select(pair => new Diagnostic(
-                DiagnosticKinds.FilesRefused, DonatedFolderStructure.GetMetadataFolder(pair.Key.SaveFolder, ""),
-                $"The recovery metadata of {pair.Key.Entry.Model} cannot be written: {pair.Value.Outcome.Error}",
-                $"Check the disk and the folder's owner: `ls -la {ShellText.Quote(pair.Key.SaveFolder)}`")));
+        _attempts.Where(
+            pair => pair.Value.Outcome.Error is not null && table.IsCurrent(pair.Key.Replica, pair.Key.Folder))
+            .DistinctBy(pair => pair.Key.Folder.Donation)
+            .Select(pair => Describe(pair.Key.Replica, pair.Key.Folder.SaveFolder, pair.Value.Outcome.Error!)));
+
+    private static Diagnostic Describe(LocalReplica replica, string folder, string error) => new(
+        DiagnosticKinds.FilesRefused, DonatedFolderStructure.GetMetadataFolder(folder, ""),
+        $"The recovery metadata of {replica.Entry.Model} cannot be written: {error}",
+        FileAccessCheck.FindUnwritable(folder) is { } path && DonatedFolderStructure.GetDonation(folder) is { } donation
+            ? $"To fix this, {FileAccessCheck.SuggestFix(donation, path)}" : "Check `sudo dmesg` for disk errors");
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -79,12 +83,13 @@ internal sealed class RecoveryMetadataUpdateLoop(
             core => (core?.Charter?.Policy.Timings ?? Timings.Real,
                 models.ToDictionary(replica => replica, replica => FindSigned(core, replica.Entry.ModelId))),
             cancellation);
-        foreach (var gone in _attempts.Keys.Except(models)) _attempts.TryRemove(gone, out _);
-        foreach (var status in ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away))
+        var folders = models.SelectMany(replica => replica.Folders, (replica, folder) => (replica, folder)).ToList();
+        foreach (var gone in _attempts.Keys.Except(folders)) _attempts.TryRemove(gone, out _);
+        foreach (var status in ledger.GetStatus().Where(status => status.IsWritable))
         {
             var missingBytes = 0L;
-            foreach (var replica in models.Where(replica => replica.Donation == status.Donation.Id))
-                missingBytes += (await UpdateAsync(replica, signed[replica], status, timings, cancellation))
+            foreach (var (replica, folder) in folders.Where(each => each.folder.Donation == status.Donation.Id))
+                missingBytes += (await UpdateAsync(replica, folder, signed[replica], status, timings, cancellation))
                     .MissingBytes;
             ledger.SetMetadataBacklog(status.Donation.Id, missingBytes);
         }
@@ -92,20 +97,21 @@ internal sealed class RecoveryMetadataUpdateLoop(
     }
 
     private async Task<Outcome> UpdateAsync(
-        LocalReplica replica, SignedCatalogueEntry? signed, DonatedFolderStatus status, Timings timings,
-        CancellationToken cancellation)
+        LocalReplica replica, ReplicaFolder folder, SignedCatalogueEntry? signed, DonatedFolderStatus status,
+        Timings timings, CancellationToken cancellation)
     {
         var (content, donation, nowMs) = (replica.Content, status.Donation.Id, clock.Now.MonotonicMs);
-        var last = _attempts.GetValueOrDefault(replica);
+        var last = _attempts.GetValueOrDefault((replica, folder));
         var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
         var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.GetSize(proof) is not null;
         var inputs = new Inputs(content, signed, hasProof, nowMs / (timings.TrashMs / ChecksPerTrashPeriod));
         if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, timings, nowMs))
             return last.Outcome;
         var outcome = await RunLockedAsync(
-            donation, () => table.IsCurrent(replica) ? writer.Write(content, donation, replica.SaveFolder, signed) : 0,
+            donation,
+            () => table.IsCurrent(replica, folder) ? writer.Write(content, donation, folder.SaveFolder, signed) : 0,
             cancellation);
-        _attempts[replica] = new Attempt(inputs, outcome, nowMs);
+        _attempts[(replica, folder)] = new Attempt(inputs, outcome, nowMs);
         return outcome;
     }
 

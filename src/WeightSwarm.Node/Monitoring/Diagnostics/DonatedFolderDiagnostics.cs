@@ -49,8 +49,10 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
         var (kind, condition) = fault.Cause switch
         {
             DonatedFolderFaultCause.Away => (DiagnosticKinds.DonationUnavailable, "unavailable"),
-            DonatedFolderFaultCause.ReadOnly => (DiagnosticKinds.DiskReadOnly, "unavailable"),
-            DonatedFolderFaultCause.NotPermitted => (DiagnosticKinds.WrongOwner, "unavailable"),
+            DonatedFolderFaultCause.ReadOnly => (DiagnosticKinds.DiskReadOnly, "read-only, but still served"),
+            DonatedFolderFaultCause.NotPermitted => (DiagnosticKinds.WrongOwner,
+                status.State == DonatedFolderState.Away ? "unavailable" : "served, but takes no new copies"),
+            DonatedFolderFaultCause.TooManyOpenFiles => (DiagnosticKinds.TooManyOpenFiles, "unavailable"),
             DonatedFolderFaultCause.Unreadable => (DiagnosticKinds.DiskFails, "unavailable"),
             DonatedFolderFaultCause.Failing => (DiagnosticKinds.DiskFails, "being drained"),
             DonatedFolderFaultCause.NoSparseFiles => (DiagnosticKinds.DiskUnsuited, "unusable"),

@@ -22,7 +22,10 @@ internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedge
             ReplicaWarnings.CorruptSliceSubject damage =>
                 (DiagnosticKinds.CopyDamaged, FormattableString.Invariant($"{damage.Folder} slice {damage.Slice}")),
             ReplicaWarnings.LeftoverFilesSubject left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
-            ReplicaWarnings.ModelFilesSubject files => (
+            ReplicaWarnings.MissingFilesSubject missing => (DiagnosticKinds.FilesMissing, missing.Folder),
+            ReplicaWarnings.ReverifyingSubject donation => (DiagnosticKinds.Reverifying, donation.Folder),
+            ReplicaWarnings.OpenFilesSubject => (DiagnosticKinds.TooManyOpenFiles, ""),
+            ReplicaWarnings.ModelFolderSubject files => (
                 donations.Values.Any(path => files.Folder.StartsWith(path + "/", StringComparison.Ordinal))
                     ? DiagnosticKinds.FilesRefused : DiagnosticKinds.FolderChanged,
                 files.Folder),

@@ -58,6 +58,17 @@ internal static class ModelSourcePeers
     }
 
     /// <summary>
+    /// Returns the model slices that no other online node stores and serves; all of them if the model is unknown.
+    /// </summary>
+    public static SliceSet GetSlicesNotHeldByPeers(SwarmCore? core, Entry entry)
+    {
+        var peers = core?.View?.Find(entry.ModelId)?.Holders
+            .Where(h => h.Node != core.Self && IsPresent(core, h.Node)).ToList() ?? [];
+        return SliceSet.Create(Enumerable.Range(0, entry.Slices)
+            .Where(s => !peers.Exists(h => h.Verified.Contains(s) && !h.Away.Contains(s))));
+    }
+
+    /// <summary>
     /// Returns the model slices that fewer than two other online nodes store. These may also be fetched from the
     /// model's download origin, if it has one.
     /// </summary>

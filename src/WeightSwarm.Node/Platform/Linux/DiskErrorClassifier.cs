@@ -11,6 +11,7 @@ internal static class DiskErrorClassifier
     private const int OverQuota = 122, WouldBlock = 11; // EDQUOT, EWOULDBLOCK of flock(2)
     private const int InputOutput = 5, Unclean = 117; // EIO, EUCLEAN
     private const int SystemFileTableFull = 23, TooManyOpenFiles = 24; // ENFILE, EMFILE
+    private const int NotPermitted = 1, NoAccess = 13; // EPERM, EACCES
 
     /// <summary>Whether an exception means that the volume is full or the user's quota is exhausted.</summary>
     public static bool IsNoSpace(Exception e) => e is IOException && e.HResult is NoSpace or OverQuota;
@@ -20,6 +21,13 @@ internal static class DiskErrorClassifier
 
     /// <summary>Whether an exception means that the file is already locked.</summary>
     public static bool IsLocked(IOException e) => e.HResult == WouldBlock;
+
+    /// <summary>Whether an errno means that permission is denied.</summary>
+    public static bool IsAccessDenied(int errno) => errno is NotPermitted or NoAccess;
+
+    /// <summary>Whether an exception means that permission is denied.</summary>
+    public static bool IsAccessDenied(Exception e) =>
+        e is UnauthorizedAccessException || e is IOException && IsAccessDenied(e.HResult);
 
     /// <summary>Whether an errno means that the process or the system has no free file descriptor.</summary>
     public static bool IsOutOfDescriptors(int errno) => errno is TooManyOpenFiles or SystemFileTableFull;

@@ -88,6 +88,9 @@ internal static class Posix
         }
     }
 
-    private static IOException CreateException(string call, string path) =>
-        new($"{call} {path}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
+    private static IOException CreateException(string call, string path)
+    {
+        var error = Marshal.GetLastPInvokeError();
+        return new IOException($"{call} {path}: {new Win32Exception(error).Message}", error);
+    }
 }

@@ -23,6 +23,11 @@ internal static class SparseFiles
         Libc.Seek(file, offset, SeekData) is >= 0 and var found ? found
             : Marshal.GetLastPInvokeError() == NoMoreData ? long.MaxValue : offset;
 
+    /// <summary>Returns the first offset of a hole at or after the given one; the end of the file is a hole.</summary>
+    public static long FindHole(SafeFileHandle file, long offset) =>
+        Libc.Seek(file, offset, SeekHole) is >= 0 and var found ? found
+        : Marshal.GetLastPInvokeError() == NoMoreData ? offset : RandomAccess.GetLength(file);
+
     /// <summary>The offset of a file's first hole, or null. Compression alone does not count.</summary>
     public static long? FindHole(string path)
     {

@@ -4,8 +4,11 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class DonatedFolderStore
 {
     private readonly Database _database;
+    private readonly LocalModelFolderStore _models;
+    private readonly TimeProvider _time;
 
-    internal DonatedFolderStore(Database database) => _database = database;
+    internal DonatedFolderStore(Database database, LocalModelFolderStore models, TimeProvider time) =>
+        (_database, _models, _time) = (database, models, time);
 
     /// <summary>Lists all donated folders, oldest first.</summary>
     public IReadOnlyList<Donation> List() => _database.Read(session => session.Query(
@@ -19,10 +22,21 @@ internal sealed class DonatedFolderStore
             DeadlineMs = row.IsDBNull(8) ? null : row.GetInt64(8),
         }));
 
-    /// <summary>Durably adds the donated folder, or replaces the one with the same id.</summary>
+    /// <summary>
+    /// Durably adds the donated folder, or replaces the one with the same id. If its path has changed, its models move
+    /// with it and are scrubbed first, because the new folder may be an incomplete copy.
+    /// </summary>
     public void Save(Donation donation) => _database.Write(session =>
     {
         var id = ("$id", (object?)SqliteColumnCodec.ToBlob(donation.Id));
+        if (session.QueryOne("SELECT path FROM donation WHERE id = $id", row => row.GetString(0), id) is { } old
+            && old != donation.Path)
+        {
+            foreach (var key in ListModels(session, donation.Id))
+                LocalModelFolderStore.Move(
+                    session, key, Path.Join(donation.Path, Path.GetRelativePath(old, key.Folder)));
+            session.SetMeta(ScrubStateStore.GetRereadKey(donation.Id), _time.GetUtcNow().ToUnixTimeMilliseconds());
+        }
         session.Execute(
             "INSERT INTO donation (id, path, quota_bytes, reserve_bytes, created_ms, is_returning) " +
             "VALUES ($id, $path, $quota, $reserve, $created, $returning) " +
@@ -43,22 +57,43 @@ internal sealed class DonatedFolderStore
         return true;
     });
 
-    /// <summary>Returns a donated folder's generation counter (0 at first), used to detect a stale database.</summary>
-    public long GetGeneration(Guid id) => _database.Read(session => session.Scalar(
-        "SELECT number FROM donation_generation WHERE donation = $id", ("$id", SqliteColumnCodec.ToBlob(id)))) ?? 0;
-
-    /// <summary>Durably saves a donated folder's generation counter, used to detect a stale database.</summary>
-    public void SaveGeneration(Guid id, long number) => _database.Write(
-        "INSERT INTO donation_generation (donation, number) VALUES ($id, $number) " +
-        "ON CONFLICT (donation) DO UPDATE SET number = excluded.number",
-        ("$id", SqliteColumnCodec.ToBlob(id)), ("$number", number));
-
-    /// <summary>Forgets a donated folder. Returns false, changing nothing, if it still contains a model.</summary>
-    public bool Delete(Guid id) => _database.Write(session =>
+    /// <summary>
+    /// Returns the range of values that the counter in a donated folder's marker file may have; 0 at first. The bounds
+    /// differ only while the marker is being rewritten, or after that was interrupted.
+    /// </summary>
+    public (long Min, long Max) GetGenerations(Guid id) => _database.Read(session =>
     {
-        var inUse = session.Scalar(
-            "SELECT count(*) FROM local_model WHERE donation = $id", ("$id", SqliteColumnCodec.ToBlob(id))) > 0;
-        if (!inUse) session.Execute("DELETE FROM donation WHERE id = $id", ("$id", SqliteColumnCodec.ToBlob(id)));
-        return !inUse;
+        var max = session.Scalar(
+            "SELECT number FROM donation_generation WHERE donation = $id", ("$id", SqliteColumnCodec.ToBlob(id))) ?? 0;
+        return (Math.Min(max, session.GetMeta(GetMinGenerationKey(id)) ?? max), max);
     });
+
+    /// <summary>Durably saves the range that <see cref="GetGenerations"/> returns.</summary>
+    public void SaveGenerations(Guid id, long min, long max) => _database.Write(session =>
+    {
+        session.SetMeta(GetMinGenerationKey(id), min == max ? null : min);
+        return session.Execute(
+            "INSERT INTO donation_generation (donation, number) VALUES ($id, $number) " +
+            "ON CONFLICT (donation) DO UPDATE SET number = excluded.number",
+            ("$id", SqliteColumnCodec.ToBlob(id)), ("$number", max));
+    });
+
+    public bool HasModels(Guid id) => _database.Read(session => ListModels(session, id).Count > 0);
+
+    /// <summary>
+    /// Forgets a donated folder and everything recorded about its models, including pending deletions.
+    /// </summary>
+    public void Delete(Guid id) => _database.Write(session =>
+    {
+        foreach (var key in ListModels(session, id)) _models.Remove(session, key);
+        session.SetMeta(GetMinGenerationKey(id), null);
+        session.SetMeta(ScrubStateStore.GetRereadKey(id), null);
+        return session.Execute("DELETE FROM donation WHERE id = $id", ("$id", SqliteColumnCodec.ToBlob(id)));
+    });
+
+    internal static List<LocalModelKey> ListModels(SqlSession session, Guid id) => session.Query(
+        "SELECT model, folder FROM local_model WHERE donation = $id",
+        row => new LocalModelKey(row.ReadHash(0), row.GetString(1)), ("$id", SqliteColumnCodec.ToBlob(id)));
+
+    private static string GetMinGenerationKey(Guid id) => $"min-generation:{id}";
 }

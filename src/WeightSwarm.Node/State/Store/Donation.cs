@@ -18,6 +18,16 @@ internal sealed record Donation(
     /// no replicas elsewhere; null for never.
     /// </summary>
     public long? DeadlineMs { get; init; }
+
+    /// <summary>Returns the donation as the owner has made it again: no longer being returned or evacuated.</summary>
+    public Donation Renew(long quotaBytes, long reserveBytes, long? deadlineMs) => this with
+    {
+        QuotaBytes = quotaBytes,
+        ReserveBytes = reserveBytes,
+        Returning = false,
+        Drain = null,
+        DeadlineMs = deadlineMs,
+    };
 }
 
 /// <summary>

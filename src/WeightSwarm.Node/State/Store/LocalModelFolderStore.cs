@@ -75,12 +75,42 @@ internal sealed class LocalModelFolderStore
     });
 
     /// <summary>Removes all rows for a model's folder. The files are not touched.</summary>
-    public void Remove(LocalModelKey key) => _database.Write(session =>
+    public void Remove(LocalModelKey key) => _database.Write(session => Remove(session, key));
+
+    internal int Remove(SqlSession session, LocalModelKey key)
     {
         _ids = null;
         foreach (var mark in Enum.GetValues<ModelFolderFlag>()) ModelFolderFlagStore.Clear(session, key, mark);
         return session.Execute(
             "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
+    }
+
+    /// <summary>Records that a model's folder is now at another absolute path. The files are not touched.</summary>
+    public void Move(LocalModelKey key, string folder) => _database.Write(session => Move(session, key, folder));
+
+    internal static int Move(SqlSession session, LocalModelKey key, string folder)
+    {
+        ModelFolderFlagStore.Move(session, key, key with { Folder = folder });
+        return session.Execute(
+            "UPDATE OR REPLACE local_model SET folder = $new WHERE model = $model AND folder = $folder",
+            [.. ToKeyParameters(key), ("$new", folder)]);
+    }
+
+    /// <summary>
+    /// Atomically records that slices are now stored in another folder of the model. They must be verified and synced
+    /// there.
+    /// </summary>
+    public void MoveSlices(LocalModelKey from, LocalModelKey to, SliceSet slices) => _database.Write(session =>
+    {
+        foreach (var slice in slices.Slices)
+        {
+            foreach (var table in (ReadOnlySpan<string>)["local_slice", "doubted_slice", "scrub_read"])
+                session.Execute(
+                    $"DELETE FROM {table} WHERE local_model = {IdSubquery} AND slice = $slice",
+                    [.. ToKeyParameters(from), ("$slice", slice)]);
+            MarkSliceVerified(session, to, slice);
+        }
+        return true;
     });
 
     /// <summary>Atomically flags a model's folders in donated space for deletion and forgets their data.</summary>
@@ -103,23 +133,28 @@ internal sealed class LocalModelFolderStore
             session.Execute($"DELETE FROM {table} WHERE local_model = $id", ("$id", id));
     }
 
-    /// <summary>Records a model slice as verified. Its files and folder must already be synced to disk.</summary>
+    /// <summary>Records a slice as verified. Its files and folder must already be synced to disk.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
-    public void MarkSliceVerified(LocalModelKey key, int slice)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(slice);
-        var changed = _database.Write(
-            "INSERT INTO local_slice (local_model, slice, verified_ms) " +
-            "SELECT id, $slice, $now FROM local_model WHERE model = $model AND folder = $folder " +
-            "ON CONFLICT DO UPDATE SET verified_ms = excluded.verified_ms",
-            [.. ToKeyParameters(key), ("$slice", slice), ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds())]);
-        if (changed == 0) throw CreateUnknownModelError(key);
-    }
+    public void MarkSliceVerified(LocalModelKey key, int slice) =>
+        _database.Write(session => MarkSliceVerified(session, key, slice));
 
     /// <summary>Records that a model slice is no longer stored here. Does nothing if it was not stored.</summary>
     public void WithdrawSlice(LocalModelKey key, int slice) => _database.Write(
         $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice",
         [.. ToKeyParameters(key), ("$slice", slice)]);
+
+    /// <summary>
+    /// Forgets that a folder stores or has trashed some slices, and flags it to be scanned, so that their data is found
+    /// again if it is needed. The files are not touched.
+    /// </summary>
+    public void ForgetSlices(LocalModelKey key, SliceSet slices) => _database.Write(session =>
+    {
+        foreach (var table in (ReadOnlySpan<string>)["local_slice", "local_trash", "doubted_slice"])
+            session.ExecuteEach(
+                $"DELETE FROM {table} WHERE local_model = {IdSubquery} AND slice = $slice", slices.Slices,
+                slice => [.. ToKeyParameters(key), ("$slice", slice)]);
+        return ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Scan, 1);
+    });
 
     /// <summary>Replaces the recorded size, modification time and inode of the owner's own files of a model.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
@@ -128,6 +163,17 @@ internal sealed class LocalModelFolderStore
         ReplaceFiles(session, key, files);
         return true;
     });
+
+    private int MarkSliceVerified(SqlSession session, LocalModelKey key, int slice)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(slice);
+        var changed = session.Execute(
+            "INSERT INTO local_slice (local_model, slice, verified_ms) " +
+            "SELECT id, $slice, $now FROM local_model WHERE model = $model AND folder = $folder " +
+            "ON CONFLICT DO UPDATE SET verified_ms = excluded.verified_ms",
+            [.. ToKeyParameters(key), ("$slice", slice), ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds())]);
+        return changed > 0 ? changed : throw CreateUnknownModelError(key);
+    }
 
     private static ModelRow ReadModelRow(SqliteDataReader row) => new(
         row.GetInt64(0), new LocalModelKey(row.ReadHash(1), row.GetString(2)), row.IsDBNull(3)

@@ -47,6 +47,10 @@ internal sealed class ModelFolderFlagStore(Database database)
     internal static int Clear(SqlSession session, LocalModelKey key, ModelFolderFlag mark) =>
         session.SetMeta(GetKey(key, mark), null);
 
+    internal static void Move(SqlSession session, LocalModelKey from, LocalModelKey to) => session.ExecuteEach(
+        "UPDATE OR REPLACE meta SET key = $to WHERE key = $from", Enum.GetValues<ModelFolderFlag>(),
+        mark => [("$from", GetKey(from, mark)), ("$to", GetKey(to, mark))]);
+
     internal static long? GetNumber(SqlSession session, LocalModelKey key, ModelFolderFlag mark) =>
         session.GetMeta(GetKey(key, mark));
 

@@ -28,8 +28,8 @@ internal sealed class NodeStore : IDisposable
         Membership = new NetworkMembershipStore(database, time);
         Sequence = new RecordSequenceStore(database, new SequenceHighWaterMark(Path.Combine(folder, "sequence")));
         Records = new GossipRecordStore(database);
-        Donations = new DonatedFolderStore(database);
         Models = new LocalModelFolderStore(database, time);
+        Donations = new DonatedFolderStore(database, Models, time);
         Entries = new LocalCatalogueEntryStore(database);
         Offers = new CatalogueSubmissionStore(database);
         Ingest = new ImportHashCache(database, time);

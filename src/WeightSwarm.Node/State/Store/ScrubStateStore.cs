@@ -82,6 +82,46 @@ internal sealed class ScrubStateStore
             ToParameters(key, slice, 0));
     });
 
+    /// <summary>
+    /// Atomically marks every verified or trashed slice in a donated folder as suspect, and flags its models to be
+    /// scanned. Trash is included because it may be the last copy by now; it is no longer due for deletion.
+    /// </summary>
+    public void MarkAllSuspect(Guid donation) => _database.Write(session =>
+    {
+        const string InDonation = "local_model IN (SELECT id FROM local_model WHERE donation = $id)";
+        var id = ("$id", (object?)SqliteColumnCodec.ToBlob(donation));
+        foreach (var table in (ReadOnlySpan<string>)["local_slice", "local_trash"])
+        {
+            session.Execute(
+                "INSERT OR IGNORE INTO doubted_slice (local_model, slice, since_ms) " +
+                $"SELECT local_model, slice, $now FROM {table} WHERE {InDonation}",
+                id, ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
+            session.Execute($"DELETE FROM {table} WHERE {InDonation}", id);
+        }
+        return DonatedFolderStore.ListModels(session, donation)
+            .Sum(key => ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Scan, 1));
+    });
+
+    /// <summary>
+    /// Asks for everything in a donated folder (if null: in the owner's folders of a model) to be scrubbed now, while
+    /// it stays advertised. Does nothing if that was last requested less than <paramref name="minIntervalMs"/> ago.
+    /// </summary>
+    public void RequestReread(Guid? donation, Hash256 model, long minIntervalMs)
+    {
+        var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        if (nowMs - GetRereadMs(donation, model) >= minIntervalMs)
+            _database.Write(session => session.SetMeta(GetRereadKey(donation, model), nowMs));
+    }
+
+    /// <summary>Returns the Unix time in milliseconds of the last <see cref="RequestReread"/>; 0 if none.</summary>
+    public long GetRereadMs(Guid? donation, Hash256 model) =>
+        // A time in the future, from a wrong clock, would have everything read over and over.
+        _database.Read(session => session.GetMeta(GetRereadKey(donation, model))) is { } ms
+            && ms <= _time.GetUtcNow().ToUnixTimeMilliseconds() ? ms : 0;
+
+    internal static string GetRereadKey(Guid? donation, Hash256 model = default) =>
+        donation is null ? $"reread:{model}" : $"reread:{donation}";
+
     /// <summary>Clears a model slice's suspect flag once it has been verified again.</summary>
     public void ClearSuspect(LocalModelKey key, int slice) => _database.Write(
         "DELETE FROM doubted_slice WHERE slice = $slice AND local_model = " +

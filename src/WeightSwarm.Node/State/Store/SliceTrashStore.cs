@@ -40,6 +40,11 @@ internal sealed class SliceTrashStore
             new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
             Enum.Parse<SliceDeletionReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
 
+    /// <summary>Lists a folder's trashed slices, including those whose deletion has started.</summary>
+    public IReadOnlyList<int> ListSlices(LocalModelKey key) => _database.Read(session => session.Query(
+        $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery}", row => row.GetInt32(0),
+        ToKeyParameters(key)));
+
     /// <summary>Returns the parts (slices) of a model that are in the trash and still intact.</summary>
     public SliceSet GetRestorable(LocalModelKey key) => _database.Read(session => SliceSet.Create(session.Query(
         $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery} AND emptying = 0 ORDER BY slice",

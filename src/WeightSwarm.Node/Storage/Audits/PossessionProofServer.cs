@@ -1,6 +1,8 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -11,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Proves to peers that this node stores a slice, with signed Merkle leaves read from disk.</summary>
 internal sealed partial class PossessionProofServer(
-    ReplicaTable replica, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
+    ReplicaTable replica, ReplicaWorkQueue replicas, SwarmInbox inbox, WorkPauseGate gate, NodeKey key, Clock clock,
     BackgroundFailureHandler failure,
     ILogger<PossessionProofServer> log) : ProofChallengeServer<PossessionChallenge>(maxQueued: 256, failure)
 {
@@ -59,14 +61,20 @@ internal sealed partial class PossessionProofServer(
             foreach (var place in StorageChallengeBlockSelector.Select(
                 layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves))
             {
-                var piece = replica.ReadPiece(challenge.Model, layout.GetPieceIndex(place));
+                var index = layout.GetPieceIndex(place);
+                var piece = replica.ReadPiece(challenge.Model, index);
                 proofs.Add(PossessionProof.Prove(content.Metainfo, layout, place, piece));
+                // The challenger does not report its verdict, so this node has to reach it too.
+                if (!PieceHashCheck.IsIntact(content.Metainfo, index, piece))
+                    replicas.ReportFailedAudit(challenge.Model, challenge.Slice);
             }
             return proofs;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            if (!DiskErrorClassifier.IsOutOfDescriptors(e))
+                replicas.ReportFailedAudit(challenge.Model, challenge.Slice);
             return null;
         }
     }

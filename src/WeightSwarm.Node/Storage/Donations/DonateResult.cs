@@ -11,6 +11,12 @@ internal enum DonateOutcome
     /// </summary>
     QuotaChanged,
     ReturnStarted,
+    /// <summary>
+    /// The folder was unavailable, so the donation was removed from the database. No file was touched.
+    /// </summary>
+    Forgotten,
+    /// <summary>An unavailable donation was recognised by its marker file at a new path.</summary>
+    Moved,
     /// <summary>There is no donated folder at that path to give back.</summary>
     NotFound,
     /// <summary>The path is not absolute, or not a folder.</summary>
@@ -37,4 +43,22 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
     public bool Accepted => Donation is not null;
 
     internal static DonateResult Reject(DonateOutcome outcome, string message) => new(outcome, null, message, "");
+
+    /// <summary>Creates a successful result, with a warning if the quota does not match the space on disk.</summary>
+    internal static DonateResult Accept(DonateOutcome outcome, DonatedFolderStatus status, string message)
+    {
+        var donation = status.Donation;
+        var missing = donation.QuotaBytes - status.UsedBytes - (status.VolumeFreeBytes - donation.ReserveBytes);
+        var warning = "";
+        if (!status.IsWritable) warning = status.Reason;
+        else if (status.UsedBytes > donation.QuotaBytes)
+            warning = $"{donation.Path} holds {ByteSize.Format(status.UsedBytes)}, more than the new quota: the " +
+                "excess will be moved to another donation or handed over first";
+        else if (missing > 0)
+            warning = $"only {ByteSize.Format(Math.Max(0, donation.QuotaBytes - missing))} fits in {donation.Path} " +
+                $"for now: its volume has {ByteSize.Format(status.VolumeFreeBytes)} free, of which " +
+                $"{ByteSize.Format(donation.ReserveBytes)} is kept free. The rest of the donation will be used when " +
+                "more space is available";
+        return new DonateResult(outcome, donation, message, warning);
+    }
 }

@@ -1,3 +1,7 @@
+using System.Text.Json;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
 namespace WeightSwarm.Node.Storage.Donations;
 
 internal enum DonatedFolderFaultCause
@@ -5,14 +9,16 @@ internal enum DonatedFolderFaultCause
     /// <summary>The folder is missing, or its volume is unresponsive or has been replaced.</summary>
     Away,
     ReadOnly,
-    /// <summary>This process has no write permission.</summary>
+    /// <summary>This process lacks read or write permission.</summary>
     NotPermitted,
     Unreadable,
-    /// <summary>The folder's disk is failing, so its data is being moved to other nodes.</summary>
+    /// <summary>The folder's disk is failing, so its data is being moved elsewhere.</summary>
     Failing,
     /// <summary>Backing off after a failed write.</summary>
     BackingOff,
     NoSparseFiles,
+    /// <summary>The process or the system has run out of file descriptors.</summary>
+    TooManyOpenFiles,
 }
 
 /// <summary>
@@ -21,5 +27,103 @@ internal enum DonatedFolderFaultCause
 /// </summary>
 internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string Description, string Remedy)
 {
+    public static DonatedFolderFault BackingOff { get; } = new(
+        DonatedFolderFaultCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
+
+    /// <summary>Whether the disk itself is in place and healthy, and only this process cannot use it.</summary>
+    public bool IsTemporary =>
+        Cause is DonatedFolderFaultCause.NotPermitted or DonatedFolderFaultCause.TooManyOpenFiles;
+
     public override string ToString() => Remedy.Length == 0 ? Description : $"{Description}: {Remedy}";
+
+    public static DonatedFolderFault Missing(Donation donation) => new(
+        DonatedFolderFaultCause.Away, $"the folder {donation.Path} is missing", SuggestMount(donation));
+
+    public static DonatedFolderFault NoMarker(Donation donation) => new(
+        DonatedFolderFaultCause.Away,
+        $"{DonatedFolderMarkerFile.GetPath(donation.Path)} is missing: the volume of {donation.Path} is not " +
+        "mounted, or a different one is mounted there",
+        Directory.Exists(DonatedFolderStructure.GetModelsFolder(donation.Path))
+            ? $"{SuggestTakeOver(donation)}; otherwise {SuggestMount(donation)}" : SuggestMount(donation));
+
+    /// <summary>Creates the fault for a path that holds a different donation, of this node or of another.</summary>
+    public static DonatedFolderFault OtherDisk(Donation donation, DonatedFolderMarkerFile marker, bool isOwn) => new(
+        DonatedFolderFaultCause.Away,
+        $"{DonatedFolderMarkerFile.GetPath(donation.Path)} belongs to another donation " +
+        (isOwn ? "of this node" : $"(of node {marker.Node})"),
+        $"mount the right volume at {donation.Path}, or " + (isOwn
+            ? "use this one there with " +
+                $"`{FormatDonate(marker.QuotaBytes > 0 ? marker.QuotaBytes : donation.QuotaBytes, donation.Path)}`"
+            : SuggestForget(donation.Path)));
+
+    public static DonatedFolderFault NotResponding(string path) => new(
+        DonatedFolderFaultCause.Away, $"the volume of {path} is not responding",
+        "check its disk or file server; the donation is served again once it responds. If it is gone for good, " +
+        SuggestForget(path));
+
+    public static DonatedFolderFault Failing(Donation donation) => new(
+        DonatedFolderFaultCause.Failing, donation.Drain!.Reason,
+        $"replace the disk, and take the folder back with `weightswarm donate 0 {ShellText.Quote(donation.Path)}`; " +
+        $"or, if the disk is healthy, run `{FormatDonate(donation.QuotaBytes, donation.Path)}`");
+
+    /// <summary>Creates the fault for an old-layout donated folder whose volume lacks sparse file support.</summary>
+    public static DonatedFolderFault NoSparseFiles(string path) => new(
+        DonatedFolderFaultCause.NoSparseFiles,
+        $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
+        "in its current layout",
+        $"take it back with `weightswarm donate 0 {ShellText.Quote(path)}`, and donate it again once other nodes " +
+        "have taken its models");
+
+    public static DonatedFolderFault NotWritable(string path, string reason, bool isReadOnly)
+    {
+        var remedy = isReadOnly ? FileSystemIdentifier.FormatRemountHint(path) : FileAccessCheck.SuggestFix(path, path);
+        // Inside the service's sandbox, any folder that it has not been granted appears read-only.
+        if (ServiceSandbox.IsService && isReadOnly)
+            remedy = "let the service write there: " +
+                $"`sudo weightswarm service install --folder {ShellText.Quote(path)}`; or {remedy}";
+        return new(
+            isReadOnly ? DonatedFolderFaultCause.ReadOnly : DonatedFolderFaultCause.NotPermitted,
+            $"{path} is not writable ({reason})", remedy);
+    }
+
+    /// <summary>Creates the fault for a marker file that is unreadable or malformed.</summary>
+    public static DonatedFolderFault FromMarkerError(Donation donation, Exception error) =>
+        (error is InvalidDataException ? error.InnerException : error) is { } cause and not JsonException
+            ? FromReadError(donation.Path, cause)
+            : new(DonatedFolderFaultCause.Away, error.Message,
+                $"{SuggestTakeOver(donation)}; otherwise {SuggestMount(donation)}");
+
+    public static DonatedFolderFault FromReadError(string path, Exception error)
+    {
+        var description = $"{path} cannot be read ({error.Message})";
+        if (DiskErrorClassifier.IsOutOfDescriptors(error))
+            return new(DonatedFolderFaultCause.TooManyOpenFiles, description, FileAccessCheck.OpenFileLimitRemedy);
+        if (DiskErrorClassifier.IsAccessDenied(error))
+            return new(DonatedFolderFaultCause.NotPermitted, description, FileAccessCheck.SuggestFix(path, path));
+        return new(
+            error is IOException io && DiskErrorClassifier.IsDiskError(io)
+                ? DonatedFolderFaultCause.Unreadable : DonatedFolderFaultCause.Away,
+            description, $"check its disk or file server; if the disk is dead, {SuggestForget(path)}");
+    }
+
+    /// <summary>Returns the command that donates a folder with a quota in bytes.</summary>
+    public static string FormatDonate(long quotaBytes, string path)
+    {
+        const long Megabyte = 1_000_000;
+        var size = quotaBytes % Megabyte == 0 ? $"{quotaBytes / Megabyte}MB" : $"{quotaBytes}B";
+        return $"weightswarm donate {size} {ShellText.Quote(path)}";
+    }
+
+    public static string SuggestTakeOver(long quotaBytes, string path) =>
+        $"adopt the folder and its models with `{FormatDonate(quotaBytes, path)} --take-over`";
+
+    private static string SuggestTakeOver(Donation donation) =>
+        $"if this is the right disk, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
+
+    private static string SuggestMount(Donation donation) =>
+        "mount its volume, for example with `sudo mount -a`; if it is gone for good, " +
+        $"{SuggestForget(donation.Path)}; if it has moved, donate it at its new path";
+
+    private static string SuggestForget(string path) =>
+        $"forget it with `weightswarm donate 0 {ShellText.Quote(path)}`";
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -14,8 +15,8 @@ internal sealed record DonatedFolderMarkerFile(
     [property: JsonPropertyName("about")] string About)
 {
     /// <summary>
-    /// Counter that is incremented on every run and before verified data is deleted. A database with a lower value was
-    /// restored from an old backup, so its records of this folder may be stale.
+    /// A counter that the database also stores. If the two differ, one of them was restored to an earlier state: see
+    /// <see cref="DonationGenerationCounter"/>.
     /// </summary>
     [JsonPropertyName("generation")]
     public long Generation { get; init; }

@@ -11,14 +11,14 @@ internal enum DonatedFolderState
     Away,
     /// <summary>The folder is available, and its space is being given back to its owner.</summary>
     Returning,
-    /// <summary>The folder is available, and is being emptied because its disk failed.</summary>
+    /// <summary>The folder is available, and is being emptied because its disk failed or is read-only.</summary>
     Draining,
 }
 
 /// <summary>The current status of a donated folder.</summary>
 /// <param name="Donation">The donation.</param>
 /// <param name="State">Whether it can be used.</param>
-/// <param name="Fault">The reason that it is away, draining or backing off; otherwise null.</param>
+/// <param name="Fault">What prevents its normal use; otherwise null.</param>
 /// <param name="UsedBytes">Allocated bytes; while away, the last measured value.</param>
 /// <param name="ReservedBytes">Bytes still to be written for slices being fetched.</param>
 /// <param name="VolumeTotalBytes">Size of the volume; 0 while away.</param>
@@ -32,8 +32,8 @@ internal sealed record DonatedFolderStatus(
     public string Reason => Fault?.ToString() ?? "";
 
     /// <summary>
-    /// Whether the donation is available but accepts no new data regardless of free space, because a write failed
-    /// recently or its volume does not support sparse files.
+    /// Whether the donation is available but accepts no new data regardless of free space, because it is not writable,
+    /// a write failed recently, or its volume does not support sparse files.
     /// </summary>
     public bool IsSuspended { get; init; }
 
@@ -48,4 +48,13 @@ internal sealed record DonatedFolderStatus(
 
     /// <summary>The donation's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
     public ulong Volume { get; init; }
+
+    /// <summary>Whether the folder is available and this process may write to it.</summary>
+    public bool IsWritable { get; init; }
+
+    /// <summary>The counter in the folder's marker file; 0 while it is unavailable.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>Whether new slices may be stored there, space permitting.</summary>
+    public bool AcceptsSlices => State == DonatedFolderState.Present && !IsSuspended;
 }

@@ -11,6 +11,11 @@ public static class DonatedFolderStructure
     public static string GetModelFolder(string donation, Hash256 model) =>
         Path.Combine(GetModelsFolder(donation), model.ToString());
 
+    /// <summary>Returns the donation that contains a model's save folder; null if the path has another form.</summary>
+    internal static string? GetDonation(string saveFolder) =>
+        Path.GetDirectoryName(Path.GetDirectoryName(saveFolder)) is { } donation
+            && GetModelsFolder(donation) == Path.GetDirectoryName(saveFolder) ? donation : null;
+
     /// <summary>
     /// Returns the folder for a model's recovery metadata. It is next to the data folder (named after the torrent) in
     /// <see cref="GetModelFolder"/>, and never has the same name.
@@ -46,6 +51,19 @@ public static class DonatedFolderStructure
         foreach (var folder in Directory.GetDirectories(GetModelsFolder(donation)))
             if (Hash256.TryParseHex(Path.GetFileName(folder), out var model))
                 yield return (model, folder);
+    }
+
+    /// <summary>Whether a folder has any model folders. One that cannot be read is assumed to.</summary>
+    internal static bool HasModels(string donation)
+    {
+        try
+        {
+            return ListModels(donation).Any();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return true;
+        }
     }
 
     /// <summary>Whether a folder was donated to any node, even if its marker file is damaged or lost.</summary>

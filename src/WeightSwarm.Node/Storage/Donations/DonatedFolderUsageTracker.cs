@@ -1,3 +1,5 @@
+using WeightSwarm.Node.State.Store;
+
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
@@ -10,6 +12,7 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
     private long _reserved;
     private long _addedDuringCount;
     private int _activeCounts;
+    private bool _isWritable;
     private TimeSpan _backoff, _backoffUntil;
 
     internal Guid Donation { get; } = donation;
@@ -72,13 +75,14 @@ internal sealed class DonatedFolderUsageTracker(Guid donation)
         }
     }
 
-    /// <summary>Records which device the folder is on. If that changed, disk usage is measured again.</summary>
-    internal void SetDevice(ulong device)
+    /// <summary>Records the folder's volume. If it has changed, disk usage and layout are determined again.</summary>
+    internal void SetVolume(VolumeInfo volume)
     {
         lock (_lock)
         {
-            if (Device != device) (Counted, Form) = (false, null);
-            Device = device;
+            var isWritable = volume.NotWritableReason is null;
+            if (Device != volume.Device || _isWritable != isWritable) (Counted, Form) = (false, null);
+            (Device, _isWritable) = (volume.Device, isWritable);
         }
     }
 

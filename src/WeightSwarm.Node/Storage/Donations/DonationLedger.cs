@@ -9,12 +9,12 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// </summary>
 internal sealed class DonationLedger
 {
-    private static readonly DonatedFolderFault _backoffFault = new(
-        DonatedFolderFaultCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
+    
 
     private readonly Lock _lock = new();
     private readonly DonatedFolderStore _store;
     private readonly DonatedFolderValidator _rules;
+    private readonly DonatedFolderProbe _probe;
     private readonly NodeId _self;
     private readonly IVolumeInspector _volumes;
     private readonly TimeProvider _time;
@@ -30,14 +30,16 @@ internal sealed class DonationLedger
         DonatedFolderStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
     {
         (_store, _self, _volumes, _time, _started) = (store, self, volumes, time, time.GetTimestamp());
-        _rules = new DonatedFolderValidator(self, stateFolder, volumes);
+        _probe = new DonatedFolderProbe(self, volumes);
+        _rules = new DonatedFolderValidator(self, stateFolder, volumes, _probe);
         _donations = [.. store.List()];
         foreach (var donation in _donations) _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
     }
 
     /// <summary>
-    /// Donates a folder, changes a donation's quota, or starts giving the space back to its owner (quota 0). The change
-    /// is on disk when the call returns.
+    /// Donates a folder, changes a donation's quota, or starts giving the space back to its owner (quota 0). Quota 0
+    /// forgets an unavailable donation at once, and a donation that has moved is recognised by its marker file. The
+    /// change is on disk when the call returns.
     /// </summary>
     /// <param name="quotaBytes">0 or more.</param>
     /// <param name="path">Absolute; null or empty for the default. Created if missing. If the folder belongs to another
@@ -55,9 +57,12 @@ internal sealed class DonationLedger
         {
             var known = Find(wanted);
             if (quotaBytes == 0) return StartReturn(known, wanted, deadlineMs);
-            return known is null
-                ? Create(quotaBytes, ServiceSandbox.ResolveServiceFolder(DonatedFolderPaths.Resolve(wanted)))
-                : ChangeQuota(known, quotaBytes, deadlineMs);
+            var real = known?.Path ?? Locate(wanted);
+            var id = _probe.ReadOwnId(real);
+            if (known is not null && (id is null || id == known.Id)) return ChangeQuota(known, quotaBytes, deadlineMs);
+            // Another disk of this node has taken the place of the known one, if there is one.
+            return FindMoved(id) is { } moved ? Move(moved, real, quotaBytes, replaced: known)
+                : Create(quotaBytes, real, replaced: known);
         }
     }
 
@@ -78,13 +83,17 @@ internal sealed class DonationLedger
         {
             if (CheckTakeOver(quotaBytes, folder) is { } rejection) return rejection;
             var known = _donations.FirstOrDefault(d => d.Path == folder.Path);
-            var id = known?.Id ?? folder.Marker?.Donation ?? Guid.NewGuid();
+            if (known is null && FindMoved(_probe.ReadOwnId(folder.Path)) is { } moved)
+                return Move(moved, folder.Path, quotaBytes, replaced: null);
+            // A copy of a donation that is still in use becomes a donation of its own.
+            var id = known?.Id ?? (folder.Marker is { } old && !_accounts.ContainsKey(old.Donation)
+                ? old.Donation : Guid.NewGuid());
             var marker = DonatedFolderMarkerFile.Create(_self, id) with
             {
                 CutFiles = folder.CutFiles,
                 QuotaBytes = quotaBytes,
                 // A marker that is ahead of the store forces re-verification of everything recorded for this folder.
-                Generation = known is null ? 0 : _store.GetGeneration(id) + 1,
+                Generation = known is null ? 0 : _store.GetGenerations(id).Max + 1,
             };
             marker.Write(folder.Path);
             var donation = new Donation(
@@ -123,7 +132,7 @@ internal sealed class DonationLedger
         {
             var real = DonatedFolderPaths.Resolve(string.IsNullOrEmpty(path) ? _rules.DefaultPath : path);
             if (_volumes.GetVolume(DonatedFolderPaths.FindNearestExisting(real)) is not { } volume) return 0;
-            var here = _donations.Where(d => _rules.GetVolume(d.Path)?.Device == volume.Device).Select(ComputeStatus)
+            var here = _donations.Where(d => _probe.GetVolume(d.Path)?.Device == volume.Device).Select(ComputeStatus)
                 .ToList();
             var own = here.FirstOrDefault(
                 s => s.Donation.Path == real || s.Donation.Path == Path.Combine(real, ServiceSandbox.Subfolder));
@@ -139,16 +148,20 @@ internal sealed class DonationLedger
     public void RecoverDefault()
     {
         var path = _rules.DefaultPath;
-        try
+        if (_donations.Any(d => d.Path == path) || _probe.ReadOwnMarker(path) is not { } marker) return;
+        Donate(Math.Max(marker.QuotaBytes, DonatedFolderStructure.CountBytes(path, CancellationToken.None)), path);
+    }
+
+    /// <summary>Follows the default donation to its new path if the state folder has been moved or copied.</summary>
+    public void FollowStateFolder()
+    {
+        var path = _rules.DefaultPath;
+        lock (_lock)
         {
-            if (_donations.Any(d => d.Path == path) || DonatedFolderMarkerFile.Read(path) is not { } marker) return;
-            if (marker.Node == _self.ToString())
-                Donate(
-                    Math.Max(marker.QuotaBytes, DonatedFolderStructure.CountBytes(path, CancellationToken.None)), path);
-        }
-        catch (InvalidDataException)
-        {
-            // The marker is unreadable; the owner can donate the folder again.
+            if (_donations.Any(d => d.Path == path) || _probe.ReadOwnId(path) is not { } id
+                || _donations.FirstOrDefault(d => d.Id == id) is not { } old) return;
+            if (Path.GetFileName(old.Path) == Path.GetFileName(path) || FindMoved(id) is not null)
+                Save(old with { Path = path });
         }
     }
 
@@ -171,12 +184,14 @@ internal sealed class DonationLedger
     /// Chooses a donation with space for a slice: one of <paramref name="preferred"/> (those that already hold the
     /// model) if possible, otherwise the one with the most space. Returns null if the slice fits nowhere.
     /// </summary>
-    public Donation? Choose(long bytes, IReadOnlyCollection<Guid>? preferred = null) => GetStatus()
-        .Where(s => s.State == DonatedFolderState.Present && s.AvailableBytes >= bytes)
-        .OrderByDescending(s => preferred?.Contains(s.Donation.Id) == true)
-        .ThenByDescending(s => s.AvailableBytes)
-        .ThenBy(s => s.Donation.Path, StringComparer.Ordinal)
-        .FirstOrDefault()?.Donation;
+    public Donation? Choose(
+        long bytes, IReadOnlyCollection<Guid>? preferred = null, IReadOnlyCollection<Guid>? excluded = null) =>
+        GetStatus()
+            .Where(s => s.AcceptsSlices && s.AvailableBytes >= bytes && excluded?.Contains(s.Donation.Id) != true)
+            .OrderByDescending(s => preferred?.Contains(s.Donation.Id) == true)
+            .ThenByDescending(s => s.AvailableBytes)
+            .ThenBy(s => s.Donation.Path, StringComparer.Ordinal)
+            .FirstOrDefault()?.Donation;
 
     public bool UsesSliceFiles(Guid donation)
     {
@@ -197,7 +212,7 @@ internal sealed class DonationLedger
     internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
     {
         lock (_lock)
-            return GetStatus(donation) is { State: not DonatedFolderState.Away } status
+            return GetStatus(donation) is { IsWritable: true } status
                 && status.MetadataAvailableBytes >= bytes
                 ? new SpaceReservation(_accounts[donation], bytes)
                 : null;
@@ -234,23 +249,10 @@ internal sealed class DonationLedger
 
     /// <summary>
     /// Measures the donation's disk usage again on the thread pool. Returns the bytes used, or null if the donation is
-    /// unknown or unavailable.
+    /// unknown, unavailable or unreadable. In the last case, its status reports the error.
     /// </summary>
-    public Task<long?> RecountAsync(Guid donation, CancellationToken cancellation) => Task.Run(
-        () =>
-        {
-            DonatedFolderUsageTracker? account;
-            DonatedFolderStatus? status;
-            lock (_lock)
-            {
-                account = _accounts.GetValueOrDefault(donation);
-                status = GetStatus(donation);
-            }
-            return account is null || status is null or { State: DonatedFolderState.Away }
-                ? (long?)null
-                : account.Recount(status.Donation.Path, cancellation);
-        },
-        cancellation);
+    public Task<long?> RecountAsync(Guid donation, CancellationToken cancellation) =>
+        Task.Run(() => Recount(donation, cancellation), cancellation);
 
     /// <summary>
     /// Removes a donated folder that was given back to its owner. Deletes its empty subfolders, and its marker file if
@@ -260,23 +262,27 @@ internal sealed class DonationLedger
     {
         lock (_lock)
         {
-            if (_donations.FirstOrDefault(d => d.Id == id) is not { } donation) return true;
-            if (!_store.Delete(id)) return false;
-            _donations = _donations.Remove(donation);
-            _accounts.Remove(id);
-            if (_rules.CheckMarker(donation) is not null) return true;
-            if (Directory.Exists(DonatedFolderStructure.GetQuarantineFolder(donation.Path)))
-                Directory.Delete(DonatedFolderStructure.GetQuarantineFolder(donation.Path), recursive: true);
-            foreach (var folder in new[] { DonatedFolderStructure.GetModelsFolder(donation.Path),
-                DonatedFolderStructure.GetTrashFolder(donation.Path) })
-                if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
-                    Directory.Delete(folder);
-            // Keep the marker so that this node can donate the remaining files again without a take-over.
-            if (Directory.Exists(DonatedFolderStructure.GetModelsFolder(donation.Path))) return true;
-            File.Delete(DonatedFolderStructure.GetReadmePath(donation.Path));
-            File.Delete(DonatedFolderMarkerFile.GetPath(donation.Path));
+            if (GetStatus(id) is not { } status) return true;
+            if (_store.HasModels(id)) return false;
+            Remove(status.Donation);
+            try
+            {
+                if (status.IsWritable) DonatedFolderSetup.Remove(status.Donation.Path);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // Only empty folders and the marker are left, and a failing disk must still be retired.
+            }
             return true;
         }
+    }
+
+    /// <summary>Removes a donation's deletion deadline. Durable on return.</summary>
+    public void CancelDeadline(Guid id)
+    {
+        lock (_lock)
+            if (_donations.FirstOrDefault(d => d.Id == id) is { } donation)
+                Save(donation with { DeadlineMs = null });
     }
 
     /// <summary>
@@ -298,65 +304,83 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>
-    /// Increments the donation's generation counter (which detects a stale database), first in the database and then in
-    /// the marker file. Called at startup, when its volume comes back, and before verified data is deleted. Durable on
-    /// return.
-    /// </summary>
-    /// <returns>True if the marker was ahead: the store is a stale copy, and its records of this folder cannot be
-    /// trusted.</returns>
-    /// <exception cref="IOException">The marker cannot be read or written.</exception>
-    public bool IncrementGeneration(Guid id)
+    private long? Recount(Guid donation, CancellationToken cancellation)
     {
-        lock (_lock)
+        DonatedFolderUsageTracker? account;
+        lock (_lock) account = _accounts.GetValueOrDefault(donation);
+        if (account is null || GetStatus(donation) is not { State: not DonatedFolderState.Away } status) return null;
+        try
         {
-            if (_donations.FirstOrDefault(d => d.Id == id) is not { } donation) return false;
-            if (_rules.CheckMarker(donation) is { } fault) throw new IOException(fault.ToString());
-            var marker = DonatedFolderMarkerFile.Read(donation.Path)!;
-            var known = _store.GetGeneration(id);
-            var next = Math.Max(known, marker.Generation) + 1;
-            _store.SaveGeneration(id, next);
-            (marker with { Generation = next, QuotaBytes = donation.QuotaBytes }).Write(donation.Path);
-            return marker.Generation > known;
+            return account.Recount(status.Donation.Path, cancellation);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            if (!DiskErrorClassifier.IsOutOfDescriptors(e)) account.Invalidate();
+            return null;
         }
     }
 
-    private DonateResult Create(long quota, string path)
+    /// <summary>Returns the folder to donate for a path: the path itself, or the service's subfolder in it.</summary>
+    private string Locate(string path) => ExistingDonatedFolder.Locate(path) is var existing
+        && _probe.ReadOwnId(existing) is not null
+            ? existing : ServiceSandbox.ResolveServiceFolder(DonatedFolderPaths.Resolve(path));
+
+    /// <summary>Returns the donation with this id if it is no longer at its recorded path.</summary>
+    private Donation? FindMoved(Guid? id) =>
+        _donations.FirstOrDefault(d => d.Id == id && _probe.Examine(d).Volume is null);
+
+    private DonateResult Move(Donation old, string path, long quota, Donation? replaced)
+    {
+        var others = _donations.RemoveAll(d => d == old || d == replaced);
+        if (_probe.GetVolume(path) is not { } volume)
+            return DonateResult.Reject(DonateOutcome.BadPath, $"{path} is not a folder: choose another path");
+        if ((_rules.CheckOverlap(path, others) ?? _rules.CheckSize(quota, path, volume, others)) is { } rejection)
+            return rejection;
+        if (replaced is not null) Remove(replaced);
+        var donation = old.Renew(quota, volume.ReserveBytes, deadlineMs: null) with { Path = path };
+        Save(donation);
+        _accounts[donation.Id].Invalidate();
+        _accounts[donation.Id].ResetBackoff();
+        return CreateResult(
+            DonateOutcome.Moved, donation, $"the donation {old.Path} is now at {path}{DescribeReplaced(replaced)}");
+    }
+
+    private static string DescribeReplaced(Donation? replaced) => replaced is null ? ""
+        : ". The disk that was there before is forgotten; donate it at its new path to use its models again";
+
+    private DonateResult Create(long quota, string path, Donation? replaced)
     {
         var ancestor = DonatedFolderPaths.FindNearestExisting(path);
         if (_volumes.GetVolume(ancestor) is not { } volume)
             return DonateResult.Reject(DonateOutcome.BadPath, $"{ancestor} is not a folder: choose another path");
         Guid? ownId = null;
-        var rejection = _rules.CheckOverlap(path, _donations)
-            ?? _rules.CheckContents(quota, path, _donations, out ownId)
-            ?? _rules.CheckSize(quota, path, volume, _donations);
+        var others = _donations.RemoveAll(d => d == replaced);
+        var rejection = _rules.CheckOverlap(path, others)
+            ?? _rules.CheckContents(quota, path, others, out ownId)
+            ?? _rules.CheckSize(quota, path, volume, others);
         if (rejection is not null) return rejection;
+
         var created = _time.GetUtcNow().ToUnixTimeMilliseconds();
         var id = ownId ?? Guid.NewGuid();
         var donation = new Donation(id, path, quota, volume.ReserveBytes, created, Returning: false);
-        if (PrepareFolder(donation) is { } reason)
+        if (DonatedFolderSetup.Create(donation, _self, _volumes) is { } reason)
             return DonateResult.Reject(
                 DonateOutcome.NotWritable,
                 $"{path} is not writable ({reason}): choose a folder that this user can write to");
+        if (replaced is not null) Remove(replaced);
         _accounts[donation.Id] = new DonatedFolderUsageTracker(donation.Id);
         Save(donation);
-        return CreateResult(DonateOutcome.Created, donation, $"donated {ByteSize.Format(quota)} in {path}");
+        return CreateResult(
+            DonateOutcome.Created, donation, $"donated {ByteSize.Format(quota)} in {path}{DescribeReplaced(replaced)}");
     }
 
     private DonateResult ChangeQuota(Donation known, long quota, long? deadlineMs)
     {
-        var (_, fault, volume) = _rules.Examine(known);
+        var (_, fault, volume, _) = _probe.Examine(known);
         if (volume is null)
             return DonateResult.Reject(DonateOutcome.Away, $"the donation {known.Path} is unavailable: {fault}");
         if (_rules.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } rejection) return rejection;
-        var donation = known with
-        {
-            QuotaBytes = quota,
-            ReserveBytes = volume.ReserveBytes,
-            Returning = false,
-            Drain = null,
-            DeadlineMs = deadlineMs,
-        };
+        var donation = known.Renew(quota, volume.ReserveBytes, deadlineMs);
         Save(donation);
         _accounts[donation.Id].ResetBackoff();
         return CreateResult(
@@ -369,47 +393,34 @@ internal sealed class DonationLedger
         if (known is null)
             return DonateResult.Reject(
                 DonateOutcome.NotFound, $"{path} is not a donation of this node: see `weightswarm donations`");
-        var donation = known with { Returning = true, DeadlineMs = deadlineMs };
+        var status = ComputeStatus(known);
+        var isAway = status.State == DonatedFolderState.Away;
+        // A folder that merely cannot be opened is still there to be emptied, unless the owner insists.
+        if (isAway && (known.Returning || !status.Fault!.IsTemporary))
+        {
+            // No order is stored, so nothing is deleted if the disk turns up again.
+            Remove(known);
+            return new DonateResult(
+                DonateOutcome.Forgotten, known,
+                $"{known.Path} is unavailable, so this node has forgotten it. No file was deleted: if the disk comes " +
+                $"back, `{DonatedFolderFault.FormatDonate(known.QuotaBytes, known.Path)}` serves its models again", "");
+        }
+        var donation = known with { Returning = true, DeadlineMs = isAway ? null : deadlineMs };
         Save(donation);
         return new DonateResult(
             DonateOutcome.ReturnStarted, donation,
-            $"giving {known.Path} back: its contents will be handed over to other nodes, then deleted", "");
+            $"giving {known.Path} back: its contents will move to another donation or to other nodes",
+            isAway ? $"nothing moves while {status.Reason}. To forget the folder instead, run this command again" : "");
     }
 
-    private DonateResult CreateResult(DonateOutcome outcome, Donation donation, string message)
-    {
-        var status = ComputeStatus(donation);
-        var missing = donation.QuotaBytes - status.UsedBytes - (status.VolumeFreeBytes - donation.ReserveBytes);
-        var warning = "";
-        if (status.UsedBytes > donation.QuotaBytes)
-            warning = $"{donation.Path} holds {ByteSize.Format(status.UsedBytes)}, more than the new quota: the " +
-                "excess will be handed over first";
-        else if (missing > 0)
-            warning = $"only {ByteSize.Format(Math.Max(0, donation.QuotaBytes - missing))} fits in {donation.Path} " +
-                $"for now: its volume has {ByteSize.Format(status.VolumeFreeBytes)} free, of which " +
-                $"{ByteSize.Format(donation.ReserveBytes)} is kept free. The rest of the donation will be used when " +
-                "more space is available";
-        return new DonateResult(outcome, donation, message, warning);
-    }
+    private DonateResult CreateResult(DonateOutcome outcome, Donation donation, string message) =>
+        DonateResult.Accept(outcome, ComputeStatus(donation), message);
 
-    private string? PrepareFolder(Donation donation)
+    private void Remove(Donation donation)
     {
-        try
-        {
-            Directory.CreateDirectory(donation.Path);
-            if (_volumes.GetVolume(donation.Path) is { NotWritableReason: { } reason }) return reason;
-            var isCut = DonatedFolderMarkerFile.Read(donation.Path)?.CutFiles
-                ?? !_volumes.SupportsSparseFiles(donation.Path);
-            (DonatedFolderMarkerFile.Create(_self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
-            Directory.CreateDirectory(DonatedFolderStructure.GetModelsFolder(donation.Path));
-            Directory.CreateDirectory(DonatedFolderStructure.GetTrashFolder(donation.Path));
-            FileFlusher.FlushFolder(donation.Path);
-            return null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return e.Message;
-        }
+        _store.Delete(donation.Id);
+        _donations = _donations.Remove(donation);
+        _accounts.Remove(donation.Id);
     }
 
     private void Save(Donation donation)
@@ -422,38 +433,39 @@ internal sealed class DonationLedger
     private DonatedFolderStatus ComputeStatus(Donation donation)
     {
         var account = _accounts[donation.Id];
-        var (state, fault, volume) = _rules.Examine(donation);
+        var (state, fault, volume, generation) = _probe.Examine(donation);
         if (volume is null) return CreateAwayStatus(account, donation, fault!);
-        account.SetDevice(volume.Device);
+        var isWritable = volume.NotWritableReason is null;
+        account.SetVolume(volume);
         try
         {
             if (!account.Counted) account.Recount(donation.Path, CancellationToken.None);
-            account.Form ??= _rules.DetectLayout(donation.Path);
+            account.Form ??= _rules.DetectLayout(donation.Path, isWritable);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return CreateAwayStatus(
-                account, donation, new DonatedFolderFault(DonatedFolderFaultCause.Unreadable,
-                    $"{donation.Path} cannot be read ({e.Message})", "check its disk, owner and permissions"));
+            return CreateAwayStatus(account, donation, DonatedFolderFault.FromReadError(donation.Path, e));
         }
+
         var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).Sum(a => a.ReservedBytes);
         var available = Math.Min(
             donation.QuotaBytes - account.UsedBytes - account.ReservedBytes,
             volume.FreeBytes - volume.ReserveBytes - onVolume);
-        var isBackingOff = state == DonatedFolderState.Present && account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero;
-        var lacksSparseFiles = state == DonatedFolderState.Present
-            && account.Form == DonatedFolderLayout.FullyAllocated;
-        if (lacksSparseFiles) fault = DonatedFolderValidator.CreateNoSparseFilesFault(donation.Path);
-        var takesSlices = state == DonatedFolderState.Present && !isBackingOff && !lacksSparseFiles;
+        var isPresent = state == DonatedFolderState.Present;
+        if (isPresent)
+            fault ??= account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero ? DonatedFolderFault.BackingOff
+                : account.Form == DonatedFolderLayout.FullyAllocated ? DonatedFolderFault.NoSparseFiles(donation.Path)
+                : null;
         return new DonatedFolderStatus(
-            donation, state, isBackingOff
-                ? _backoffFault : fault, account.UsedBytes, account.ReservedBytes, volume.TotalBytes,
-            volume.FreeBytes, takesSlices ? Math.Max(0, available - account.MetadataBacklogBytes) : 0)
+            donation, state, fault, account.UsedBytes, account.ReservedBytes, volume.TotalBytes, volume.FreeBytes,
+            isPresent && fault is null ? Math.Max(0, available - account.MetadataBacklogBytes) : 0)
         {
             MetadataBacklogBytes = account.MetadataBacklogBytes,
             MetadataAvailableBytes = Math.Max(0, available),
-            IsSuspended = isBackingOff || lacksSparseFiles,
+            IsSuspended = isPresent && fault is not null,
             Volume = volume.Device,
+            IsWritable = isWritable,
+            Generation = generation,
         };
     }
 

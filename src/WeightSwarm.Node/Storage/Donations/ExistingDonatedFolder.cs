@@ -60,7 +60,7 @@ internal sealed record ExistingDonatedFolder(
                 DonateOutcome.NotOurs,
                 $"{entry} is a link or a special file, which a donation never contains: move it out of {donation}");
         if (Posix.GetWriteError(entry) is not { } reason) return null;
-        var fault = DonatedFolderValidator.CreateNotWritableFault(
+        var fault = DonatedFolderFault.NotWritable(
             donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
         return DonateResult.Reject(
             DonateOutcome.Away, $"{fault}. `weightswarm restore --from` works without write access");

@@ -6,8 +6,11 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// Runs a query with a timeout on a folder whose volume may hang, such as a dead network mount. A query that times out
 /// keeps running, and no other is started for that folder until it finishes. Thread-safe.
 /// </summary>
-internal sealed class FolderQueryTimeoutRunner(TimeSpan timeout)
+internal sealed class FolderQueryTimeoutRunner
 {
+    // A sleeping disk takes ten seconds to spin up.
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(12);
+
     private readonly ConcurrentDictionary<string, Task> _pending = new(StringComparer.Ordinal);
 
     /// <summary>Returns the query's result, or null on timeout.</summary>
@@ -19,7 +22,7 @@ internal sealed class FolderQueryTimeoutRunner(TimeSpan timeout)
         var task = Task.Factory.StartNew(
             query, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _pending[folder] = task;
-        if (Task.WaitAny([task], timeout) < 0) return null;
+        if (Task.WaitAny([task], _timeout) < 0) return null;
         _pending.TryRemove(new KeyValuePair<string, Task>(folder, task));
         return task.GetAwaiter().GetResult();
     }

@@ -40,7 +40,7 @@ internal static class SpaceToFreeCalculator
         if (donation.Returning || drain is not null)
             return (SliceDeletionReason.Drain, long.MaxValue,
                 GetEarlier(donation.Returning ? donation.DeadlineMs : null, drain?.DeadlineMs));
-        if (donation.Drain is not null) return (SliceDeletionReason.DiskFault, long.MaxValue, null);
+        if (status.State == DonatedFolderState.Draining) return (SliceDeletionReason.DiskFault, long.MaxValue, null);
         var over = status.UsedBytes - spareBytes - donation.QuotaBytes;
         if (over > 0) return (SliceDeletionReason.Shrink, over, donation.DeadlineMs);
         var low = donation.ReserveBytes - status.VolumeFreeBytes - spareBytes;

@@ -24,6 +24,7 @@ internal sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device,
 internal interface IVolumeInspector
 {
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
+    /// <exception cref="IOException">The process has no free file descriptor.</exception>
     VolumeInfo? GetVolume(string folder);
 
     /// <summary>Tests whether a folder supports sparse files by writing a small file to it.</summary>
@@ -45,7 +46,8 @@ internal sealed class LinuxVolumeInspector : IVolumeInspector
                 IsReadOnly = Posix.IsReadOnly(folder),
             };
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (
+            e is IOException or UnauthorizedAccessException && !DiskErrorClassifier.IsOutOfDescriptors(e))
         {
             return null;
         }

@@ -6,7 +6,6 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
-using WeightSwarm.Node.Storage.Replicas.Repair;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
@@ -17,8 +16,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed partial class DeleteModelOperation(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
-    IdenticalFileFinder identical, LocalModelSeeder locals, DonatedVolumeMonitor volumes, LocalReplicaLoader loader,
-    Clock clock, SliceImporter importer, ILogger<DeleteModelOperation> log)
+    IdenticalFileFinder identical, LocalModelSeeder locals, DonationGenerationCounter generations,
+    LocalReplicaLoader loader, Clock clock,  ILogger<DeleteModelOperation> log)
 {
     private const long RetryMs = 60_000;
 
@@ -31,7 +30,7 @@ internal sealed partial class DeleteModelOperation(
     public async Task DeleteAsync(Hash256 model, CancellationToken stopping)
     {
         var linked = table.Models.TryGetValue(model, out var replica)
-            ? DeduplicationCandidateFile.List(replica).SelectMany(identical.FindHardLinks).ToList() : [];
+            ? DeduplicationCandidateFile.ListAll(replica).SelectMany(identical.FindHardLinks).ToList() : [];
         // The store does not list a second copy on a disk that was taken over.
         foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .Select(d => d.Donation))
@@ -40,6 +39,8 @@ internal sealed partial class DeleteModelOperation(
         holdings.PublishCapacity();
         await loader.UnloadAsync(model, stopping);
         store.Models.MarkForDeletion(model);
+        // A move to another donation stops after its current write.
+        if (replica is not null) await Task.Run(() => replica.WriteLock.EnterScope().Dispose(), stopping);
         foreach (var local in store.Models.ListFolders(model)) await EraseAsync(local, stopping);
         store.Entries.Remove(model);
         IdenticalFileFinder.OnUnlinked(linked);
@@ -59,30 +60,29 @@ internal sealed partial class DeleteModelOperation(
     {
         if (local.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonatedFolderState.Away } status)
             return;
-        var (key, subject) = (local.Key, new ReplicaWarnings.ModelFilesSubject(local.Key.Folder));
+        var key = local.Key;
         try
         {
             await locals.OnDeletingAsync(id, stopping);
-            await Task.Run(() => EraseFiles(local, status.Donation.Path), stopping);
+            await Task.Run(() => EraseFiles(local, status), stopping);
             // An older backup of the store must not claim these files. This comes last because it needs free space.
-            volumes.SyncGeneration(id);
-            ledger.IncrementGeneration(id);
+            generations.MarkChanged(id);
+            generations.Update(ledger.GetStatus(id) ?? status);
             locals.Forget(key);
-            warnings.Clear(subject);
+            warnings.ClearFolder(key.Folder);
             LogDeleted(key.Folder);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
         {
             _retryAtMs = clock.Now.MonotonicMs + RetryMs;
-            warnings.Set(subject, $"{key.Folder} cannot be deleted: {e.Message}",
-                $"This is retried every minute. Check who owns the files: `ls -lR {ShellText.Quote(key.Folder)}`");
+            warnings.SetFileError(key.Folder, $"{key.Folder} cannot be deleted yet", e);
         }
         await ledger.RecountAsync(id, stopping);
     }
 
-    private void EraseFiles(LocalModelFolder local, string donation)
+    private void EraseFiles(LocalModelFolder local, DonatedFolderStatus status)
     {
-        importer.WaitForWrite();
+        var donation = status.Donation.Path;
         var (model, folder) = local.Key;
         var quarantine = DonatedFolderStructure.GetQuarantineFolder(donation);
         if (Directory.Exists(quarantine))
@@ -91,7 +91,7 @@ internal sealed partial class DeleteModelOperation(
         if (!Directory.Exists(folder)) return;
         if (store.Entries.Get(model) is { } entry
             && ModelMetadataProvider.Read(store.Content, entry).Content is { } content)
-            SliceEraser.EraseAll(content, locals.OpenFiles(content, local.Key, local.Donation), folder);
+            SliceEraser.EraseAll(content, locals.OpenFolder(content, local.Key, status).Files, folder);
         else
             Directory.Delete(folder, recursive: true);
         FileFlusher.FlushFolder(DonatedFolderStructure.GetModelsFolder(donation));

@@ -6,24 +6,27 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
-using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Replicas.Moves;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Gives donated space back to its owner: tells the planner how much to free, and unregisters a donated folder once it
-/// is empty. <para> The folder may hold models that were removed from the catalogue. No peer will copy them, so waiting
-/// would never end, but removal from the catalogue does not authorise deletion. Their files are left to the owner. So
-/// are spare copies of a model that this node serves from another folder, because the network does not know about them.
-/// If a model is withdrawn after the owner asked for the space back, the node waits for the owner to decide. </para>
+/// Gives donated space back to its owner: plans moves to other donations, tells the planner how much more to free, and
+/// unregisters a donated folder once it is empty. <para> The folder may hold models that were removed from the
+/// catalogue. No peer will copy them, so waiting would never end, but removal from the catalogue does not authorise
+/// deletion. Their files are left to the owner. So are spare copies of a model that this node serves from another
+/// folder, because the network does not know about them. If a model is withdrawn after the owner asked for the space
+/// back, the node waits for the owner to decide. </para>
 /// </summary>
 internal sealed partial class DonatedSpaceReturnManager(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, ReplicaTable table,
-    ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents, LocalModelSeeder locals,
-    SliceTrashBin trash, StopSharingModelOperation unsharing, UncataloguedModelEvictor unlisted,
+    ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
+    DonatedDataEraser eraser, FileDeduplicator merger, StopSharingModelOperation unsharing,
+    UncataloguedModelEvictor unlisted,
     ILogger<DonatedSpaceReturnManager> log)
 {
     private const int MaxListed = 5;
@@ -31,29 +34,55 @@ internal sealed partial class DonatedSpaceReturnManager(
     // For each returning donation, the monotonic time (ms) since which it has held only unlisted models.
     private readonly Dictionary<Guid, long> _onlyUnlistedSinceMs = [];
     private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
+    // Donations whose usage is final: filled holes are punched and identical files are merged.
+    private readonly HashSet<Guid> _measured = [];
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
 
-    /// <summary>Tells the swarm core how much space must be freed in each donated folder.</summary>
-    public void PublishDemands(ImmutableArray<DonatedFolderStatus> donations, Timings timings, bool isClockSuspect)
+    /// <summary>
+    /// Works out how much space must be freed in each donated folder. Returns the moves to other donations that free
+    /// some of it, and asks the swarm core to hand the rest over to peers.
+    /// </summary>
+    public IReadOnlyList<SliceMove> PublishDemands(
+        ImmutableArray<DonatedFolderStatus> donations, Timings timings, bool isClockSuspect)
     {
         // Without a network there are no peers to drain to.
         var drain = store.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
-        ImmutableArray<FreeUpSpaceRequest> demands = [.. donations
-            .SelectMany(status => new[]
-            {
-                unsharing.GetDemand(status),
-                _lowSpace.Apply(status.Donation.Id, GetDemand(status, drain), timings),
-            })
-            .OfType<FreeUpSpaceRequest>()];
+        var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs);
+        List<FreeUpSpaceRequest?> all = [];
+        foreach (var status in donations)
+        {
+            all.Add(unsharing.GetDemand(status));
+            var isMeasured = IsMeasured(status);
+            if (_lowSpace.Apply(status.Donation.Id, GetDemand(status, drain), timings) is { } demand
+                && (isMeasured || demand.Bytes == long.MaxValue))
+                all.Add(planner.Plan(status, demand, useOtherDonations: drain is null));
+        }
+        holdings.PlannedMoveBytes = planner.PlannedBytes;
+        ImmutableArray<FreeUpSpaceRequest> demands = [.. all.OfType<FreeUpSpaceRequest>()];
         unlisted.Update(demands, isClockSuspect ? null : clock.Now.UnixMs);
         demands = [.. demands.Select(unlisted.KeepCatalogued).Where(demand => !demand.From.IsEmpty)];
         if (!demands.IsEmpty || !_lastDemands.IsEmpty) inbox.Post(new CoreInput.ReleaseDemanded(demands));
         _lastDemands = demands;
+        return planner.Moves;
+    }
+
+    /// <summary>
+    /// Whether a donation's usage can be acted on. A folder that was copied with its holes filled or its hard links
+    /// expanded seems too large until the first scan and deduplication have finished.
+    /// </summary>
+    public bool IsMeasured(DonatedFolderStatus status)
+    {
+        var id = status.Donation.Id;
+        if (status.State == DonatedFolderState.Away) _measured.Remove(id);
+        else if (!_measured.Contains(id) && !merger.IsPending(id)
+            && !table.ListFolders(id).Exists(each => each.Folder.Scan.IsPending)) _measured.Add(id);
+        return _measured.Contains(id);
     }
 
     private FreeUpSpaceRequest? GetDemand(DonatedFolderStatus status, NodeDrainRequest? drain) =>
         SpaceToFreeCalculator.Compute(
-            status, table.GetReclaimableBytes(status.Donation.Id), drain, table.GetHeldSlices) is { } demand
+            status, table.GetReclaimableBytes(status.Donation.Id), drain,
+            id => table.GetHeldSlices(id, withDuplicates: true)) is { } demand
             ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
     /// <summary>
@@ -65,9 +94,9 @@ internal sealed partial class DonatedSpaceReturnManager(
         var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
         var marks = store.Models.Marks;
         var marked = marks.List(ModelFolderFlag.Handover).ToHashSet();
-        foreach (var (_, replica) in table.Models)
+        foreach (var (replica, folder) in table.ListFolders())
         {
-            var (key, isReturning) = (replica.LocalKey, returning.Contains(replica.Donation));
+            var (key, isReturning) = (folder.Key, returning.Contains(folder.Donation));
             if (!isReturning && marked.Contains(key)) marks.Clear(key, ModelFolderFlag.Handover);
             if (isReturning && replica.Listing == ModelCatalogueState.Catalogued && !marked.Contains(key))
                 marks.Set(key, ModelFolderFlag.Handover);
@@ -81,20 +110,24 @@ internal sealed partial class DonatedSpaceReturnManager(
         foreach (var status in donations.Where(s => !s.Donation.Returning))
             warnings.Clear(new ReplicaWarnings.LeftoverFilesSubject(status.Donation.Path));
         foreach (var status in donations.Where(s => s.State == DonatedFolderState.Returning))
-            await FinishReturnAsync(status.Donation, timings, stopping);
+            await FinishReturnAsync(status, timings, stopping);
     }
 
     /// <summary>
     /// Immediately deletes incomplete data in a donated folder that the owner wants back, and unregisters the folder
     /// once it is empty.
     /// </summary>
-    private async Task FinishReturnAsync(Donation donation, Timings timings, CancellationToken stopping)
+    private async Task FinishReturnAsync(DonatedFolderStatus status, Timings timings, CancellationToken stopping)
     {
-        foreach (var replica in table.Models.Values.Where(c => c.Donation == donation.Id && c.IsShared))
-            if (trash.IsEmpty(replica))
-                await trash.RemoveFolderAsync(replica, stopping);
-        var left = await LeaveBehindAsync(donation, timings, stopping);
-        if (table.Models.Values.Any(c => c.Donation == donation.Id) || !ledger.Forget(donation.Id)) return;
+        var donation = status.Donation;
+        foreach (var (replica, folder) in table.ListFolders(donation.Id))
+            // An uncatalogued model's only folder may hold more than the database knows.
+            if (replica.IsShared || replica.Folders.Length > 1)
+                await eraser.RemoveIfEmptyAsync(replica, folder, stopping);
+        var left = await LeaveBehindAsync(status, timings, stopping);
+        if (table.ListFolders(donation.Id).Count > 0 || !ledger.Forget(donation.Id)) return;
+        warnings.ClearFolder(donation.Path);
+        warnings.Clear(new ReplicaWarnings.FullVolumeSubject(donation.Id));
         if (left.Count == 0) LogReturned(donation.Path);
         else WarnOfLeftFiles(donation.Path, left);
     }
@@ -103,11 +136,16 @@ internal sealed partial class DonatedSpaceReturnManager(
     /// Stops managing the models that no peer will copy, once they are all that is left in the donated folder, and
     /// returns their descriptions. Waits a while first, because catalogue entries arrive some time after startup.
     /// </summary>
-    private async Task<List<string>> LeaveBehindAsync(Donation donation, Timings timings, CancellationToken stopping)
+    private async Task<List<string>> LeaveBehindAsync(
+        DonatedFolderStatus status, Timings timings, CancellationToken stopping)
     {
-        var localModels = locals.ListInDonation(donation.Id);
-        if (localModels.Count == 0 || !await AreUnlistedAsync(localModels, stopping)
-            || localModels.Any(m => MustWaitFor(donation, m)))
+        var (donation, localModels) = (status.Donation, locals.ListInDonation(status.Donation.Id));
+        // Nothing can be deleted from a read-only disk, so it is finished once its slices are held elsewhere.
+        var isReadOnly = status.Fault?.Cause == DonatedFolderFaultCause.ReadOnly;
+        var handedOver = localModels.Where(m => isReadOnly && IsHandedOver(m)).ToList();
+        var others = localModels.Except(handedOver).ToList();
+        if (localModels.Count == 0 || !await AreUnlistedAsync(others, stopping)
+            || others.Exists(m => MustWaitFor(donation, m)))
         {
             _onlyUnlistedSinceMs.Remove(donation.Id);
             return [];
@@ -117,7 +155,8 @@ internal sealed partial class DonatedSpaceReturnManager(
         if (now - _onlyUnlistedSinceMs[donation.Id] < timings.StartupQuietMs) return [];
         _onlyUnlistedSinceMs.Remove(donation.Id);
         List<string> left = [];
-        foreach (var local in localModels) left.Add(await LeaveBehindAsync(local, stopping));
+        foreach (var local in others) left.Add(await LeaveBehindAsync(local, stopping));
+        foreach (var local in handedOver) await LeaveBehindAsync(local, stopping);
         return left;
     }
 
@@ -130,10 +169,15 @@ internal sealed partial class DonatedSpaceReturnManager(
         return inbox.QueryAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
     }
 
-    /// <summary>Returns a local replica in another folder that has all of this folder's slices, or null.</summary>
+    private bool IsHandedOver(LocalModelFolder local) => local.Verified.IsEmpty
+        && (table.Find(local.Key) is not var (replica, folder)
+            || !folder.Scan.IsPending
+            && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains));
+
+    /// <summary>Returns the replica in the owner's own folder if it has all of this folder's slices, or null.</summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
-        table.Models.TryGetValue(local.Key.Model, out var replica) && replica.LocalKey != local.Key
-        && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
+        table.Models.TryGetValue(local.Key.Model, out var replica) && replica.InPlace
+            && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
 
     /// <summary>
     /// Whether this model delays returning the folder to its owner, because of trashed slices, a deadline, running work
@@ -142,33 +186,23 @@ internal sealed partial class DonatedSpaceReturnManager(
     private bool MustWaitFor(Donation donation, LocalModelFolder local)
     {
         if (store.Models.Marks.Has(local.Key, ModelFolderFlag.Delete)) return true;
-        if (!table.Models.TryGetValue(local.Key.Model, out var replica) || replica.LocalKey != local.Key) return false;
-        if (replica.IsBusy || replica.IsScanningForStrays) return true;
-        if (replica.Held.IsEmpty && replica.Suspect.IsEmpty) return store.Trash.List().Any(t => t.Key == local.Key);
+        if (table.Find(local.Key) is not var (replica, folder)) return false;
+        if (replica.IsBusy || folder.Scan.IsPending || !replica.Moving.IsEmpty) return true;
+        if (replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains))
+            return store.Trash.ListSlices(local.Key).Count > 0;
         return donation.DeadlineMs is not null
             || replica.Listing != ModelCatalogueState.Local
             && store.Models.Marks.Has(local.Key, ModelFolderFlag.Handover);
     }
 
-    /// <summary>
-    /// Stops advertising a model, then removes it from the BitTorrent engine and the database. No files are touched.
-    /// </summary>
+    /// <summary>Removes a model's folder from the database and the BitTorrent engine. No files are touched.</summary>
     private async Task<string> LeaveBehindAsync(LocalModelFolder local, CancellationToken stopping)
     {
-        if (FindServedElsewhere(local) is { } served)
-        {
-            locals.Forget(local.Key);
-            return $"{served.Entry.Model} in {local.Key.Folder} (served from {served.LocalKey.Folder})";
-        }
-        var name = local.Key.Model.ToString();
-        holdings.PublishDropped(local.Key.Model);
-        if (table.Models.TryGetValue(local.Key.Model, out var replica) && replica.LocalKey == local.Key)
-        {
-            name = replica.Entry.Model;
-            await torrents.UnloadAsync(replica, stopping);
-        }
-        locals.Forget(local.Key);
-        return $"{name} in {local.Key.Folder} (no longer in the catalogue)";
+        var name = store.Entries.Get(local.Key.Model)?.Model ?? local.Key.Model.ToString();
+        var reason = FindServedElsewhere(local) is { } served ? $"served from {served.Folders[0].Key.Folder}"
+            : local.Verified.IsEmpty ? "incomplete" : "no longer in the catalogue";
+        await loader.ReloadAsync([local.Key.Model], whileUnloaded: () => locals.Forget(local.Key), stopping);
+        return $"{name} in {local.Key.Folder} ({reason})";
     }
 
     private void WarnOfLeftFiles(string path, List<string> left)
@@ -180,7 +214,8 @@ internal sealed partial class DonatedSpaceReturnManager(
             $"{listed}",
             $"They may be the last copy: `weightswarm ls --from {ShellText.Quote(path)}` lists them, and " +
             "`weightswarm " +
-            $"donate SIZE {ShellText.Quote(path)}` makes this node manage them again");
+            $"donate SIZE {ShellText.Quote(path)}` makes this node manage them again",
+            isResolved: () => !DonatedFolderStructure.HasModels(path));
         LogFilesLeft(path, listed);
     }
 

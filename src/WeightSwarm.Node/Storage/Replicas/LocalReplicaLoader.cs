@@ -1,10 +1,10 @@
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
-using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Torrent;
 
@@ -13,23 +13,27 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>Loads the local replicas that the database lists, and unloads them. No model files are modified.</summary>
 internal sealed partial class LocalReplicaLoader(
     NodeStore store, SwarmInbox inbox, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker holdings,
-    ModelTorrentManager torrents, NewReplicaPreparer opener, InPlaceFileServer inPlace, DonatedVolumeMonitor volumes,
+    ModelTorrentManager torrents, NewReplicaPreparer opener, InPlaceFileServer inPlace, DonatedReplicaLoader donated,
     ILogger<LocalReplicaLoader> log)
 {
     /// <summary>
-    /// Loads a model's most complete usable folder; among the owner's folders, the least changed. Returns false after
-    /// an error that is worth retrying.
+    /// Loads a model from the owner's most complete and least changed folder, or from its donated folders if they have
+    /// more of it. Returns false after an error that is worth retrying.
     /// </summary>
     public async Task<bool> LoadAsync(ModelContent content, CancellationToken stopping)
     {
         var failed = false;
-        foreach (var local in store.Models.ListFolders(content.Entry.ModelId).OrderByDescending(m => m.Verified.Count)
-            .ThenBy(m => InPlaceSeedingFolder.FindChanges(m.Key.Folder, m.Files).Length))
+        var all = store.Models.ListFolders(content.Entry.ModelId);
+        var donatedCount = all.Where(m => !m.InPlace).SelectMany(m => m.Verified.Slices).Distinct().Count();
+        // Null stands for all donated folders together.
+        foreach (var local in all.Where(m => m.InPlace).Append(null)
+            .OrderByDescending(m => m?.Verified.Count ?? donatedCount)
+            .ThenBy(m => m is null ? 0 : InPlaceSeedingFolder.FindChanges(m.Key.Folder, m.Files).Length))
         {
             try
             {
-                await (local.InPlace
-                    ? inPlace.ResumeAsync(content, local, stopping) : volumes.ResumeAsync(content, local, stopping));
+                await (local is null
+                    ? donated.LoadAsync(content, stopping) : inPlace.ResumeAsync(content, local, stopping));
             }
             catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
             {
@@ -44,6 +48,7 @@ internal sealed partial class LocalReplicaLoader(
     public async Task UnloadAsync(Hash256 model, CancellationToken stopping)
     {
         holdings.PublishDropped(model);
+        donated.ForgetUnavailable(model);
         await CancelQueuedAsync(model, stopping);
         if (table.Models.TryGetValue(model, out var replica)) await torrents.CancelAndUnloadAsync(replica, stopping);
     }
@@ -51,9 +56,7 @@ internal sealed partial class LocalReplicaLoader(
     /// <summary>Cancels a model's (null: all models') fetches and slice deletions that have not started.</summary>
     public async Task CancelQueuedAsync(Hash256? model, CancellationToken stopping)
     {
-        // After this round trip, every request that the core based on earlier reports is in the queue.
-        await inbox.QueryAsync(_ => true, stopping);
-        queue.DiscardQueued(model);
+        await queue.DiscardRequestsAsync(inbox, model, stopping);
         foreach (var (id, slice) in opener.Cancel(model)) holdings.PublishFailed(id, slice);
     }
 

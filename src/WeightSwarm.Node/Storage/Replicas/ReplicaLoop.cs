@@ -4,6 +4,8 @@ using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Node.Storage.Replicas.Moves;
 using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Torrent;
@@ -24,11 +26,11 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class ReplicaLoop(
     ReplicaWorkQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,
     StoredSliceTracker holdings,
-    InPlaceFileServer inPlace, DonatedVolumeMonitor volumes, SliceRepair repair, ModelTorrentManager torrents,
+    InPlaceFileServer inPlace, UnrecordedSliceScanner scanner, SliceRepair repair, ModelTorrentManager torrents,
     TorrentEngineEventHandler events,
     StopSharingModelOperation unsharing, DownloadedModelImporter arrivals, FileDeduplicator merger,
     ReplicaStatePoller update,
-    ReplicaReconciler reconciler, SliceImporter importer, BackgroundFailureHandler failure) : BackgroundLoop(failure)
+    ReplicaReconciler reconciler, SliceMover mover, BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1);
 
@@ -78,8 +80,11 @@ internal sealed class ReplicaLoop(
         ReplicaWorkQueue.StopFetch stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
         ReplicaWorkQueue.ContentPrepared prepared => fetcher.OnPreparedAsync(prepared, stopping),
         ReplicaWorkQueue.PiecesScanned scan => fetcher.OnExistingPiecesScannedAsync(scan, stopping),
-        ReplicaWorkQueue.Imported imported => importer.OnImportedAsync(imported, stopping),
-        ReplicaWorkQueue.StrayPiecesScanned strays => volumes.OnStraysScannedAsync(strays, stopping),
+        SliceMover.Completed moved => mover.OnCompletedAsync(moved, stopping),
+        UnrecordedSliceScanner.Completed scanned => scanner.OnScannedAsync(scanned, stopping),
+        ChangedFileVerifier.Completed verified => inPlace.OnVerifiedAsync(verified, stopping),
+        ReplicaWorkQueue.AuditFailed audit => repair.OnAuditFailedAsync(audit.Model, audit.Slice, stopping),
+        ReplicaWorkQueue.Invocation call => CompleteAsync(call.Done, call.Run(stopping)),
         ReplicaWorkQueue.EngineEvent engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
         VerifiedPieceBatch run => events.OnVerifiedAsync(run, stopping),
         ReplicaWorkQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),

@@ -3,6 +3,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -16,8 +17,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed partial class ReplicaReconciler(
     NodeStore store, DonationLedger ledger, ModelCatalogueStatusLookup listings, ReplicaTable table,
     StoredSliceTracker holdings,
-    LocalModelContentResolver resolver, LocalReplicaLoader loader, OriginFallbackManager origins, Clock clock,
-    ILogger<ReplicaReconciler> log)
+    LocalModelContentResolver resolver, LocalReplicaLoader loader, DonatedReplicaLoader donated,
+    OriginFallbackManager origins, Clock clock, ILogger<ReplicaReconciler> log)
 {
     private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
 
@@ -25,7 +26,7 @@ internal sealed partial class ReplicaReconciler(
 
     /// <summary>The inputs that a model was last reconciled with, and when (monotonic) to retry a failure.</summary>
     private readonly record struct LastReconciledState(
-        ModelCatalogueStatus Listing, Entry? Stored, long RetryAtMs, long BackoffMs);
+        ModelCatalogueStatus Listing, Entry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
 
     /// <summary>Loads, shares or unloads every local model to match the database and the current network.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -53,19 +54,16 @@ internal sealed partial class ReplicaReconciler(
     public async Task RebuildAsync(ReplicaWorkQueue.Rebuild rebuild, CancellationToken stopping)
     {
         var (key, donation, _, files) = rebuild.Local;
-        if (table.Models.TryGetValue(key.Model, out var loaded))
-        {
-            if (!loaded.InPlace && loaded.LocalKey != key && donation is { } other)
-                loaded.Imports.TryAdd(new SliceImportSourceFolder(other, key.Folder), 0);
-            return;
-        }
+        var loaded = table.Models.GetValueOrDefault(key.Model);
+        // A model is served either from the owner's files or from donations.
+        if (loaded is not null && (loaded.InPlace || donation is null)) return;
         if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
             || donation is { } id && ledger.GetStatus(id) is null) return;
         if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
         store.Models.Marks.Set(key, ModelFolderFlag.Scan);
         store.Models.Add(key, donation, files);
         LogRebuilding(rebuild.Entry.Model, key.Folder);
-        await RefreshAsync(key.Model, stopping);
+        await (loaded is null ? RefreshAsync(key.Model, stopping) : donated.ReloadAsync(key.Model, stopping));
     }
 
     /// <summary>
@@ -90,6 +88,7 @@ internal sealed partial class ReplicaReconciler(
     {
         var stored = store.Entries.Get(model);
         var isSame = _applied.TryGetValue(model, out var last) && ReferenceEquals(last.Stored, stored)
+            && last.WasAccountedFor == IsAccountedFor(model)
             && (last.Listing.State, last.Listing.IsPrivate) == (listing.State, listing.IsPrivate)
             && LocalCatalogueEntryStore.AreEqual(last.Listing.Entry, listing.Entry)
             && (!table.Models.TryGetValue(model, out var replica) || replica.Listing == listing.State);
@@ -102,8 +101,13 @@ internal sealed partial class ReplicaReconciler(
         var isDone = await ApplyAsync(model, listing, stopping);
         var backoff = isSame ? Math.Min(2 * last.BackoffMs, MaxRetryMs) : FirstRetryMs;
         _applied[model] = new LastReconciledState(
-            listing, store.Entries.Get(model), isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
+            listing, store.Entries.Get(model), IsAccountedFor(model),
+            isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
     }
+
+    /// <summary>Whether a model is loaded or waits for a disk. One that stops being either is loaded again.</summary>
+    private bool IsAccountedFor(Hash256 model) =>
+        table.Models.ContainsKey(model) || table.Unavailable.ContainsKey(model);
 
     /// <summary>Loads a replica and shares it if its catalogue status allows. False means retry later.</summary>
     private async Task<bool> ApplyAsync(Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)

@@ -1,10 +1,12 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Node.Storage.Replicas.Moves;
 using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 
@@ -15,29 +17,31 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// fetch progress, duplicate files and space to be freed.
 /// </summary>
 internal sealed class ReplicaStatePoller(
-    SwarmInbox inbox, DonationLedger ledger, ReplicaTable table, StoredSliceTracker holdings,
-    ModelTorrentManager torrents,
-    V1TorrentSeeder v1Torrents, DonatedVolumeMonitor volumes, OriginFallbackManager origins, SliceTrashBin trash,
-    DonatedSpaceReturnManager returns,
-    FileDeduplicator merger, ReplicaReconciler reconciler, DeleteModelOperation deletion, UnrecordedSliceScanner strays,
-    SliceImporter importer)
+    SwarmInbox inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    StoredSliceTracker holdings, ModelTorrentManager torrents, V1TorrentSeeder v1Torrents, DonatedVolumeMonitor volumes,
+    AbsentSliceReplacer absent, OriginFallbackManager origins, SliceTrashBin trash, SliceMover mover,
+    DonatedSpaceReturnManager returns, FileDeduplicator merger, ReplicaReconciler reconciler,
+    DeleteModelOperation deletion, StopSharingModelOperation unsharing, UnrecordedSliceScanner scanner, Clock clock)
 {
+    // Disk usage is measured again after this many planning intervals: hourly in production.
+    private const int PlansPerRecount = 60;
+
     // The network's timings as of the last release demand.
     private Timings? _timings;
     private bool _isClockSuspect;
+    private long _plannedAtMs = clock.Now.MonotonicMs, _plans;
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        await volumes.UpdateAsync(stopping);
-        await deletion.UpdateAsync(stopping);
         await ReconcileAsync(stopping);
+        await deletion.UpdateAsync(stopping);
+        await unsharing.UpdateAsync(stopping);
         await holdings.SettleReservationsAsync(stopping);
         await origins.PublishUsableAsync(stopping);
         foreach (var replica in table.Models.Values)
         {
-            strays.Update(replica);
-            importer.Update(replica, stopping);
-            if (!replica.IsShared) continue;
+            if (clock.Now.MonotonicMs >= replica.RestartAtMs) await torrents.RestartAsync(replica, stopping);
+            if (!table.IsCurrent(replica) || !replica.IsShared) continue;
             await v1Torrents.UpdateAsync(replica, stopping);
             holdings.PublishProgress(replica);
             // A repair may be waiting for a suspect slice that is cleared without a fetch.
@@ -48,15 +52,22 @@ internal sealed class ReplicaStatePoller(
         }
         merger.Update(stopping);
         await ReleaseAsync(stopping);
+        warnings.ClearResolved();
         holdings.PublishCapacity();
     }
 
-    /// <summary>Updates the local replicas after the catalogue or a stored catalogue entry changes.</summary>
-    public Task ReconcileAsync(CancellationToken stopping)
+    /// <summary>Updates the local replicas after a disk, the catalogue or a stored catalogue entry changes.</summary>
+    public async Task ReconcileAsync(CancellationToken stopping)
     {
+        await volumes.UpdateAsync(stopping);
         returns.MarkHandovers();
-        return reconciler.RunAsync(stopping);
+        await reconciler.RunAsync(stopping);
+        foreach (var replica in table.Models.Values) Scan(replica, stopping);
     }
+
+    /// <summary>Starts the scans of a model's folders that are due.</summary>
+    public void Scan(LocalReplica replica, CancellationToken stopping) =>
+        scanner.Update(replica, (_timings ?? Timings.Real).PlanMs, stopping);
 
     /// <summary>
     /// Cancels the handover of this node's replicas, and returns the number of slices restored from the trash. Requests
@@ -78,8 +89,20 @@ internal sealed class ReplicaStatePoller(
         if (timings is null) return;
         _timings = timings;
         var donations = ledger.GetStatus();
-        returns.PublishDemands(donations, timings, _isClockSuspect);
-        await trash.UpdateAsync(donations, timings, stopping);
+        await mover.UpdateAsync(returns.PublishDemands(donations, timings, _isClockSuspect), stopping);
+        await trash.UpdateAsync(
+            donations.Where(d => returns.IsMeasured(d) || d.VolumeFreeBytes < d.Donation.ReserveBytes), timings,
+            stopping);
         await returns.FinishReturnAsync(donations, timings, stopping);
+        if (clock.Now.MonotonicMs - _plannedAtMs < timings.PlanMs) return;
+        _plannedAtMs = clock.Now.MonotonicMs;
+        await absent.UpdateAsync(donations, timings, stopping);
+        if (++_plans % PlansPerRecount == 0) queue.RunInBackground(() => RecountAsync(donations));
+    }
+
+    private async Task<ReplicaWorkQueue.Work?> RecountAsync(IEnumerable<DonatedFolderStatus> donations)
+    {
+        foreach (var status in donations) await ledger.RecountAsync(status.Donation.Id, CancellationToken.None);
+        return null;
     }
 }

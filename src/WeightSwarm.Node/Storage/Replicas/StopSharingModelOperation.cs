@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -13,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class StopSharingModelOperation(
     NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, InPlaceFileServer inPlace,
-    SliceTrashBin trash, DeleteModelOperation deletion, ReplicaReconciler reconciler)
+    DonatedDataEraser eraser, DeleteModelOperation deletion, ReplicaReconciler reconciler)
 {
     /// <summary>Immediately stops serving the owner's files, cancels fetches and clears the model's warnings.</summary>
     public async Task UnshareAsync(Hash256 model, bool deleteFiles, CancellationToken stopping)
@@ -24,9 +25,17 @@ internal sealed class StopSharingModelOperation(
         if (table.Models.TryGetValue(model, out var replica))
         {
             await fetcher.CancelAllAsync(replica, stopping);
-            if (replica.IsShared && trash.IsEmpty(replica)) await trash.RemoveFolderAsync(replica, stopping);
+            await RemoveEmptyFoldersAsync(replica, stopping);
         }
         warnings.ClearModel(model);
+    }
+
+    /// <summary>Deletes the folders of unshared models once they hold nothing but incomplete data.</summary>
+    public async Task UpdateAsync(CancellationToken stopping)
+    {
+        foreach (var model in store.Unshared.List())
+            if (table.Models.TryGetValue(model, out var replica))
+                await RemoveEmptyFoldersAsync(replica, stopping);
     }
 
     /// <summary>
@@ -41,5 +50,11 @@ internal sealed class StopSharingModelOperation(
         return held.IsEmpty ? null
             : new FreeUpSpaceRequest(
                 status.Donation.Path, SliceDeletionReason.Drain, long.MaxValue, DeadlineUnixMs: null, held);
+    }
+
+    private async Task RemoveEmptyFoldersAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        foreach (var folder in replica.Folders.Where(_ => replica.IsShared))
+            await eraser.RemoveIfEmptyAsync(replica, folder, stopping);
     }
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class TorrentEngineEventHandler(
     ReplicaTable table, StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFlusher flusher,
     InPlaceFileServer inPlace, DiskErrorHandler diskErrors, SharedFileDamagePropagator shared,
-    ExportedFileWriteProtector exported)
+    ExportedFileWriteProtector exported, DonatedVolumeMonitor volumes)
 {
     /// <summary>Handles a torrent event. Late events from a torrent that has since been removed are ignored.</summary>
     public async Task OnEventAsync(TorrentEvent engineEvent, CancellationToken stopping)
@@ -67,20 +67,18 @@ internal sealed class TorrentEngineEventHandler(
     }
 
     /// <summary>
-    /// Applies the BitTorrent engine's check of a model folder: stops advertising slices that are missing, and flushes
-    /// newly found ones to disk as if they had just been fetched.
+    /// Applies the BitTorrent engine's check of a model's folders: slices with missing pieces are no longer advertised,
+    /// and are verified and repaired.
     /// </summary>
     private async Task OnTorrentCheckedAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (await torrents.GetPiecesAsync(replica, stopping) is not { } pieces) return;
         replica.Pieces.ApplyScan(pieces);
-        if (await inPlace.IsCausedByOwnerAsync(replica, file: null, stopping)) return;
+        if (await inPlace.IsCausedByOwnerAsync(replica, file: null, stopping)
+            || !replica.Held.Slices.All(replica.Pieces.IsComplete)
+            && await volumes.HasDiskChangedAsync(replica, stopping))
+            return;
         foreach (var slice in replica.Held.Slices.Where(slice => !replica.Pieces.IsComplete(slice)))
-            holdings.Withdraw(replica, slice, $"its pieces are no longer in {replica.LocalKey.Folder}");
-        if (!replica.VerifiesOnLoad) return;
-        // Suspect slices must be re-verified first, and trashed slices stay in the trash.
-        for (var slice = 0; slice < replica.Entry.Slices; slice++)
-            if (replica[slice] is SliceState.Missing or SliceState.Fetching && replica.Pieces.IsComplete(slice))
-                flusher.StartFlush(replica, slice, stopping);
+            holdings.MarkSuspect(replica, slice, $"its pieces are no longer in {replica.GetFolder(slice).Key.Folder}");
     }
 }

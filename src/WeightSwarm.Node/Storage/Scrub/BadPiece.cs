@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Scrub;
@@ -19,13 +20,22 @@ public enum PieceFault
     Unreadable,
     /// <summary>Read access is denied.</summary>
     AccessDenied,
+
+    /// <summary>The file could not be opened for lack of file descriptors, which says nothing about it.</summary>
+    TooManyOpenFiles,
 }
 
 /// <summary>
 /// A piece that failed verification. <c>Piece</c> is its index in the model, <c>Path</c> is relative to the model's
 /// folder, and <c>Detail</c> includes the full path.
 /// </summary>
-internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string Detail);
+internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string Detail)
+{
+    /// <summary>Returns the fault that corresponds to an error from opening or reading a file.</summary>
+    public static PieceFault Classify(Exception error) =>
+        error is IOException io && DiskErrorClassifier.IsDiskError(io) ? PieceFault.Unreadable
+        : DiskErrorClassifier.IsOutOfDescriptors(error) ? PieceFault.TooManyOpenFiles : PieceFault.AccessDenied;
+}
 
 /// <summary>
 /// The result of verifying a slice. <c>Bad</c> lists the bad pieces found so far, in order. If <c>IsComplete</c> is

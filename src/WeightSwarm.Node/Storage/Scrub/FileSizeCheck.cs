@@ -1,5 +1,4 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -55,9 +54,7 @@ internal static class FileSizeCheck
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            var fault = e is IOException io && DiskErrorClassifier.IsDiskError(io)
-                ? PieceFault.Unreadable : PieceFault.AccessDenied;
-            return (fault, 0, $"cannot be read: {e.Message}");
+            return (BadPiece.Classify(e), 0, $"cannot be read: {e.Message}");
         }
     }
 }

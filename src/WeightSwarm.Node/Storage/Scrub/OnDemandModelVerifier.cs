@@ -3,7 +3,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>The result of verifying a model: its state at the start, the bytes read and every bad piece.</summary>
+/// <summary>The result of verifying a model: its state, the bytes read and every bad piece.</summary>
 internal sealed record ModelVerificationResult(StoredModelSnapshot Model, long Bytes, IReadOnlyList<BadPiece> Bad);
 
 /// <summary>Progress of a verification: the current model's name, the bytes read and the total to read.</summary>
@@ -33,15 +33,15 @@ internal sealed class OnDemandModelVerifier(
         var models = held.List().Where(model => only is null || model.Key.Model == only)
             .Where(model => !model.IsEmpty && IsAvailable(model))
             .OrderBy(model => model.Content.Entry.Model, StringComparer.Ordinal).ToList();
-        var total = models.Sum(model => model.Held.Slices.Sum(model.Content.Entry.GetSliceBytes));
+        var total = models.Sum(model => ListSlices(model).Sum(model.Content.Entry.GetSliceBytes));
         var (done, results) = (0L, new List<ModelVerificationResult>());
         foreach (var model in models)
         {
             var (bytes, bad) = (0L, new List<BadPiece>());
-            var damaged = new Queue<SliceVerificationResult>();
+            var (damaged, after) = (new Queue<SliceVerificationResult>(), model);
             try
             {
-                foreach (var slice in model.Held.Slices)
+                foreach (var slice in ListSlices(model))
                 {
                     var reading = SliceVerifier.Resume(model, slice, cursor: null, reader, clock.Now.UnixMs);
                     while (!reading.IsDone)
@@ -50,9 +50,13 @@ internal sealed class OnDemandModelVerifier(
                         bytes += await ReadNextPieceAsync(thread, reading);
                         report(new VerificationProgress(model.Content.Entry.Model, done + bytes, total));
                     }
+                    var isIntact = reading.Finding.Bad.IsEmpty;
+                    if (!isIntact && HasLeft(model, slice)) continue;
                     bad.AddRange(reading.Finding.Bad);
-                    if (!reading.Finding.Bad.IsEmpty) damaged.Enqueue(reading.Finding);
-                    if (reading.Finding.Bad.IsEmpty || damaged.Count == MaxPendingRepairs) await RepairAsync(damaged);
+                    if (!isIntact || model.Suspect.Contains(slice)) damaged.Enqueue(reading.Finding);
+                    if (isIntact && model.Suspect.Contains(slice))
+                        after = after with { Held = after.Held.With(slice), Suspect = after.Suspect.Without(slice) };
+                    if (isIntact || damaged.Count == MaxPendingRepairs) await RepairAsync(damaged);
                 }
             }
             finally
@@ -60,11 +64,20 @@ internal sealed class OnDemandModelVerifier(
                 await RepairAsync(damaged);
             }
             done += bytes;
-            results.Add(new ModelVerificationResult(model, bytes, bad));
+            results.Add(new ModelVerificationResult(after, bytes, bad));
         }
         progress.Save(force: true);
         return results;
     }
+
+    private static IEnumerable<int> ListSlices(StoredModelSnapshot model) =>
+        model.Held.Slices.Concat(model.Suspect.Slices).Order();
+
+    /// <summary>
+    /// Whether a slice has been moved to another folder since the snapshot, and deleted from this one.
+    /// </summary>
+    private bool HasLeft(StoredModelSnapshot model, int slice) =>
+        held.List().Any(now => now.Key.Model == model.Key.Model && now.Key != model.Key && now.Held.Contains(slice));
 
     private async Task RepairAsync(Queue<SliceVerificationResult> damaged)
     {

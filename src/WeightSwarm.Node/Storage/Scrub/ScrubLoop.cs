@@ -105,8 +105,9 @@ internal sealed partial class ScrubLoop(
         {
             if (!_lanes.TryGetValue(volume, out var lane)) _lanes[volume] = lane = new VolumeScrubState();
             lane.IsSuspect |= suspect.Contains(folder);
+            var rereadMs = store.GetRereadMs(model.Donation, model.Key.Model);
             foreach (var slice in model.Held.Slices.Concat(model.Suspect.Slices))
-                lane.Add(model, slice, reads.GetValueOrDefault((model.Key, slice)));
+                lane.Add(model, slice, reads.GetValueOrDefault((model.Key, slice)), rereadMs);
         }
         foreach (var (volume, lane) in _lanes.ToList())
             if (!lane.Prune())
@@ -174,6 +175,9 @@ internal sealed partial class ScrubLoop(
         }
         await held.ReportFindingAsync(finding);
         _surveyedMs = null;
+        // The slice is due again at once, and the shortage needs time to pass.
+        if (finding.Bad.Any(bad => bad.Fault == PieceFault.TooManyOpenFiles))
+            lane.NotBeforeMs = clock.Now.MonotonicMs + PauseMs;
     }
 
     [LoggerMessage(2050, LogLevel.Warning, "Slice {Slice}: {What}")]

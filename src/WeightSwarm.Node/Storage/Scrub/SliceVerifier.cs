@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Scrub;
@@ -112,9 +111,7 @@ internal sealed class SliceVerifier
     }
 
     private BadPiece CreateReadFailure(int piece, Exception e) =>
-        e is IOException io && DiskErrorClassifier.IsDiskError(io)
-        ? CreateBadPiece(piece, PieceFault.Unreadable, $"cannot be read: {e.Message}")
-        : CreateBadPiece(piece, PieceFault.AccessDenied, $"cannot be read: {e.Message}");
+        CreateBadPiece(piece, BadPiece.Classify(e), $"cannot be read: {e.Message}");
 
     private BadPiece CreateBadPiece(int piece, PieceFault fault, string description)
     {

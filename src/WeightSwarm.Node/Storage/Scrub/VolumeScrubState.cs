@@ -20,12 +20,15 @@ internal sealed class VolumeScrubState
     /// <summary>The earliest time for the next read, in monotonic milliseconds.</summary>
     public long NotBeforeMs { get; set; }
 
-    public void Add(StoredModelSnapshot model, int slice, SliceScrubTime? read)
+    /// <summary>
+    /// Adds a slice. It is urgent if it is suspect or was last read before <paramref name="rereadMs"/>.
+    /// </summary>
+    public void Add(StoredModelSnapshot model, int slice, SliceScrubTime? read, long rereadMs)
     {
         Models[(model.Key, slice)] = model;
-        Items.Add(new ScrubItem(
-            model.Key, slice, model.Content.Entry.GetSliceBytes(slice), read?.VerifiedMs ?? 0,
-            model.Suspect.Contains(slice) ? 0 : read?.ReadMs));
+        var item = new ScrubItem(
+            model.Key, slice, model.Content.Entry.GetSliceBytes(slice), read?.VerifiedMs ?? 0, read?.ReadMs);
+        Items.Add(model.Suspect.Contains(slice) || item.LastMs < rereadMs ? item with { ReadMs = 0 } : item);
     }
 
     /// <summary>

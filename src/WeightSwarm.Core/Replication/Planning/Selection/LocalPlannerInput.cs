@@ -9,7 +9,7 @@ internal sealed record LocalPlannerInput
     /// Bytes free for another model slice: the most on any one volume, after quota, reserve and running fetches.
     /// </summary>
     public required long FreeBytes { get; init; }
-    /// <summary>Free bytes in each model's donated folder, listed only if less than <see cref="FreeBytes"/>.</summary>
+    /// <summary>Free bytes available to each model, listed only if less than <see cref="FreeBytes"/>.</summary>
     public ImmutableSortedDictionary<Hash256, long> FreeBytesByModel { get; init; } =
         ImmutableSortedDictionary<Hash256, long>.Empty;
     public required long DonatedBytes { get; init; }

@@ -85,15 +85,14 @@ internal sealed class SliceFetchScheduler(
         return WaitOrTake(deficit);
     }
 
-    /// <summary>Returns the free space for a model slice. A model's slices must share one donated folder.</summary>
+    /// <summary>Returns the free space, in bytes, that is available for a model slice.</summary>
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
 
     private string DescribeNoSpace(ReplicaDeficit deficit)
     {
         if (GetFreeBytes(deficit) < Math.Min(_freeBytes, deficit.Bytes))
-            return "no space in the donation that holds this model: the part needs " +
-                $"{ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(GetFreeBytes(deficit))} free there";
+            return "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
         var (_, others, full) = deficit.Candidates;
         if (others == 0 && full > 0) return $"no node has space: all {full + 1} nodes that could take it are full";
         return $"no space: the part needs {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_freeBytes)} free";

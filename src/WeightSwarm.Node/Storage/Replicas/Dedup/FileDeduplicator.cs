@@ -16,6 +16,8 @@ internal sealed partial class FileDeduplicator(
     ReplicaTable table, IdenticalFileFinder identical, ModelTorrentManager torrents, DonationLedger ledger,
     ReplicaWorkQueue queue, WorkPauseGate gate, Func<IScrubReader> readers, ILogger<FileDeduplicator> log)
 {
+    private const int MaxModelsPerUpdate = 16;
+
     private bool _isComparing;
 
     /// <summary>
@@ -25,12 +27,19 @@ internal sealed partial class FileDeduplicator(
     public void Update(CancellationToken stopping)
     {
         if (_isComparing || gate.IsPaused) return;
-        var replica = table.Models.Values.FirstOrDefault(c => !c.InPlace && !c.IsBusy && !c.IsDeduplicated);
-        if (replica is null) return;
+        // Models without duplicates are passed over at once, so that thousands do not take a second each.
+        foreach (var replica in table.Models.Values.Where(c => !c.InPlace && !c.IsBusy && !c.IsDeduplicated)
+            .Take(MaxModelsPerUpdate))
+            if (TryStart(replica, stopping))
+                return;
+    }
+
+    private bool TryStart(LocalReplica replica, CancellationToken stopping)
+    {
         replica.IsDeduplicated = true;
-        var files = identical.FindIdentical(DeduplicationCandidateFile.List(replica).Where(file => file.IsHeld))
-            .Where(file => file.Alike.Count > 1).ToList();
-        if (files.Count == 0) return;
+        var own = DeduplicationCandidateFile.ListAll(replica).Where(file => file.Folder.IsWritable && file.IsHeld);
+        var files = identical.FindIdentical(own).Where(file => file.Alike.Count > 1).ToList();
+        if (files.Count == 0) return false;
         _isComparing = true;
         queue.RunInBackground(async () =>
         {
@@ -43,7 +52,12 @@ internal sealed partial class FileDeduplicator(
             return new ReplicaWorkQueue.FilesCompared(
                 replica, found, IsComplete: !cancellation.IsCancellationRequested);
         });
+        return true;
     }
+
+    /// <summary>Whether a donation may still have identical files that are about to be merged.</summary>
+    public bool IsPending(Guid donation) => !gate.IsPaused && table.ListFolders(donation).Exists(
+        each => _isComparing || !each.Replica.IsBusy && !each.Replica.IsDeduplicated);
 
     /// <summary>Links the duplicates that are unchanged since they were compared.</summary>
     public async Task OnComparedAsync(ReplicaWorkQueue.FilesCompared compared, CancellationToken stopping)
@@ -56,7 +70,7 @@ internal sealed partial class FileDeduplicator(
         await torrents.CloseAsync(replica, stopping);
         var freed = await Task.Run(() => compared.Duplicates.Where(IsUnchanged).Sum(Merge), stopping);
         await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
-        await ledger.RecountAsync(replica.Donation!.Value, stopping);
+        foreach (var folder in replica.Folders) await ledger.RecountAsync(folder.Donation!.Value, stopping);
         if (freed > 0) LogMerged(replica.Entry.Model, freed);
     }
 
@@ -109,7 +123,7 @@ internal sealed partial class FileDeduplicator(
     /// <summary>Replaces a duplicate with a hard link, and returns the bytes saved.</summary>
     private long Merge(DuplicateFilePair pair)
     {
-        var (spare, link) = (pair.Redundant.Path, SliceEraser.GetScratchPath(pair.Redundant.Replica.SaveFolder));
+        var (spare, link) = (pair.Redundant.Path, SliceEraser.GetScratchPath(pair.Redundant.Folder.SaveFolder));
         try
         {
             File.Delete(link);

@@ -27,9 +27,9 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
         return
         [
-            .. table.Models.Values.SelectMany(DeduplicationCandidateFile.List)
+            .. table.Models.Values.SelectMany(DeduplicationCandidateFile.ListAll)
                 .Where(file => roots.Contains(file.Layout.PiecesRoot) && file.IsHeld)
-                .GroupBy(file => file.Replica.Donation!.Value, file => GetKey(file))
+                .GroupBy(file => file.Folder.Donation!.Value, file => GetKey(file))
                 .Where(files => 2 * files.Distinct().Sum(file => file.Bytes) >= content.Entry.Bytes)
                 .Select(files => files.Key),
         ];
@@ -43,8 +43,14 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         var own = files.ToList();
         if (own.Count == 0) return [];
         var keys = own.Select(GetKey).ToHashSet();
-        var identical = ListFiles(own[0].Replica.Donation).Where(file => keys.Contains(GetKey(file))).ToLookup(GetKey);
-        return [.. own.Select(file => (file, (IReadOnlyList<DeduplicationCandidateFile>)[.. identical[GetKey(file)]]))];
+        var identical = own.Select(file => file.Folder.Donation!.Value).Distinct().SelectMany(ListFiles)
+            .Where(file => keys.Contains(GetKey(file))).ToLookup(file => (file.Folder.Donation, GetKey(file)));
+        return
+        [
+            .. own.Select(file =>
+                (file, (IReadOnlyList<DeduplicationCandidateFile>)[.. identical[(file.Folder.Donation,
+                    GetKey(file))]])),
+        ];
     }
 
     /// <summary>Returns a file's other hard links among the models in its donated folder.</summary>
@@ -75,11 +81,11 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     internal static void OnUnlinked(IEnumerable<DeduplicationCandidateFile> others)
     {
         foreach (var last in others.Where(other => other.Stat() is { Links: 1 }))
-            last.Replica.LeftByOthers.UnionWith(last.Slices.Except(last.Replica.NotMissing.Slices));
+            last.Folder.LeftByOthers.UnionWith(last.Slices.Except(last.Replica.NotMissing.Slices));
     }
 
-    private IEnumerable<DeduplicationCandidateFile> ListFiles(Guid? donation) =>
-        table.Models.Values.Where(replica => replica.Donation == donation).SelectMany(DeduplicationCandidateFile.List);
+    private IEnumerable<DeduplicationCandidateFile> ListFiles(Guid donation) =>
+        table.ListFolders(donation).SelectMany(each => DeduplicationCandidateFile.List(each.Replica, each.Folder));
 
     // The root is verified with every piece, whereas the SHA-256 is only the curator's assertion.
     private static (Hash256 Root, long Bytes) GetKey(DeduplicationCandidateFile file) =>

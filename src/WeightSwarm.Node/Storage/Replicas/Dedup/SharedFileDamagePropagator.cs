@@ -15,12 +15,14 @@ internal sealed class SharedFileDamagePropagator(
     {
         var metainfo = replica.Content.Metainfo;
         var byFile = finding.Bad.ToLookup(bad => bad.Path, StringComparer.Ordinal);
-        foreach (var file in DeduplicationCandidateFile.List(replica).Where(file => byFile.Contains(file.Layout.Path)))
+        foreach (var file in DeduplicationCandidateFile.ListForSlice(replica, finding.Slice)
+            .Where(file => byFile.Contains(file.Layout.Path)))
             foreach (var other in identical.FindHardLinks(file))
                 foreach (var bad in byFile[file.Layout.Path])
                 {
                     var offset = (bad.Piece - file.Layout.FirstPiece) * metainfo.PieceLength;
-                    foreach (var slice in other.GetSlices(offset, metainfo.GetPieceBytes(bad.Piece)))
+                    foreach (var slice in other.GetSlices(offset, metainfo.GetPieceBytes(bad.Piece))
+                        .Where(other.IsAssignedHere))
                         MarkSuspect(other.Replica, slice, bad.Detail);
                 }
     }
@@ -30,7 +32,8 @@ internal sealed class SharedFileDamagePropagator(
     /// </summary>
     public static bool IsKnown(LocalReplica replica, SliceVerificationResult finding) =>
         replica.SuspectViaSharedFile.Contains(finding.Slice) && finding.Bad.All(
-            bad => new DeduplicationCandidateFile(replica, replica.Content.Metainfo.GetFileIndex(bad.Piece))
+            bad => new DeduplicationCandidateFile(
+                replica, replica.GetFolder(finding.Slice), replica.Content.Metainfo.GetFileIndex(bad.Piece))
                 .Stat() is { Links: > 1 });
 
     /// <summary>
@@ -43,6 +46,7 @@ internal sealed class SharedFileDamagePropagator(
             .SelectMany(identical.FindHardLinks))
         {
             var waiting = other.Slices.Where(other.Replica.Repairing.Contains).Where(other.Replica.Fetching.Contains)
+                .Where(other.IsAssignedHere)
                 .ToList();
             foreach (var each in waiting)
             {

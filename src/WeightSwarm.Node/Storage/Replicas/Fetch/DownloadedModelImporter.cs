@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
@@ -14,7 +15,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// </summary>
 internal sealed class DownloadedModelImporter(
     NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
-    LocalModelSeeder locals, StoredSliceTracker holdings)
+    LocalModelSeeder locals, DonatedReplicaLoader loader, DonationGenerationCounter generations,
+    StoredSliceTracker holdings)
 {
     /// <summary>Ingests a model whose every byte is on disk and has been hashed.</summary>
     /// <exception cref="IOException">The donation is gone, or a disk operation failed.</exception>
@@ -26,7 +28,7 @@ internal sealed class DownloadedModelImporter(
             if (known.Held.Count == entry.Slices)
             {
                 // This may be the save folder itself, if an earlier run stopped before reporting success.
-                if (!request.Folder.StartsWith(known.SaveFolder + "/", StringComparison.Ordinal))
+                if (!known.Folders.Any(each => DonatedFolderPaths.IsWithin(request.Folder, each.SaveFolder)))
                     await Task.Run(() => Directory.Delete(request.Folder, recursive: true), stopping);
                 return;
             }
@@ -48,8 +50,8 @@ internal sealed class DownloadedModelImporter(
         store.Unshared.Remove(entry.ModelId);
         var all = SliceSet.All(entry.Slices);
         foreach (var slice in all.Slices) store.Models.MarkSliceVerified(key, slice);
-        await locals.ServeAsync(
-            content, new LocalModelFolder(key, request.Donation, all, []), isComplete: true, stopping);
+        generations.MarkChanged(request.Donation);
+        await loader.LoadAsync(content, stopping);
         holdings.PublishCapacity();
     }
 }

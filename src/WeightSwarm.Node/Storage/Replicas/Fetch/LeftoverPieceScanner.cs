@@ -46,11 +46,15 @@ internal sealed partial class LeftoverPieceScanner(
     private async Task<ReplicaWorkQueue.Work?> ScanAsync(
         LocalReplica replica, SliceSet slices, CancellationToken stopping)
     {
-        var model = replica.ToHeldModel();
+        var models = slices.Slices.GroupBy(replica.GetFolder)
+            .Select(each => (Snapshot: replica.GetSnapshot(each.Key), Slices: each)).ToList();
         using var thread = new DiskReaderThread("look", idle: false);
         try
         {
-            var findings = await thread.RunAsync(() => Scan(model, slices, stopping)).WaitAsync(stopping);
+            var findings = await thread
+                .RunAsync(
+                    () => models.SelectMany(model => Scan(model.Snapshot, model.Slices, stopping)).ToImmutableArray())
+                .WaitAsync(stopping);
             return new ReplicaWorkQueue.PiecesScanned(replica, findings);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -61,11 +65,11 @@ internal sealed partial class LeftoverPieceScanner(
     }
 
     private ImmutableArray<SliceVerificationResult> Scan(
-        StoredModelSnapshot model, SliceSet slices, CancellationToken stopping)
+        StoredModelSnapshot model, IEnumerable<int> slices, CancellationToken stopping)
     {
         var reader = readers();
         var findings = ImmutableArray.CreateBuilder<SliceVerificationResult>();
-        foreach (var slice in slices.Slices)
+        foreach (var slice in slices)
         {
             var reading = SliceVerifier.Resume(model, slice, cursor: null, reader, clock.Now.UnixMs);
             while (!reading.IsDone)

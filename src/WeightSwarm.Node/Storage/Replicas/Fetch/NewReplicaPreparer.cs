@@ -1,12 +1,7 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.InPlace;
-using WeightSwarm.Node.Storage.Replicas.Seeding;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
@@ -15,10 +10,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// then creates its folder in donated storage.
 /// </summary>
 internal sealed partial class NewReplicaPreparer(
-    SwarmInbox inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents, NodeStore store, DonationLedger ledger,
-    ReplicaTable table, ReplicaWarnings warnings, SliceTrashBin trash, ModelTorrentManager torrents,
-    IdenticalFileFinder identical,
-    LocalModelSeeder locals, ModelCatalogueStatusLookup listings, ILogger<NewReplicaPreparer> log)
+    SwarmInbox inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents, ReplicaTable table, SlicePlacer placer,
+    DonatedReplicaLoader loader, ModelCatalogueStatusLookup listings, ILogger<NewReplicaPreparer> log)
 {
     // Slices waiting for their model's metadata.
     private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
@@ -66,45 +59,10 @@ internal sealed partial class NewReplicaPreparer(
         // The owner may have added the model in place during preparation; do not replace it.
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
         if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
-        if (await ChooseDonationAsync(content, sliceBytes, stopping) is not { } donation) return null;
-        var folder = DonatedFolderStructure.GetModelFolder(donation.Path, content.Entry.ModelId);
-        var key = new LocalModelKey(content.Entry.ModelId, folder);
-        ModelDiskLayout files;
-        try
-        {
-            Directory.CreateDirectory(folder);
-            locals.SaveEntry(content.Entry);
-            files = locals.OpenFiles(content, key, donation.Id);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            warnings.Set(new ReplicaWarnings.ModelFilesSubject(folder),
-                $"{content.Entry.Model}: cannot create {folder}: {e.Message}",
-                $"Check who owns the parent folders: `namei -l {ShellText.Quote(folder)}`");
-            return null;
-        }
-        store.Models.Add(key, donation.Id, []);
-        var replica = new LocalReplica(content, key, donation.Id, SliceStates.CreateAllMissing(content.Entry))
-        {
-            SaveFolder = folder,
-            DiskFiles = files,
-            // An earlier run may have left verified pieces of an incomplete slice.
-            VerifiesOnLoad = Directory.EnumerateFileSystemEntries(folder).Any(),
-        };
-        await locals.OnCreatedAsync(content, donation.Id, folder, stopping);
-        return await torrents.AddAsync(replica, trustedPieces: null, stopping) ? replica : null;
-    }
-
-    /// <summary>
-    /// Chooses a donated folder with space, preferring one that already has the model's files. If all are full, chooses
-    /// the one that has the most space once its trash is emptied.
-    /// </summary>
-    private async Task<Donation?> ChooseDonationAsync(ModelContent content, long bytes, CancellationToken stopping)
-    {
-        if (ledger.Choose(bytes, identical.FindDonationsWithSharedFiles(content)) is { } chosen) return chosen;
-        var best = ledger.GetStatus().Where(d => d is { State: DonatedFolderState.Present, IsSuspended: false })
-            .MaxBy(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id))?.Donation;
-        return best is not null && await trash.FreeSpaceAsync(best.Id, bytes, stopping) ? best : null;
+        if (await placer.ChooseDonationAsync(content, sliceBytes, stopping) is not { } donation
+            || await placer.CreateFolderAsync(content, donation, stopping) is null) return null;
+        await loader.TryLoadAsync(content.Entry.ModelId, content, stopping);
+        return table.Models.GetValueOrDefault(content.Entry.ModelId);
     }
 
     private async Task<ReplicaWorkQueue.Work?> PrepareAsync(Hash256 model, CancellationToken stopping)

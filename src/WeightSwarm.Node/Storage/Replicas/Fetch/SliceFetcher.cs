@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 internal sealed class SliceFetcher(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaTable table, StoredSliceTracker holdings,
     ModelTorrentManager torrents,
-    SliceTrashBin trash, NewReplicaPreparer opener, LeftoverPieceScanner leftovers, SliceFlusher flusher,
-    IdenticalFileFinder identical, SharedFileDamagePropagator shared)
+    SliceTrashBin trash, SlicePlacer placer, NewReplicaPreparer opener, LeftoverPieceScanner leftovers,
+    SliceFlusher flusher, IdenticalFileFinder identical, SharedFileDamagePropagator shared)
 {
     public Task StartFetchAsync(Hash256 model, int slice, CancellationToken stopping)
     {
@@ -24,8 +24,7 @@ internal sealed class SliceFetcher(
     {
         var slices = opener.DequeueWaiting(prepared);
         if (slices.Count == 0) return;
-        var replica = prepared.Content is { } content && !holdings.IsAway(prepared.Model)
-            && slices.Max() < content.Entry.Slices
+        var replica = prepared.Content is { } content && slices.Max() < content.Entry.Slices
             ? await opener.OpenAsync(content, slices.Max(content.Entry.GetSliceBytes), stopping)
             : null;
         foreach (var slice in slices)
@@ -86,15 +85,16 @@ internal sealed class SliceFetcher(
         if (replica[slice] is not (SliceState.Missing or SliceState.Trash) || trash.Restore(replica, slice)) return;
         await holdings.SettleReservationsAsync(stopping);
         var bytes = replica.Entry.GetSliceBytes(slice);
-        var hasSpace = replica[slice] == SliceState.Missing && replica.Donation is { } wanted
-            && await trash.FreeSpaceAsync(wanted, bytes, stopping);
-        if (hasSpace && !table.IsCurrent(replica))
+        var folder = replica[slice] == SliceState.Missing && !replica.InPlace
+            ? await placer.PlaceAsync(replica, slice, stopping) : null;
+        if (replica.NeedsReload && table.IsCurrent(replica)) await torrents.ReloadAsync(replica, stopping);
+        if (!table.IsCurrent(replica))
         {
             // The model had only trash, and freeing space removed it. Start again.
             queue.Start(replica.Entry.ModelId, slice);
             return;
         }
-        if (!hasSpace || ledger.TryReserve(replica.Donation!.Value, bytes) is not { } reservation)
+        if (folder is null || ledger.TryReserve(folder.Donation!.Value, bytes) is not { } reservation)
         {
             holdings.PublishFailed(replica.Entry.ModelId, slice);
             return;

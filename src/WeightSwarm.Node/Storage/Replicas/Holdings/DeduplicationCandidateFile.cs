@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// A donated model's file that is eligible for deduplication; it may not exist on disk. <c>Index</c> is in torrent
 /// order, which is also manifest order.
 /// </summary>
-internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica, int Index)
+internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica, ReplicaFolder Folder, int Index)
 {
     /// <summary>
     /// Smaller files are not deduplicated, or hundreds of models would depend on the one disk block that holds their
@@ -21,25 +21,31 @@ internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica,
 
     public ManifestFile ManifestEntry => Replica.Content.Manifest.Files[Index];
 
-    public string Path => System.IO.Path.Combine(Replica.SaveFolder, Replica.Content.Metainfo.Name, Layout.Path);
+    public string Path => System.IO.Path.Combine(Folder.SaveFolder, Replica.Content.Metainfo.Name, Layout.Path);
 
     public IEnumerable<int> Slices => GetSlices(0, Layout.Bytes);
 
-    /// <summary>Whether this node holds every slice that overlaps the file. Thread-safe.</summary>
-    public bool IsHeld => Slices.All(Replica.Held.Contains);
+    /// <summary>Whether this folder holds every slice that overlaps the file. Thread-safe.</summary>
+    public bool IsHeld => Slices.All(Replica.Held.Contains) && Slices.All(IsAssignedHere);
+
+    /// <summary>Whether a slice of the model is stored in, or would be fetched into, this file's folder.</summary>
+    public bool IsAssignedHere(int slice) => Replica.GetFolder(slice) == Folder;
 
     /// <summary>
     /// Lists a model's files that can be deduplicated. Excludes the owner's own files, which are never modified, and
     /// files that are split per slice.
     /// </summary>
-    public static IEnumerable<DeduplicationCandidateFile> List(LocalReplica replica) =>
-        replica.InPlace || replica.DiskFiles.SlicePieces > 0 ? [] : Enumerable
+    public static IEnumerable<DeduplicationCandidateFile> List(LocalReplica replica, ReplicaFolder folder) =>
+        replica.InPlace || folder.Files.SlicePieces > 0 ? [] : Enumerable
             .Range(0, replica.Content.Metainfo.Files.Length)
-            .Select(index => new DeduplicationCandidateFile(replica, index))
+            .Select(index => new DeduplicationCandidateFile(replica, folder, index))
             .Where(file => file.Layout.Bytes >= MinBytes);
 
+    public static IEnumerable<DeduplicationCandidateFile> ListAll(LocalReplica replica) =>
+        replica.Folders.SelectMany(folder => List(replica, folder));
+
     public static IEnumerable<DeduplicationCandidateFile> ListForSlice(LocalReplica replica, int slice) =>
-        List(replica).Where(file => file.Slices.Contains(slice));
+        List(replica, replica.GetFolder(slice)).Where(file => file.Slices.Contains(slice));
 
     public IEnumerable<int> GetSlices(long offset, long bytes)
     {

@@ -1,16 +1,24 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>The local replica of a loaded model: the state of its slices and which pieces are present.</summary>
-internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid? donation, SliceStates slices)
+/// <summary>
+/// The local replica of a loaded model: its folders, the state of its slices and which pieces are present. Every slice
+/// is assigned to one folder; a missing slice is fetched into the folder that it is assigned to.
+/// </summary>
+internal sealed class LocalReplica(ModelContent content, ImmutableArray<ReplicaFolder> folders, SliceStates slices)
 {
+    private readonly ReplicaFolder[] _folderOfSlice = [.. Enumerable.Repeat(folders[0], content.Entry.Slices)];
+    // Slices whose fetch has started since loading. The engine may write to them even after a cancellation.
+    private readonly HashSet<int> _fetched = [];
     // The sequence number of each slice's last repair.
     private readonly Dictionary<int, int> _lastRepair = [];
     private volatile int _repairs;
@@ -20,29 +28,25 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// changes.
     /// </summary>
     public ModelContent Content { get; set; } = content;
+
     public Entry Entry => Content.Entry;
-    public LocalModelKey LocalKey => key;
 
-    /// <summary>The id of the donated folder that holds the files; null for the owner's own files.</summary>
-    public Guid? Donation => donation;
-    public bool InPlace => donation is null;
+    /// <summary>One folder of the owner's own files, or one or more folders in donations.</summary>
+    public ImmutableArray<ReplicaFolder> Folders { get; private set; } = folders;
 
-    /// <summary>The BitTorrent save path: the folder that contains the torrent's root folder.</summary>
-    public required string SaveFolder { get; init; }
-
-    public required ModelDiskLayout DiskFiles { get; init; }
+    public bool InPlace => Folders[0].Donation is null;
 
     /// <summary>The state of the owner's own files when they were hashed; empty for a donated folder.</summary>
     public ImmutableArray<InPlaceFileStamp> Files { get; set; } = [];
 
-    /// <summary>
-    /// Whether the folder is verified in full when the model is loaded: the BitTorrent engine hashes it, and the
-    /// complete slices that it finds are flushed to disk.
-    /// </summary>
-    public bool VerifiesOnLoad { get; init; }
+    /// <summary>Whether a slice has changed folders since the model was added to the engine.</summary>
+    public bool NeedsReload { get; set; }
+
+    /// <summary>When to restart the torrent after a file error, in monotonic milliseconds; null if it runs.</summary>
+    public long? RestartAtMs { get; set; }
 
     /// <summary>Whether a file error stopped the torrent. It must be reopened before it can fetch again.</summary>
-    public bool Stopped { get; set; }
+    public bool Stopped => RestartAtMs is not null;
 
     /// <summary>The model's status in the current network.</summary>
     public ModelCatalogueState Listing { get; set; }
@@ -59,21 +63,6 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// </summary>
     public BlockedSliceDeletion? BlockedRelease { get; set; }
 
-    /// <summary>
-    /// Incomplete slices whose pieces used to belong to a held slice, for example before the slice size changed. They
-    /// are not deleted to free space.
-    /// </summary>
-    public SliceSet Partial { get; set; } = SliceSet.Empty;
-
-    /// <summary>Other folders with data of this model, each with the free bytes needed to import that data.</summary>
-    public Dictionary<SliceImportSourceFolder, long> Imports { get; } = [];
-
-    /// <summary>
-    /// Whether the folder is marked to be scanned for slices that the database does not list
-    /// (<see cref="ModelFolderFlag.Scan"/>).
-    /// </summary>
-    public bool NeedsScan { get; set; }
-
     /// <summary>The engine's key for the torrent; empty unless the model is shared.</summary>
     public string Key { get; set; } = "";
 
@@ -82,6 +71,9 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// number are stale.
     /// </summary>
     public long Addition { get; set; }
+
+    /// <summary>Completes when the engine has written out the slices that are being flushed. Never faults.</summary>
+    public Task EngineFlush { get; set; } = Task.CompletedTask;
 
     /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
     public bool IsPrivate { get; set; }
@@ -97,9 +89,6 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// until first checked.
     /// </summary>
     public DownloadOriginWebSeed? Origin { get; set; }
-
-    /// <summary>The earliest time to retry after a failed deletion, in monotonic milliseconds.</summary>
-    public long EraseNotBeforeMs { get; set; } = long.MinValue;
 
     public LocalPieceTracker Pieces { get; } = new(content.Entry, slices.GetSlices(SliceState.Held));
 
@@ -119,12 +108,6 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public HashSet<int> Dropped { get; } = [];
 
     /// <summary>
-    /// Slices that this model does not hold, but whose bytes are still on disk in a file that was hard-linked with
-    /// another model.
-    /// </summary>
-    public HashSet<int> LeftByOthers { get; } = [];
-
-    /// <summary>
     /// Slices that need re-verification because corruption was found in a file that is hard-linked with another model.
     /// </summary>
     public HashSet<int> SuspectViaSharedFile { get; } = [];
@@ -132,29 +115,26 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// <summary>Whether its files have been deduplicated against other models since its last slice arrived.</summary>
     public bool IsDeduplicated { get; set; }
 
-    /// <summary>Bytes on disk, in complete pieces, of incomplete slices that the planner no longer wants.</summary>
-    public long DroppedBytes => Dropped.Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
-
     public SliceSet Held => slices.GetSlices(SliceState.Held);
+
     public SliceSet Trash => slices.GetSlices(SliceState.Trash);
+
     public SliceSet Suspect => slices.GetSlices(SliceState.Suspect);
+
     public SliceSet Scanning => slices.GetSlices(SliceState.Scanning);
+
     public SliceSet Fetching => slices.GetSlices(SliceState.Fetching);
+
     public SliceSet Flushing => slices.GetSlices(SliceState.Flushing);
 
     public SliceSet NotMissing =>
         SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice => slices[slice] != SliceState.Missing));
 
+    /// <summary>The slices that are, or recently were, complete on disk.</summary>
+    public SliceSet Stored => SliceSet.Create([.. Held.Slices, .. Trash.Slices, .. Suspect.Slices, .. Flushing.Slices]);
+
     /// <summary>Wanted slices that are still incomplete.</summary>
     public IReadOnlyList<int> Wanted => [.. Scanning.Slices.Concat(Fetching.Slices).Order()];
-
-    /// <summary>
-    /// Whether to serve the model from the owner's own folder, now available again, instead of this donated folder. A
-    /// model is served from only one place. True if the owner's folder (<paramref name="others"/>) has all of this
-    /// replica's slices and more.
-    /// </summary>
-    public bool IsSupersededBy(SliceSet others) =>
-        !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
 
     /// <summary>Whether any slice is being scanned, fetched or flushed.</summary>
     public bool IsBusy => !(Scanning.IsEmpty && Fetching.IsEmpty && Flushing.IsEmpty);
@@ -168,23 +148,94 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// <summary>Slices that may have unrecorded pieces on disk, and so are scanned before they are fetched.</summary>
     public SliceSet Unscanned { get; set; } = SliceSet.Empty;
 
-    /// <summary>Whether the folder is being scanned for complete slices that the database does not list.</summary>
-    public bool IsScanningForStrays { get; set; }
-
     /// <summary>The slices currently being scanned; null if no scan is running.</summary>
     public SliceSet? BeingScanned { get; set; }
 
+    /// <summary>The slices that are being copied to <see cref="MoveTarget"/>.</summary>
+    public SliceSet Moving { get; private set; } = SliceSet.Empty;
+
+    public ReplicaFolder? MoveTarget { get; private set; }
+
+    /// <summary>Held by background threads while they modify the model's files.</summary>
+    public Lock WriteLock { get; } = new();
+
     /// <summary>The state of a slice. Thread-safe.</summary>
     public SliceState this[int slice] => slices[slice];
+
+    /// <summary>Returns the folder that a slice is assigned to. Thread-safe.</summary>
+    public ReplicaFolder GetFolder(int slice) => Volatile.Read(ref _folderOfSlice[slice]);
+
+    /// <summary>Returns those of the given slices that are assigned to a folder. Thread-safe.</summary>
+    public SliceSet GetSlicesIn(ReplicaFolder folder, SliceSet given) => Folders is [var only] && only == folder
+        ? given : SliceSet.Create(given.Slices.Where(slice => GetFolder(slice) == folder));
+
+    /// <summary>
+    /// Assigns a slice to another folder. Unless it is stored, its pieces in the old one are forgotten.
+    /// </summary>
+    public void SetFolder(int slice, ReplicaFolder folder)
+    {
+        if (GetFolder(slice) == folder) return;
+        lock (WriteLock) Volatile.Write(ref _folderOfSlice[slice], folder);
+        NeedsReload = true;
+        folder.Unfreed.Remove(slice);
+        if (folder.Duplicates.Contains(slice)) folder.Duplicates = folder.Duplicates.Without(slice);
+        if (slices[slice] is not (SliceState.Missing or SliceState.Fetching)) return;
+        Pieces.Forget(SliceSet.Create([slice]));
+        Dropped.Remove(slice);
+    }
+
+    public void AddFolder(ReplicaFolder folder) => Folders = Folders.Add(folder);
+
+    /// <summary>Removes a folder that has only missing slices. It must not be the last one.</summary>
+    public void RemoveFolder(ReplicaFolder folder)
+    {
+        Folders = Folders.Remove(folder);
+        for (var slice = 0; slice < Entry.Slices; slice++)
+            if (GetFolder(slice) == folder)
+                SetFolder(slice, Folders[0]);
+    }
+
+    public void SetMoving(SliceSet moving, ReplicaFolder? target)
+    {
+        lock (WriteLock) (Moving, MoveTarget) = (moving, target);
+    }
+
+    /// <summary>
+    /// Whether nothing is stored in, or may be written to, a slice's range in a folder. Other threads must hold
+    /// <see cref="WriteLock"/>.
+    /// </summary>
+    public bool IsUnwritten(ReplicaFolder folder, int slice) => !(folder == MoveTarget && Moving.Contains(slice))
+        && (GetFolder(slice) != folder || slices[slice] == SliceState.Missing && !_fetched.Contains(slice));
+
+    /// <summary>Whether a slice is missing and has no pieces that a later fetch could reuse.</summary>
+    public bool HasNoKnownData(int slice) => slices[slice] == SliceState.Missing && Pieces.GetPercent(slice) == 0
+        && !GetFolder(slice).Partial.Contains(slice);
+
+    /// <summary>
+    /// Whether to serve the model from the owner's own folder, now available again, instead of from donations. True if
+    /// the owner's folder (<paramref name="others"/>) has all of this replica's slices and more.
+    /// </summary>
+    public bool IsSupersededBy(SliceSet others) =>
+        !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
+
+    /// <summary>Returns the bytes, in complete pieces, of a folder's slices that the planner no longer wants.</summary>
+    public long GetDroppedBytes(ReplicaFolder folder) => Dropped.Where(slice => GetFolder(slice) == folder)
+        .Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
 
     /// <summary>Changes a slice's state.</summary>
     /// <exception cref="InvalidOperationException">The transition is not allowed.</exception>
     public void SetState(int slice, SliceState to)
     {
         var from = slices[slice];
+        if (to is SliceState.Scanning or SliceState.Fetching)
+            lock (WriteLock) _fetched.Add(slice);
         slices.SetState(slice, to);
-        if (to != SliceState.Missing) Dropped.Remove(slice);
-        LeftByOthers.Remove(slice);
+        if (to != SliceState.Missing)
+        {
+            Dropped.Remove(slice);
+            GetFolder(slice).Unfreed.Remove(slice);
+        }
+        GetFolder(slice).LeftByOthers.Remove(slice);
         if (to is SliceState.Held or SliceState.Missing) SuspectViaSharedFile.Remove(slice);
         if (to == SliceState.Held) IsDeduplicated = false;
         if (to == SliceState.Held && Repairing.Contains(slice)) _lastRepair[slice] = ++_repairs;
@@ -206,13 +257,17 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     /// <summary>Turns repairs into ordinary fetches, which continue only while the planner wants them.</summary>
     public void StopRepairs() => Repairing = SliceSet.Empty;
 
-    /// <summary>Returns a snapshot of the model's on-disk state.</summary>
-    public StoredModelSnapshot ToHeldModel() => new(
-        key, Content, donation, DiskFiles,
-        InPlace ? key.Folder : Path.Combine(SaveFolder, Content.Metainfo.Name), Held, Suspect, Repairing)
+    /// <summary>Returns the on-disk state of one of the model's folders. Thread-safe.</summary>
+    public StoredModelSnapshot GetSnapshot(ReplicaFolder folder) => new(
+        folder.Key, Content, folder.Donation, folder.Files, GetRoot(folder), GetSlicesIn(folder, Held),
+        GetSlicesIn(folder, Suspect), GetSlicesIn(folder, Repairing))
     {
         Repairs = _repairs,
     };
+
+    /// <summary>Returns the directory that the paths of a folder's files are relative to.</summary>
+    public string GetRoot(ReplicaFolder folder) =>
+        InPlace ? folder.Key.Folder : Path.Combine(folder.SaveFolder, Content.Metainfo.Name);
 
     /// <summary>Whether the slice was repaired after this verification started, making its result stale.</summary>
     public bool WasRepairedSince(SliceVerificationResult finding) =>
@@ -225,16 +280,29 @@ internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid
     public byte[] GetPriorities() =>
     [
         .. LocalPieceTracker.CreateMask(
-            Entry, Held.Slices.Concat(Fetching.Slices.Where(ShouldRequest)).Concat(Flushing.Slices))
+                Entry, Held.Slices.Concat(Fetching.Slices.Where(ShouldRequest)).Concat(Flushing.Slices))
             .Select(wanted => wanted ? (byte)1 : (byte)0),
     ];
 
     /// <summary>Returns the pieces that this node trusts: those of held and trashed slices.</summary>
-    public bool[] GetVerifiedPieces() =>
-        VerifiesOnLoad ? [] : LocalPieceTracker.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
+    public bool[] GetVerifiedPieces() => LocalPieceTracker.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
 
     /// <summary>Returns every verified piece on disk, including those of incomplete slices.</summary>
     public bool[] GetPresentPieces() => Pieces.CreateMaskWith(Trash);
+
+    /// <summary>Returns the engine's description of where a torrent of this model is stored.</summary>
+    public TorrentSpec CreateTorrentSpec(ReadOnlyMemory<byte> metainfo) => new()
+    {
+        Metainfo = metainfo,
+        SaveFolder = Folders[0].SaveFolder,
+        SlicePieces = Folders[0].Files.SlicePieces,
+        Folders = Folders.Length == 1 ? [] : Folders
+            .Select(each => new TorrentSaveFolder(each.SaveFolder, each.Files.SlicePieces, !each.IsWritable)).ToArray(),
+        PieceFolders = Folders.Length == 1 ? default : Enumerable.Range(0, Entry.Pieces)
+            .Select(piece => (byte)Folders.IndexOf(GetFolder(Entry.GetSliceIndex(piece)))).ToArray(),
+        ReadOnly = !Folders.Any(folder => folder.IsWritable),
+        Private = IsPrivate,
+    };
 
     // The model is re-added to the engine after each suspect slice is verified, which drops in-flight pieces.
     private bool ShouldRequest(int slice) => Suspect.IsEmpty || !Repairing.Contains(slice);

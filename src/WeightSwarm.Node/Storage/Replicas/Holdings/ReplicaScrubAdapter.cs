@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal sealed class ReplicaScrubAdapter(ReplicaTable table, ReplicaWorkQueue queue) : IStoredModelSource
 {
     public IReadOnlyList<StoredModelSnapshot> List() =>
-        [.. table.Models.Values.Select(replica => replica.ToHeldModel())];
+        [.. table.ListFolders().Select(each => each.Replica.GetSnapshot(each.Folder))];
 
     public Task ReportFindingAsync(SliceVerificationResult finding) => queue.ReportFindingAsync(finding);
 }

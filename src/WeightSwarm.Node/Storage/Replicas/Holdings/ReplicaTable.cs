@@ -15,11 +15,36 @@ internal sealed class ReplicaTable
 
     internal ConcurrentDictionary<Hash256, LocalReplica> Models { get; } = new();
 
+    /// <summary>For each model, the folders in donations that could not be loaded.</summary>
+    internal ConcurrentDictionary<Hash256, ImmutableArray<UnavailableFolder>> Unavailable { get; } = new();
+
     /// <summary>
     /// Whether the given replica object is still the loaded one. The model may have been unloaded and reloaded since
     /// work on it started.
     /// </summary>
     internal bool IsCurrent(LocalReplica replica) => Models.GetValueOrDefault(replica.Entry.ModelId) == replica;
+
+    /// <summary>Whether the replica is still loaded and still has the folder.</summary>
+    internal bool IsCurrent(LocalReplica replica, ReplicaFolder folder) =>
+        IsCurrent(replica) && replica.Folders.Contains(folder);
+
+    /// <summary>Finds a loaded folder and its replica; null if that folder is not loaded.</summary>
+    internal (LocalReplica Replica, ReplicaFolder Folder)? Find(LocalModelKey key) =>
+        Models.GetValueOrDefault(key.Model) is { } replica
+            && replica.Folders.FirstOrDefault(folder => folder.Key == key) is { } found ? (replica, found) : null;
+
+    /// <summary>Lists the loaded folders in one donation or, by default, all loaded folders.</summary>
+    internal List<(LocalReplica Replica, ReplicaFolder Folder)> ListFolders(Guid? donation = null) =>
+    [
+        .. from replica in Models.Values
+           from folder in replica.Folders
+           where donation is null || folder.Donation == donation
+           select (replica, folder),
+    ];
+
+    /// <summary>Lists the donations in which a model has a folder that could not be loaded.</summary>
+    internal List<Guid> ListUnavailableDonations(Hash256 model) =>
+        [.. Unavailable.GetValueOrDefault(model, []).Select(folder => folder.Donation)];
 
     /// <summary>
     /// Finds the replica that this node serves for a catalogue entry; null if there is none or its slices are numbered
@@ -57,23 +82,31 @@ internal sealed class ReplicaTable
     public (int Held, long HeldBytes, int Trash, long TrashBytes) CountSlices(Guid donation)
     {
         var (held, heldBytes, trash, trashBytes) = (0, 0L, 0, 0L);
-        foreach (var replica in Models.Values.Where(c => c.Donation == donation))
+        foreach (var (replica, folder) in ListFolders(donation))
         {
-            held += replica.Held.Count;
-            heldBytes += replica.Held.Slices.Sum(replica.Entry.GetSliceBytes);
-            trash += replica.Trash.Count;
-            trashBytes += replica.Trash.Slices.Sum(replica.Entry.GetSliceBytes);
+            var (heldHere, trashHere) =
+                (replica.GetSlicesIn(folder, replica.Held), replica.GetSlicesIn(folder, replica.Trash));
+            held += heldHere.Count;
+            heldBytes += heldHere.Slices.Sum(replica.Entry.GetSliceBytes);
+            trash += trashHere.Count;
+            trashBytes += trashHere.Slices.Sum(replica.Entry.GetSliceBytes);
         }
         return (held, heldBytes, trash, trashBytes);
     }
 
     /// <summary>Returns a donated folder's reclaimable bytes: its trash and data from cancelled fetches.</summary>
     public long GetReclaimableBytes(Guid donation) =>
-        CountSlices(donation).TrashBytes + Models.Values.Where(c => c.Donation == donation).Sum(c => c.DroppedBytes);
+        CountSlices(donation).TrashBytes + ListFolders(donation).Sum(c => c.Replica.GetDroppedBytes(c.Folder));
 
-    public ImmutableSortedDictionary<Hash256, SliceSet> GetHeldSlices(Guid donation) => Models.Values
-        .Where(c => c.Donation == donation && !c.Held.IsEmpty)
-        .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => c.Held);
+    /// <summary>
+    /// Returns the held slices in a donation and, optionally, its duplicates of slices held elsewhere.
+    /// </summary>
+    public ImmutableSortedDictionary<Hash256, SliceSet> GetHeldSlices(Guid donation, bool withDuplicates = false) =>
+        ListFolders(donation)
+            .Select(each => (each.Folder.Key.Model, Slices: SliceSet.Create(
+                each.Replica.GetSlicesIn(each.Folder, each.Replica.Held).Slices
+                    .Concat(withDuplicates ? each.Folder.Duplicates.Slices : []))))
+            .Where(each => !each.Slices.IsEmpty).ToImmutableSortedDictionary(each => each.Model, each => each.Slices);
 
     /// <summary>
     /// Fills <paramref name="buffer"/> from a file on disk, without verifying it. <paramref name="file"/> is the index
@@ -97,12 +130,20 @@ internal sealed class ReplicaTable
         var metainfo = replica.Content.Metainfo;
         for (var left = buffer; !left.IsEmpty;)
         {
-            var file = replica.DiskFiles.GetFile(piece + (int)(offset / metainfo.PieceLength));
+            var at = piece + (int)(offset / metainfo.PieceLength);
+            var slice = replica.Entry.GetSliceIndex(at);
+            var folder = replica.GetFolder(slice);
+            var file = folder.Files.GetFile(at);
             var start = (piece - file.FirstPiece) * metainfo.PieceLength + offset;
-            var part = left[..(int)Math.Clamp(file.Bytes - start, 0, left.Length)];
+            // The next slice may be in another folder.
+            var (first, count) = replica.Entry.GetPieceRange(slice);
+            var end = Math.Min(file.Bytes, (first + count - file.FirstPiece) * metainfo.PieceLength);
+            var part = left[..(int)Math.Clamp(end - start, 0, left.Length)];
             if (part.IsEmpty) throw new EndOfStreamException($"{file.Path} ends at {file.Bytes}");
-            using var handle = File.OpenHandle(Path.Combine(replica.SaveFolder, metainfo.Name, file.Path));
+            using var handle = File.OpenHandle(Path.Combine(folder.SaveFolder, metainfo.Name, file.Path));
             ReadExactly(handle, file.Path, start, part);
+            // A slice that has just been moved may have been deleted from the old folder during the read.
+            if (replica.GetFolder(slice) != folder) continue;
             offset += part.Length;
             left = left[part.Length..];
         }

@@ -1,46 +1,101 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
 /// A problem with replicas on this machine. The text names the item and the value. Text and remedy are sentences
 /// without a full stop, with commands in backticks. The model is null unless the warning is about one model.
+/// <c>IsResolved</c>, if given, tells whether the cause has gone.
 /// </summary>
 internal sealed record ReplicaWarning(
-    ReplicaWarnings.ReplicaWarningSubject Subject, string Text, string Remedy, Hash256? Model);
+    ReplicaWarnings.ReplicaWarningSubject Subject, string Text, string Remedy, Hash256? Model, Func<bool>? IsResolved);
 
 /// <summary>Active warnings about this machine's replicas, at most one per subject. Thread-safe.</summary>
-internal sealed class ReplicaWarnings
+internal sealed class ReplicaWarnings(TimeProvider time)
 {
+    // Errors whose cause cannot be checked are reported until they have not recurred for this long.
+    private static readonly TimeSpan _openFilesQuietTime = TimeSpan.FromMinutes(2),
+        _errorQuietTime = TimeSpan.FromDays(1);
+
     private readonly ConcurrentDictionary<ReplicaWarningSubject, ReplicaWarning> _warnings = new();
 
     internal IReadOnlyCollection<ReplicaWarning> All => [.. _warnings.Values];
 
     /// <summary>Sets or replaces the warning for a subject. Returns false if its text is unchanged.</summary>
-    internal bool Set(ReplicaWarningSubject subject, string text, string remedy, Hash256? model = null)
+    internal bool Set(
+        ReplicaWarningSubject subject, string text, string remedy, Hash256? model = null, Func<bool>? isResolved = null)
     {
         var isNew = !_warnings.TryGetValue(subject, out var old) || old.Text != text;
-        _warnings[subject] = new ReplicaWarning(subject, text, remedy, model);
+        _warnings[subject] = new ReplicaWarning(subject, text, remedy, model, isResolved);
         return isNew;
     }
+
+    /// <summary>Reports a failed file operation in a model's folder, with the remedy that fits the error.</summary>
+    /// <param name="folder">The model's save folder.</param>
+    /// <param name="problem">What failed; the error's message is appended.</param>
+    /// <param name="error">The cause.</param>
+    /// <param name="file">The affected file, if known.</param>
+    internal void SetFileError(string folder, string problem, Exception error, string? file = null)
+    {
+        var (subject, text) = (new ModelFilesSubject(folder), $"{problem}: {error.Message}");
+        if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
+        else if (DiskErrorClassifier.IsAccessDenied(error) && DonatedFolderStructure.GetDonation(folder) is { } donation
+            && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path && FileAccessCheck.IsWriteDenied(path))
+            Set(subject, text, $"To fix this, {FileAccessCheck.SuggestFix(donation, path)}",
+                isResolved: () => !FileAccessCheck.IsWriteDenied(path));
+        else
+            Set(subject, text, "Other nodes will replace any lost data; check `sudo dmesg` for disk errors",
+                isResolved: After(_errorQuietTime));
+    }
+
+    internal void SetTooManyOpenFiles(string detail) => Set(
+        new OpenFilesSubject(), $"The daemon has run out of file descriptors: {detail}",
+        $"No data is lost; {FileAccessCheck.OpenFileLimitRemedy}", isResolved: After(_openFilesQuietTime));
 
     /// <summary>Clears the warning for a subject, and returns whether there was one.</summary>
     internal bool Clear(ReplicaWarningSubject subject) => _warnings.TryRemove(subject, out _);
 
-    internal void ClearModel(Hash256 model)
+    internal void ClearModel(Hash256 model) => ClearAll(warning => warning.Model == model);
+
+    /// <summary>Clears the warnings about a model's folder, or about all model folders in a donation.</summary>
+    internal void ClearFolder(string folder) => ClearAll(
+        warning => warning.Subject is ModelFolderSubject each && DonatedFolderPaths.IsWithin(each.Folder, folder));
+
+    /// <summary>Clears the warnings whose cause has gone. May read file metadata.</summary>
+    internal void ClearResolved() => ClearAll(warning => warning.IsResolved?.Invoke() == true);
+
+    private void ClearAll(Func<ReplicaWarning, bool> condition)
     {
-        foreach (var (subject, warning) in _warnings)
-            if (warning.Model == model)
-                Clear(subject);
+        foreach (var entry in _warnings.Where(entry => condition(entry.Value))) _warnings.TryRemove(entry);
+    }
+
+    private Func<bool> After(TimeSpan quietTime)
+    {
+        var started = time.GetTimestamp();
+        return () => time.GetElapsedTime(started) >= quietTime;
     }
 
     internal abstract record ReplicaWarningSubject;
 
-    internal sealed record ModelFilesSubject(string Folder) : ReplicaWarningSubject;
+    internal abstract record ModelFolderSubject(string Folder) : ReplicaWarningSubject;
 
-    internal sealed record CorruptSliceSubject(string Folder, int Slice) : ReplicaWarningSubject;
+    internal sealed record ModelFilesSubject(string Folder) : ModelFolderSubject(Folder);
+
+    internal sealed record UnreadableFilesSubject(string Folder) : ModelFolderSubject(Folder);
+
+    internal sealed record MissingFilesSubject(string Folder) : ModelFolderSubject(Folder);
+
+    internal sealed record CorruptSliceSubject(string Folder, int Slice) : ModelFolderSubject(Folder);
 
     internal sealed record FullVolumeSubject(Guid Donation) : ReplicaWarningSubject;
+
+    /// <summary>A donated folder whose slices are all being verified again.</summary>
+    internal sealed record ReverifyingSubject(string Folder) : ReplicaWarningSubject;
+
+    internal sealed record OpenFilesSubject : ReplicaWarningSubject;
 
     /// <summary>Files left in a donated folder after its space was given back to the owner.</summary>
     internal sealed record LeftoverFilesSubject(string Folder) : ReplicaWarningSubject;

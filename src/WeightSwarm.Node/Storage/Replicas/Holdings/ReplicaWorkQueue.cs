@@ -4,6 +4,7 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Torrent;
 
@@ -63,9 +64,9 @@ internal sealed class ReplicaWorkQueue
 
     internal sealed record PiecesScanned(LocalReplica Replica, ImmutableArray<SliceVerificationResult> Findings) : Work;
 
-    internal sealed record Imported(LocalReplica Replica, SliceImportSourceFolder Source, long NeededBytes) : Work;
+    internal sealed record AuditFailed(Hash256 Model, int Slice) : Work;
 
-    internal sealed record StrayPiecesScanned(LocalReplica Replica, ImmutableArray<int> Slices) : Work;
+    internal sealed record Invocation(Func<CancellationToken, Task> Run, TaskCompletionSource Done) : Work;
 
     internal sealed record FilesCompared(
         LocalReplica Replica, IReadOnlyList<DuplicateFilePair> Duplicates, bool IsComplete)
@@ -153,8 +154,27 @@ internal sealed class ReplicaWorkQueue
     public Task ReportFindingAsync(SliceVerificationResult finding) =>
         RunAsync(done => new SliceChecked(finding, done));
 
-    /// <summary>Marks the queued fetches and deletions of a model (null: all models) as stale.</summary>
-    internal void DiscardQueued(Hash256? model) => _staleBefore[model ?? default] = NextSequence();
+    /// <summary>Reports that a slice was corrupt or unreadable when a peer asked for proof of it.</summary>
+    public void ReportFailedAudit(Hash256 model, int slice) => Post(new AuditFailed(model, slice));
+
+    /// <summary>Runs a function on the replica loop, between two work items, and returns its result.</summary>
+    /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
+    public async Task<T> InvokeAsync<T>(Func<CancellationToken, Task<T>> run)
+    {
+        T result = default!;
+        await RunAsync(done => new Invocation(async stopping => result = await run(stopping), done));
+        return result;
+    }
+
+    /// <summary>
+    /// Marks as stale the fetches and deletions of a model (null: all models) that the swarm core has requested so far.
+    /// </summary>
+    internal async Task DiscardRequestsAsync(SwarmInbox inbox, Hash256? model, CancellationToken stopping)
+    {
+        // After this round trip, every request that the core based on earlier reports is in the queue.
+        await inbox.QueryAsync(_ => true, stopping);
+        _staleBefore[model ?? default] = NextSequence();
+    }
 
     internal bool IsStale(Hash256 model, long sequence) =>
         sequence < _staleBefore.GetValueOrDefault(model) || sequence < _staleBefore.GetValueOrDefault(default);

@@ -20,17 +20,29 @@ internal sealed class SliceFlusher(TorrentEngineHost host, ReplicaWorkQueue queu
     public void StartFlush(LocalReplica replica, int slice, CancellationToken stopping)
     {
         replica.SetState(slice, SliceState.Flushing);
-        queue.RunInBackground(() => FlushAsync(replica, slice, stopping));
+        var folder = replica.GetFolder(slice);
+        var written = FlushEngineAsync(replica, stopping);
+        replica.EngineFlush = WaitForBothAsync(replica.EngineFlush, written);
+        queue.RunInBackground(() => FlushAsync(replica, folder, slice, written, stopping));
     }
 
-    private async Task<ReplicaWorkQueue.Work?> FlushAsync(LocalReplica replica, int slice, CancellationToken stopping)
+    private static async Task WaitForBothAsync(Task earlier, Task later) =>
+        await Task.WhenAll(earlier, later).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task FlushEngineAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        if (replica.IsShared) await host.Engine.FlushAsync(replica.Key, stopping);
+    }
+
+    private static async Task<ReplicaWorkQueue.Work?> FlushAsync(
+        LocalReplica replica, ReplicaFolder folder, int slice, Task written, CancellationToken stopping)
     {
         try
         {
-            if (replica.IsShared) await host.Engine.FlushAsync(replica.Key, stopping);
-            // The owner's files are never written to, so they need no fsync.
-            if (replica.ToHeldModel() is { InPlace: false } model)
-                await Task.Run(() => SliceFileMapper.Sync(model, slice), stopping);
+            await written;
+            // The owner's files and read-only disks are never written to, so they need no fsync.
+            if (folder.IsWritable)
+                await Task.Run(() => SliceFileMapper.Sync(replica.GetSnapshot(folder), slice), stopping);
             return new ReplicaWorkQueue.SliceFlushed(replica, slice, Problem: null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -13,26 +14,36 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// </summary>
 internal sealed partial class StoredSliceTracker(
     SwarmInbox inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
-    WorkPauseGate gate, ILogger<StoredSliceTracker> log)
+    WorkPauseGate gate, DonationGenerationCounter generations, ModelCatalogueStatusLookup listings,
+    ILogger<StoredSliceTracker> log)
 {
     // Reservations of stopped fetches whose data on disk has not been counted yet.
     private readonly List<SpaceReservation> _endedReservations = [];
 
-    // The donation of each model that is on an unavailable volume.
-    private readonly Dictionary<Hash256, Guid> _awayDonations = [];
+    // The slices that each model is advertised with, but that cannot be served now.
+    private readonly Dictionary<Hash256, SliceSet> _away = [];
+
+    /// <summary>The bytes in each donation that are promised to moves, and so are not offered to the planner.</summary>
+    public IReadOnlyDictionary<Guid, long> PlannedMoveBytes { get; set; } = new Dictionary<Guid, long>();
 
     /// <summary>Records a durably stored slice, then advertises it.</summary>
     public void Hold(LocalReplica replica, int slice)
     {
-        store.Models.MarkSliceVerified(replica.LocalKey, slice);
-        ClearSuspect(replica.LocalKey, slice);
-        if (replica.Partial.Contains(slice))
-            store.Models.Marks.SetPartial(replica.LocalKey, replica.Partial = replica.Partial.Without(slice));
+        var (model, folder) = (replica.Entry.ModelId, replica.GetFolder(slice));
+        store.Models.MarkSliceVerified(folder.Key, slice);
+        foreach (var each in replica.Folders)
+        {
+            ClearSuspect(each.Key, slice);
+            if (each.Partial.Contains(slice))
+                store.Models.Marks.SetPartial(each.Key, each.Partial = each.Partial.Without(slice));
+        }
         if (replica.Repairing.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
-        warnings.Clear(new ReplicaWarnings.ModelFilesSubject(replica.SaveFolder));
-        if (replica.Donation is { } donation)
+        if (GetAway(model).Contains(slice)) SetAway(model, GetAway(model).Without(slice));
+        if (folder.Donation is { } donation)
         {
+            warnings.Clear(new ReplicaWarnings.ModelFilesSubject(folder.SaveFolder));
+            generations.MarkChanged(donation);
             ledger.OnWriteSucceeded(donation);
             warnings.Clear(new ReplicaWarnings.FullVolumeSubject(donation));
         }
@@ -55,7 +66,7 @@ internal sealed partial class StoredSliceTracker(
     public void MarkSuspect(LocalReplica replica, int slice, string reason)
     {
         Withdraw(replica, slice, reason, SliceState.Suspect);
-        store.Scrubs.MarkSuspect(replica.LocalKey, slice);
+        store.Scrubs.MarkSuspect(replica.GetFolder(slice).Key, slice);
         PublishCapacity();
     }
 
@@ -92,8 +103,9 @@ internal sealed partial class StoredSliceTracker(
     public void Drop(LocalReplica replica, int slice)
     {
         EndReservation(replica, slice);
-        if (replica.IsScanningForStrays || replica.Partial.Contains(slice)) return;
-        if (!store.Scrubs.ListSuspect(replica.LocalKey).Contains(slice)) replica.Dropped.Add(slice);
+        var folder = replica.GetFolder(slice);
+        if (folder.Scan.IsPending || folder.Partial.Contains(slice)) return;
+        if (!store.Scrubs.ListSuspect(folder.Key).Contains(slice)) replica.Dropped.Add(slice);
     }
 
     /// <summary>
@@ -130,7 +142,7 @@ internal sealed partial class StoredSliceTracker(
     /// <summary>Tells the swarm core that this node no longer stores any slice of a model.</summary>
     public void PublishDropped(Hash256 model)
     {
-        _awayDonations.Remove(model);
+        _away.Remove(model);
         inbox.Post(new CoreInput.ModelDropped(model));
     }
 
@@ -139,20 +151,28 @@ internal sealed partial class StoredSliceTracker(
         foreach (var slice in slices) inbox.Post(new CoreInput.SliceLost(model, slice));
     }
 
-    /// <summary>Reports to the swarm core the slices recorded on a volume that is currently unavailable.</summary>
-    public void PublishAway(LocalModelFolder local)
+    /// <summary>
+    /// Reports the slices of a model that are recorded but cannot be served now, replacing the previous set. Slices of
+    /// that set which are neither away nor <paramref name="held"/> any more are reported as lost.
+    /// </summary>
+    public async Task PublishAwayAsync(
+        Entry entry, SliceSet away, SliceSet held, bool inPlace, CancellationToken stopping)
     {
-        if (table.Models.ContainsKey(local.Key.Model)) return;
-        if (!local.Verified.IsEmpty) _awayDonations[local.Key.Model] = local.Donation!.Value;
-        inbox.Post(new CoreInput.SlicesHeld(local.Key.Model, local.Verified, InPlace: false));
-        inbox.Post(new CoreInput.SlicesAway(local.Key.Model, local.Verified));
+        var model = entry.ModelId;
+        if (!away.IsEmpty && !(await listings.FindAsync(model, stopping)).Shares(entry)) away = SliceSet.Empty;
+        PublishLost(model, GetAway(model).Slices.Except(away.Slices).Except(held.Slices));
+        if (!away.IsEmpty) inbox.Post(new CoreInput.SlicesHeld(model, away, inPlace));
+        SetAway(model, away);
     }
 
-    /// <summary>
-    /// Whether a model's replica is on an unavailable volume. A model is served from only one folder, so no second
-    /// replica is started: it would block the first when the volume returns.
-    /// </summary>
-    public bool IsAway(Hash256 model) => ListAwayModels(ledger.GetStatus()).Contains(model);
+    public SliceSet GetAway(Hash256 model) => _away.GetValueOrDefault(model, SliceSet.Empty);
+
+    /// <summary>Reports some of a model's away slices as lost.</summary>
+    public void GiveUpAway(Hash256 model, SliceSet slices)
+    {
+        PublishLost(model, slices.Slices);
+        SetAway(model, SliceSet.Create(GetAway(model).Slices.Except(slices.Slices)));
+    }
 
     public void PublishProgress(LocalReplica replica)
     {
@@ -163,14 +183,16 @@ internal sealed partial class StoredSliceTracker(
 
     public void PublishCapacity()
     {
-        var donations = ledger.GetStatus();
-        var available = donations.Where(d => d is { State: DonatedFolderState.Present, IsSuspended: false })
-            .ToDictionary(d => d.Donation.Id, d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
+        var available = ledger.GetStatus().Where(d => d.AcceptsSlices).ToDictionary(
+            d => d.Donation.Id,
+            d => Math.Max(0, d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id)
+                - PlannedMoveBytes.GetValueOrDefault(d.Donation.Id)));
         var largest = available.Values.DefaultIfEmpty(0).Max();
-        // A model can only grow in its existing folder, and the owner's own files never grow.
-        var constrained = table.Models.Values.Where(c => c.Held.Count < c.Entry.Slices)
-            .Select(c => (c.Entry.ModelId, Room: c.Donation is { } id ? available.GetValueOrDefault(id) : 0))
-            .Concat(ListAwayModels(donations).Concat(store.Unshared.List()).Select(model => (ModelId: model, Room: 0L)))
+        // The owner's own files never grow, and a model cannot grow in a donation where its folder is unreadable.
+        var constrained = table.Models.Values.Where(c => c.InPlace && c.Held.Count < c.Entry.Slices)
+            .Select(c => c.Entry.ModelId).Concat(store.Unshared.List()).Select(model => (ModelId: model, Room: 0L))
+            .Concat(table.Unavailable.Keys.Select(model => (ModelId: model, Room: available.Keys
+                .Except(table.ListUnavailableDonations(model)).Select(id => available[id]).DefaultIfEmpty(0).Max())))
             .Where(m => m.Room < largest).GroupBy(m => m.ModelId, m => m.Room)
             .ToImmutableSortedDictionary(m => m.Key, m => m.Min());
         var reserved = table.Models.Values.Where(c => c.Reserved.Count > 0)
@@ -185,15 +207,18 @@ internal sealed partial class StoredSliceTracker(
         });
     }
 
-    private IEnumerable<Hash256> ListAwayModels(IEnumerable<DonatedFolderStatus> donations) => _awayDonations
-        .Where(away => donations.Any(d => d.Donation.Id == away.Value && d.State == DonatedFolderState.Away))
-        .Select(away => away.Key).Where(model => !table.Models.ContainsKey(model));
+    private void SetAway(Hash256 model, SliceSet away)
+    {
+        if (away.IsEmpty) _away.Remove(model);
+        else _away[model] = away;
+        inbox.Post(new CoreInput.SlicesAway(model, away));
+    }
 
     private void Withdraw(LocalReplica replica, int slice, string reason, SliceState to)
     {
         if (replica[slice] != SliceState.Held) return;
         PublishLost(replica.Entry.ModelId, [slice]);
-        store.Models.WithdrawSlice(replica.LocalKey, slice);
+        store.Models.WithdrawSlice(replica.GetFolder(slice).Key, slice);
         replica.SetState(slice, to);
         LogWithdrawn(replica.Entry.Model, slice, reason);
     }

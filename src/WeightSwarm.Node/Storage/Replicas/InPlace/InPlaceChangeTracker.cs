@@ -19,5 +19,5 @@ internal sealed class InPlaceChangeTracker
         _found.TryGetValue(key, out var found) && found == Format(changes);
 
     private static string Format(ImmutableArray<FileChange> changes) =>
-        string.Join('\n', changes.Select(change => change.Reason));
+        string.Join('\n', changes.Select(change => $"{change.Reason} {change.SameSizeStamp}"));
 }

@@ -16,7 +16,8 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 internal sealed partial class InPlaceFileServer(
     NodeStore store, StateFolder state, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
     StoredSliceTracker holdings, ModelTorrentManager torrents, LocalModelSeeder locals,
-    UnchangedFileRecogniser recogniser, InPlaceChangeTracker findings, ILogger<InPlaceFileServer> log)
+    UnchangedFileRecogniser recogniser, ChangedFileVerifier verifier, InPlaceChangeTracker findings,
+    ILogger<InPlaceFileServer> log)
 {
     private const int MaxListed = 5;
 
@@ -32,8 +33,8 @@ internal sealed partial class InPlaceFileServer(
         var key = new LocalModelKey(entry.ModelId, adopt.SourceFolder);
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
-            if (known.LocalKey != key && known.Held.Count == entry.Slices
-                && InPlaceSeedingFolder.FindChanges(known.LocalKey.Folder, known.Files).IsEmpty) return;
+            if (known.Folders[0].Key != key && known.Held.Count == entry.Slices
+                && InPlaceSeedingFolder.FindChanges(known.Folders[0].Key.Folder, known.Files).IsEmpty) return;
             if (!known.InPlace && adopt.Slices.Count < entry.Slices)
                 throw new IOException($"{entry.Model} is already stored in one of this node's donations");
             await torrents.UnloadAsync(known, stopping);
@@ -50,6 +51,7 @@ internal sealed partial class InPlaceFileServer(
         await ServeUnchangedAsync(
             adopt.Content, new LocalModelFolder(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices,
             stopping);
+        await holdings.PublishAwayAsync(entry, SliceSet.Empty, adopt.Slices, inPlace: true, stopping);
         queue.SignalInPlace();
     }
 
@@ -61,7 +63,8 @@ internal sealed partial class InPlaceFileServer(
             holdings.PublishDropped(model);
             await torrents.UnloadAsync(known, stopping);
         }
-        _changed.Remove(model);
+        // Files that were being verified again are still advertised as away.
+        if (_changed.Remove(model) && !table.Models.ContainsKey(model)) holdings.PublishDropped(model);
         // Remove the links first: after a crash, the rebuilder would adopt the folder that they point to.
         InPlaceSeedingFolder.Unlink(InPlaceSeedingFolder.GetSaveFolder(state, model));
         foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
@@ -80,17 +83,38 @@ internal sealed partial class InPlaceFileServer(
         local = await recogniser.RecogniseAsync(content, local, stopping);
         var changes = DetectChanges(local);
         var served = GetUnchangedSlices(content, local.Verified, changes);
-        UpdateWarning(content.Entry, local.Key, changes);
         await ServeUnchangedAsync(content, local, changes, served, stopping);
+        await ReportChangesAsync(content, local, changes, served, stopping);
         // The network still has the holding that the last run advertised.
-        holdings.PublishLost(local.Key.Model, local.Verified.Slices.Except(served.Slices));
+        holdings.PublishLost(
+            local.Key.Model,
+            local.Verified.Slices.Except(served.Slices).Except(holdings.GetAway(local.Key.Model).Slices));
     }
 
     /// <summary>
     /// Checks whether the owner's files have changed since they were hashed, and stops or resumes advertising their
     /// slices accordingly.
     /// </summary>
-    public async Task CheckAsync(LocalModelKey key, CancellationToken stopping)
+    public Task CheckAsync(LocalModelKey key, CancellationToken stopping) =>
+        CheckAsync(key, rereadsDamaged: false, stopping);
+
+    /// <summary>
+    /// Like <see cref="CheckAsync(LocalModelKey, CancellationToken)"/>, but distrusts earlier verdicts.
+    /// </summary>
+    public Task RecheckAsync(LocalModelKey key, CancellationToken stopping)
+    {
+        verifier.Reset(key);
+        return CheckAsync(key, rereadsDamaged: true, stopping);
+    }
+
+    /// <summary>Serves the files whose timestamps changed but whose contents turned out to be the same.</summary>
+    public Task OnVerifiedAsync(ChangedFileVerifier.Completed completed, CancellationToken stopping)
+    {
+        verifier.OnCompleted(completed);
+        return CheckAsync(completed.Key, rereadsDamaged: completed.Same.Count > 0, stopping);
+    }
+
+    private async Task CheckAsync(LocalModelKey key, bool rereadsDamaged, CancellationToken stopping)
     {
         var known = table.Models.GetValueOrDefault(key.Model);
         var content = known is null ? _changed.GetValueOrDefault(key.Model) : known.Content;
@@ -98,18 +122,18 @@ internal sealed partial class InPlaceFileServer(
         if (store.Entries.Get(key.Model) is { } entry && !LocalCatalogueEntryStore.HaveSameSlices(entry, content.Entry))
             return;
         // While the files were unavailable, this node may have started another replica in a donation.
-        var other = known?.LocalKey == key ? null : known;
+        var other = known?.Folders[0].Key == key ? null : known;
         if (other is not null && !other.IsSupersededBy(local.Verified)) return;
         local = await recogniser.RecogniseAsync(content, local, stopping);
         if (other is not null)
         {
-            var restored = GetUnchangedSlices(
-                content, local.Verified, InPlaceSeedingFolder.FindChanges(key.Folder, local.Files));
-            if (!other.IsSupersededBy(restored)) return;
+            var changes = DetectChanges(local);
+            verifier.Start(content, key, changes, stopping);
+            if (!other.IsSupersededBy(GetUnchangedSlices(content, local.Verified, changes))) return;
             holdings.PublishLost(key.Model, other.Held.Slices);
             await torrents.CancelAndUnloadAsync(other, stopping);
         }
-        await SyncWithFilesAsync(content, local, stopping);
+        await SyncWithFilesAsync(content, local, rereadsDamaged, stopping);
     }
 
     /// <summary>
@@ -119,25 +143,30 @@ internal sealed partial class InPlaceFileServer(
     public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
     {
         if (!replica.InPlace) return false;
-        await CheckAsync(replica.LocalKey, stopping);
+        var key = replica.Folders[0].Key;
+        await CheckAsync(key, stopping);
         if (!table.IsCurrent(replica)) return true;
-        return file is not null && InPlaceSeedingFolder.FindChanges(replica.LocalKey.Folder, replica.Files)
+        return file is not null && InPlaceSeedingFolder.FindChanges(key.Folder, replica.Files)
             .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
     }
 
-    private async Task SyncWithFilesAsync(ModelContent content, LocalModelFolder local, CancellationToken stopping)
+    private async Task SyncWithFilesAsync(
+        ModelContent content, LocalModelFolder local, bool rereadsDamaged, CancellationToken stopping)
     {
         var key = local.Key;
         var known = table.Models.GetValueOrDefault(key.Model);
         if (known is not null) known.Files = local.Files;
         var changes = DetectChanges(local);
         var served = GetUnchangedSlices(content, local.Verified, changes);
-        UpdateWarning(content.Entry, key, changes);
-        if (known is null ? HasNothingToLoad(served, key) : known.Held.Equals(served)) return;
+        var away = await ReportChangesAsync(content, local, changes, served, stopping);
+        // Loading the model again makes its damaged slices suspect, so that they are read once more.
+        var hasDamaged = rereadsDamaged
+            && store.Scrubs.ListSuspect(key).Any(slice => known?[slice] == SliceState.Missing);
+        if (known is null ? HasNothingToLoad(served, key) : known.Held.Equals(served) && !hasDamaged) return;
         // Notify the network before the engine closes the files.
         if (known is not null)
         {
-            holdings.PublishLost(key.Model, known.Held.Slices.Except(served.Slices));
+            holdings.PublishLost(key.Model, known.Held.Slices.Except(served.Slices).Except(away.Slices));
             await torrents.UnloadAsync(known, stopping);
         }
         try
@@ -152,6 +181,26 @@ internal sealed partial class InPlaceFileServer(
                 $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
                 $"Fix the problem, then run `weightswarm add {ShellText.Quote(key.Folder)}`", key.Model);
         }
+    }
+
+    /// <summary>
+    /// Warns of changed files, and starts reading those that may have only a new timestamp. Until that is known, their
+    /// slices are reported as away instead of lost. Returns those slices.
+    /// </summary>
+    private async Task<SliceSet> ReportChangesAsync(
+        ModelContent content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
+        CancellationToken stopping)
+    {
+        var certain = changes.RemoveAll(change => verifier.IsUndecided(local.Key, change));
+        if (!certain.IsEmpty || changes.IsEmpty) UpdateWarning(content.Entry, local.Key, certain);
+        verifier.Start(content, local.Key, changes, stopping);
+        // A model has one set of away slices, which belongs to its donated folders if it has any.
+        var isDonated = store.Models.ListFolders(local.Key.Model).Any(folder => !folder.InPlace);
+        var away = isDonated ? SliceSet.Empty
+            : SliceSet.Create(GetUnchangedSlices(content, local.Verified, certain).Slices.Except(served.Slices));
+        if (!isDonated || !served.IsEmpty)
+            await holdings.PublishAwayAsync(content.Entry, away, served, inPlace: true, stopping);
+        return away;
     }
 
     private ImmutableArray<FileChange> DetectChanges(LocalModelFolder local)
@@ -192,7 +241,7 @@ internal sealed partial class InPlaceFileServer(
         if (!isComplete)
             InPlaceSeedingFolder.LinkUnchanged(
                 content.Metainfo, local.Key.Folder, InPlaceSeedingFolder.GetUnchangedFolder(state, model), unchanged);
-        await locals.ServeAsync(content, local with { Verified = served }, isComplete, stopping);
+        await locals.ServeInPlaceAsync(content, local with { Verified = served }, isComplete, stopping);
     }
 
     /// <summary>
@@ -221,7 +270,10 @@ internal sealed partial class InPlaceFileServer(
         var description = string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
         var isNew = warnings.Set(
             subject, $"{entry.Model}: no longer fully served from {folder}: {description}",
-            Directory.Exists(key.Folder) && folder == key.Folder
+            changes.All(change => change.IsDenied)
+                ? $"They are served again once the daemon's user may read them: `sudo chmod -R a+rX " +
+                    $"{ShellText.Quote(folder)}`"
+                : Directory.Exists(key.Folder) && folder == key.Folder
                 ? $"Restore the original files, or run `weightswarm add {ShellText.Quote(folder)}` to serve the " +
                     "current files and clear this problem"
                 : $"Restore the original files, or run `weightswarm unshare {ShellText.Quote(entry.Model)}` to clear " +

@@ -97,6 +97,8 @@ internal static class InPlaceSeedingFolder
     private static FileChange? DetectChange(string folder, InPlaceFileStamp file)
     {
         var path = Path.Combine(folder, file.Path);
+        if (FileAccessCheck.IsReadDenied(path))
+            return new FileChange(file.Path, $"{path} cannot be read: permission denied") { IsDenied = true };
         if (FileChangeStamp.Read(path) is not { } now)
             return new FileChange(
                 file.Path, $"{(new FileInfo(path).LinkTarget is ['/', ..] target ? target : path)} is gone");
@@ -105,6 +107,9 @@ internal static class InPlaceSeedingFolder
         // A recreated empty file counts as unchanged.
         return now.Bytes > 0 && (now.ModifiedNs != file.ModifiedNs || now.Inode != file.Inode)
             ? new FileChange(file.Path, $"{path} was changed or replaced")
+            {
+                SameSizeStamp = InPlaceFileStamp.FromStamp(file.Path, now),
+            }
             : null;
     }
 }
@@ -113,4 +118,11 @@ internal static class InPlaceSeedingFolder
 /// A file that has changed since it was hashed. The path is relative to the owner's folder; the reason includes the
 /// full path.
 /// </summary>
-internal sealed record FileChange(string Path, string Reason);
+internal sealed record FileChange(string Path, string Reason)
+{
+    /// <summary>The file's new metadata if its size is unchanged, so that its contents may be too.</summary>
+    public InPlaceFileStamp? SameSizeStamp { get; init; }
+
+    /// <summary>Whether the file is merely unreadable for lack of permission.</summary>
+    public bool IsDenied { get; init; }
+}

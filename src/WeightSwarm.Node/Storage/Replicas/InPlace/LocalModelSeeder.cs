@@ -14,29 +14,42 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// </summary>
 internal sealed class LocalModelSeeder(
     NodeStore store, DonationLedger ledger, StateFolder state, StoredSliceTracker holdings,
-    ModelTorrentManager torrents, UnrecordedSliceScanner strays, IEnumerable<IModelFolderObserver> observers)
+    ModelTorrentManager torrents,  IEnumerable<IModelFolderObserver> observers)
 {
     public IReadOnlyList<LocalModelFolder> ListInDonation(Guid donation) =>
         [.. store.Models.List().Where(m => m.Donation == donation)];
 
     /// <summary>
-    /// Serves a model's verified slices. <paramref name="isComplete"/> is false if some files in the owner's own folder
-    /// have changed; the torrent engine then sees only the unchanged files.
+    /// Serves the verified slices of the owner's own files. <paramref name="isComplete"/> is false if some files have
+    /// changed; the torrent engine then sees only the unchanged files.
     /// </summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
-    public async Task ServeAsync(
+    public Task ServeInPlaceAsync(
         ModelContent content, LocalModelFolder local, bool isComplete, CancellationToken stopping)
     {
-        var (entry, folder) = (content.Entry, local.Key.Folder);
-        if (local.InPlace)
-            InPlaceSeedingFolder.Link(
-                content.Metainfo, folder, InPlaceSeedingFolder.GetSaveFolder(state, entry.ModelId));
-        var replica = CreateReplica(content, local, isComplete);
+        var (key, entry) = (local.Key, content.Entry);
+        var saveFolder = InPlaceSeedingFolder.GetSaveFolder(state, key.Model);
+        InPlaceSeedingFolder.Link(content.Metainfo, key.Folder, saveFolder);
+        var folder = new ReplicaFolder(
+            key, donation: null, isComplete ? saveFolder : InPlaceSeedingFolder.GetUnchangedFolder(state, key.Model),
+            ModelDiskLayout.CreateUncut(content.Metainfo))
+        {
+            Scan = { IsFlagged = store.Models.Marks.Has(key, ModelFolderFlag.Scan) },
+        };
+        var suspect = SliceSet.Create(store.Scrubs.ListSuspect(key));
+        var states = new SliceStates(entry.Model, entry.Slices, local.Verified, trash: SliceSet.Empty, suspect);
+        return ServeAsync(new LocalReplica(content, [folder], states) { Files = local.Files }, stopping);
+    }
+
+    /// <summary>Adds a new replica to the torrent engine, and advertises its held slices.</summary>
+    /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
+    public async Task ServeAsync(LocalReplica replica, CancellationToken stopping)
+    {
         if (!await torrents.AddAsync(replica, trustedPieces: null, stopping))
-            throw new TorrentEngineException($"{entry.Model} cannot be served from {folder}; see the log");
+            throw new TorrentEngineException(
+                $"{replica.Entry.Model} cannot be served from {replica.Folders[0].Key.Folder}; see the log");
         holdings.PublishHeld(replica);
         if (!replica.InPlace) holdings.PublishTrash(replica);
-        if (replica.NeedsScan) strays.StartScan(replica, stopping);
     }
 
     /// <summary>Stores the catalogue entry of a model that is not loaded yet, before its folder is created.</summary>
@@ -69,34 +82,24 @@ internal sealed class LocalModelSeeder(
     }
 
     /// <summary>
-    /// Gets the file layout of a model folder, and records it in the folder if it can no longer be derived from the
-    /// catalogue entry.
+    /// Describes a model's folder in an available donation. Records its file layout in the folder if that can no longer
+    /// be derived from the catalogue entry.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
-    public ModelDiskLayout OpenFiles(ModelContent content, LocalModelKey key, Guid? donation)
+    public ReplicaFolder OpenFolder(ModelContent content, LocalModelKey key, DonatedFolderStatus status)
     {
-        var areCut = donation is { } id && ledger.UsesSliceFiles(id);
-        if (areCut && store.Models.Marks.GetNumber(key, ModelFolderFlag.Cut) is { } pieces)
-            ModelDiskLayout.PinCut(key.Folder, (int)pieces);
-        return ModelDiskLayout.Open(content, areCut, key.Folder);
-    }
-
-    private LocalReplica CreateReplica(ModelContent content, LocalModelFolder local, bool isComplete)
-    {
-        var (key, entry) = (local.Key, content.Entry);
-        var trash = local.InPlace ? SliceSet.Empty : store.Trash.GetRestorable(key);
-        var suspect = SliceSet.Create(store.Scrubs.ListSuspect(key));
-        return new LocalReplica(
-            content, key, local.Donation, new SliceStates(entry.Model, entry.Slices, local.Verified, trash, suspect))
+        var (marks, areCut) = (store.Models.Marks, ledger.UsesSliceFiles(status.Donation.Id));
+        var cut = areCut ? (int?)marks.GetNumber(key, ModelFolderFlag.Cut) : null;
+        if (cut is not null && status.IsWritable) ModelDiskLayout.PinCut(key.Folder, cut.Value);
+        var original =
+            content with { Entry = content.Entry with { PiecesPerSlice = cut ?? content.Entry.PiecesPerSlice } };
+        return new ReplicaFolder(
+            key, status.Donation.Id, key.Folder, ModelDiskLayout.Open(original, areCut, key.Folder))
         {
-            SaveFolder = !local.InPlace ? key.Folder
-                : isComplete ? InPlaceSeedingFolder.GetSaveFolder(state, key.Model)
-                : InPlaceSeedingFolder.GetUnchangedFolder(state, key.Model),
-            DiskFiles = OpenFiles(content, key, local.Donation),
-            Files = local.Files,
-            Partial = store.Models.Marks.GetPartial(key),
-            NeedsScan = store.Models.Marks.Has(key, ModelFolderFlag.Scan),
-            Unscanned = local.InPlace ? SliceSet.Empty : SliceSet.All(entry.Slices),
+            Volume = status.Volume,
+            IsWritable = status.IsWritable,
+            Partial = marks.GetPartial(key),
+            Scan = { IsFlagged = marks.Has(key, ModelFolderFlag.Scan) },
         };
     }
 }

@@ -57,6 +57,18 @@ internal static class ModelSymlinkFolders
             .Select(path => isLinkFolder ? new FileInfo(path).LinkTarget ?? path : path)];
     }
 
+    /// <summary>Updates the recorded paths of link folders if the state folder has been moved or copied.</summary>
+    public static void FollowStateFolder(StateFolder state, LocalModelFolderStore models)
+    {
+        var root = GetRoot(state);
+        if (!Directory.Exists(root)) return;
+        foreach (var key in models.List().Where(local => local.InPlace).Select(local => local.Key))
+            if (Path.Combine(root, Path.GetFileName(key.Folder)) is var folder && folder != key.Folder
+                && Path.GetFileName(Path.GetDirectoryName(key.Folder)) == Path.GetFileName(root)
+                && Directory.Exists(folder))
+                models.Move(key, folder);
+    }
+
     private static bool IsLinkFolder(StateFolder state, string folder) =>
         Path.GetDirectoryName(folder) == GetRoot(state);
 

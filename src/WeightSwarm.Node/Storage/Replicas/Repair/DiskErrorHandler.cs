@@ -1,7 +1,9 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -12,45 +14,42 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Handles disk errors. The node first stops advertising data that may be lost. On a full volume nothing is lost, but
-/// new fetches back off; a broken disk's data is moved to other nodes.
+/// Handles read and write errors. The node first stops advertising data that may be lost. A full volume, a denied write
+/// and a lack of file descriptors lose nothing, so only new fetches wait; a broken disk's data is moved elsewhere.
 /// </summary>
 internal sealed partial class DiskErrorHandler(
     SwarmInbox inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
-    StoredSliceTracker holdings,
-    ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceFileServer inPlace, DonatedVolumeMonitor volumes,
-    ILogger<DiskErrorHandler> log)
+    StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceFileServer inPlace,
+    DonatedVolumeMonitor volumes, DonatedReplicaLoader loader, Clock clock, ILogger<DiskErrorHandler> log)
 {
     // Initial and maximum backoff after a failed write, in planning intervals.
     private const int InitialBackoffPlans = 5, MaxBackoffPlans = 30;
-
-    private const string CheckDiskHint =
-        "Other nodes will replace any lost data; check `sudo dmesg` for disk errors";
+    private const long RestartDelayMs = 5_000;
 
     /// <summary>Handles a read or write error that made the engine stop a torrent.</summary>
     public async Task OnFileErrorAsync(LocalReplica replica, TorrentFileError error, CancellationToken stopping)
     {
-        var (model, problem) = (replica.Entry.Model, $"{error.File}: {error.Message}");
+        var model = replica.Entry.Model;
         LogFileError(model, error.File, error.Message);
-        if (await volumes.IsAwayAsync(replica, stopping)
-            || await inPlace.IsCausedByOwnerAsync(replica, error.File, stopping)) return;
+        var isDenied = DiskErrorClassifier.IsAccessDenied(error.Errno);
+        if (await volumes.HasDiskChangedAsync(replica, stopping)
+            || await inPlace.IsCausedByOwnerAsync(replica, error.File, stopping)
+            || isDenied && await loader.ReloadIfUnreadableAsync(replica, stopping)) return;
+        var slices = SliceFileMapper.GetSlices(
+            replica.Content.Metainfo, replica.Entry, error.File, replica.Folders[0].SaveFolder).ToList();
+        var isTemporary = DiskErrorClassifier.IsOutOfDescriptors(error.Errno);
+        var isWrite = error.NoSpace || isDenied;
         var before = replica.Held;
-        // A full volume loses no held slices, and they are still served.
-        if (!error.NoSpace) WithdrawFile(replica, error);
-        if (error.NoSpace && replica.Donation is { } full)
-            warnings.Set(new ReplicaWarnings.FullVolumeSubject(full),
-                $"{model}: no space left for {error.File}; downloads are paused until space is freed",
-                "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`");
-        else warnings.Set(
-            new ReplicaWarnings.ModelFilesSubject(replica.SaveFolder), $"{model}: {problem}", CheckDiskHint);
-        await BackOffAsync(replica, error.IsDiskError, problem, stopping);
+        if (!isTemporary && !isWrite)
+            foreach (var slice in slices.Where(replica.Held.Contains))
+                holdings.MarkSuspect(replica, slice, error.Message);
+        if (isTemporary) warnings.SetTooManyOpenFiles($"{error.File}: {error.Message}");
+        else await BlameAsync(replica, error, FindSuspectFolders(replica, slices, isWrite), stopping);
         replica.StopRepairs();
         await fetcher.CancelAllAsync(replica, stopping);
-        replica.Stopped = true;
-        if (error.NoSpace) return;
-        if (replica.Held.IsEmpty && replica.Suspect.IsEmpty && replica.Trash.IsEmpty)
-            await torrents.UnloadAsync(replica, stopping);
-        else if (replica.Held.Count < before.Count) await torrents.RestartAsync(replica, stopping);
+        // On a full volume the engine goes on serving, and the next fetch restarts it.
+        replica.RestartAtMs = error.NoSpace ? long.MaxValue : clock.Now.MonotonicMs + RestartDelayMs;
+        if (replica.Held.Count < before.Count) await torrents.RestartAsync(replica, stopping);
     }
 
     /// <summary>Handles a failure to flush a slice whose pieces are all verified.</summary>
@@ -61,35 +60,52 @@ internal sealed partial class DiskErrorHandler(
         // what was written, so the slice is scanned before it is fetched again.
         replica.SetState(slice, SliceState.Missing);
         holdings.EndReservation(replica, slice);
-        if (!await volumes.IsAwayAsync(replica, stopping))
+        if (!await volumes.HasDiskChangedAsync(replica, stopping))
         {
-            warnings.Set(new ReplicaWarnings.ModelFilesSubject(replica.SaveFolder),
-                $"{replica.Entry.Model}: part {slice} cannot be written to disk: {problem.Message}", CheckDiskHint);
+            var folder = replica.GetFolder(slice);
+            warnings.SetFileError(
+                folder.SaveFolder, $"{replica.Entry.Model}: part {slice} cannot be written to disk", problem);
             var isDiskError = problem is IOException io && DiskErrorClassifier.IsDiskError(io);
-            await BackOffAsync(replica, isDiskError, problem.Message, stopping);
+            if (!DiskErrorClassifier.IsOutOfDescriptors(problem))
+                await BackOffAsync(folder, isDiskError, problem.Message, stopping);
         }
         holdings.PublishFailed(replica.Entry.ModelId, slice);
     }
 
-    /// <summary>
-    /// Stops advertising the slices that overlap a file until they are re-verified. The others are still served.
-    /// </summary>
-    private void WithdrawFile(LocalReplica replica, TorrentFileError error)
+    /// <summary>Returns the folders in which the engine may have been using a file. It does not say which.</summary>
+    private static List<ReplicaFolder> FindSuspectFolders(LocalReplica replica, List<int> slices, bool isWrite)
     {
-        foreach (var slice in SliceFileMapper
-            .GetSlices(replica.Content.Metainfo, replica.Entry, error.File, replica.SaveFolder))
-            if (replica[slice] == SliceState.Held && !replica.InPlace)
-                holdings.MarkSuspect(replica, slice, error.Message);
-            else holdings.Withdraw(replica, slice, error.Message);
+        var used = slices.Where(slice => isWrite
+            ? replica[slice] is SliceState.Fetching or SliceState.Flushing : replica[slice] != SliceState.Missing);
+        return [.. used.Select(replica.GetFolder).Distinct().DefaultIfEmpty(replica.Folders[0])];
+    }
+
+    private async Task BlameAsync(
+        LocalReplica replica, TorrentFileError error, List<ReplicaFolder> folders, CancellationToken stopping)
+    {
+        foreach (var folder in folders)
+        {
+            var file = error.File.Replace(replica.Folders[0].SaveFolder, folder.SaveFolder, StringComparison.Ordinal);
+            if (error.NoSpace && folder.Donation is { } full)
+                warnings.Set(new ReplicaWarnings.FullVolumeSubject(full),
+                    $"{replica.Entry.Model}: no space left for {file}; downloads are paused until space is freed",
+                    "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`");
+            else
+                warnings.SetFileError(
+                    folder.SaveFolder, $"{replica.Entry.Model}: {file}", new IOException(error.Message, error.Errno),
+                    file);
+            // With several candidates, verifying the suspect slices shows which disk is broken.
+            await BackOffAsync(folder, error.IsDiskError && folders.Count == 1, $"{file}: {error.Message}", stopping);
+        }
     }
 
     /// <summary>
-    /// Pauses writes to the replica's donated folder. If the disk is broken, the pause lasts until the owner donates
-    /// the folder again.
+    /// Pauses writes to a folder's donation. If the disk is broken, the pause lasts until the owner donates the folder
+    /// again.
     /// </summary>
-    private async Task BackOffAsync(LocalReplica replica, bool isDiskError, string detail, CancellationToken stopping)
+    private async Task BackOffAsync(ReplicaFolder folder, bool isDiskError, string detail, CancellationToken stopping)
     {
-        if (replica.Donation is not { } donation) return;
+        if (folder.Donation is not { } donation) return;
         var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
         if (isDiskError) disks.RecordDiskError(donation, detail);
         var plan = TimeSpan.FromMilliseconds(timings.PlanMs);

@@ -1,10 +1,14 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Torrent;
@@ -17,10 +21,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// fetched. The owner's own files stop being served but are never written to.
 /// </summary>
 internal sealed partial class SliceRepair(
-    SwarmInbox inbox, DonationLedger ledger, CorruptPieceQuarantine quarantine, DiskHealthMonitor disks,
-    ReplicaTable table,
-    ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFlusher flusher,
-    InPlaceFileServer inPlace, SharedFileDamagePropagator shared, ILogger<SliceRepair> log)
+    SwarmInbox inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
+    DiskHealthMonitor disks,
+    ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents,
+    SliceFlusher flusher, InPlaceFileServer inPlace, SharedFileDamagePropagator shared, DonatedVolumeMonitor volumes,
+    DonatedReplicaLoader loader, ILogger<SliceRepair> log)
 {
     /// <summary>
     /// Handles the result of verifying a slice. Completes once a corrupt slice is no longer advertised to peers or
@@ -45,21 +50,46 @@ internal sealed partial class SliceRepair(
         }
     }
 
+    /// <summary>
+    /// Handles a slice that this node could not prove to a peer. The database was wrong about it, and may be wrong
+    /// about the rest of the disk, so that is read again too.
+    /// </summary>
+    public async Task OnAuditFailedAsync(Hash256 model, int slice, CancellationToken stopping)
+    {
+        if (!table.Models.TryGetValue(model, out var replica) || slice >= replica.Entry.Slices
+            || replica[slice] != SliceState.Held || await volumes.HasDiskChangedAsync(replica, stopping)
+            || await inPlace.IsCausedByOwnerAsync(replica, file: null, stopping)
+            || await loader.ReloadIfUnreadableAsync(replica, stopping)) return;
+        holdings.MarkSuspect(replica, slice, "it failed an audit");
+        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
+        store.Scrubs.RequestReread(
+            replica.GetFolder(slice).Donation, model, ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs));
+    }
+
     private LocalReplica? FindReplica(SliceVerificationResult finding) =>
-        table.Models.TryGetValue(finding.Key.Model, out var replica) && replica.LocalKey == finding.Key
+        table.Models.TryGetValue(finding.Key.Model, out var replica) 
             && (finding.PiecesPerSlice ?? replica.Entry.PiecesPerSlice) == replica.Entry.PiecesPerSlice
             && finding.Bad.All(bad => replica.Entry.GetSliceIndex(bad.Piece) == finding.Slice)
+            && replica.GetFolder(finding.Slice).Key == finding.Key
             && replica[finding.Slice] is (SliceState.Held or SliceState.Suspect) ? replica : null;
 
     /// <summary>
-    /// Whether a failed verification is explained by the owner changing a file or by an unavailable volume, rather than
-    /// by corruption.
+    /// Whether a failed verification has a cause other than corruption: the owner changed a file, a volume is
+    /// unavailable, or a file cannot be opened for now.
     /// </summary>
     private async Task<bool> IsBenignAsync(
         LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
-        if (replica.Donation is { } id) return ledger.GetStatus(id) is not { State: not DonatedFolderState.Away };
-        var path = Path.Combine(replica.LocalKey.Folder, finding.Bad[0].Path);
+        if (finding.Bad.FirstOrDefault(bad => bad.Fault == PieceFault.TooManyOpenFiles) is { } unopened)
+        {
+            warnings.SetTooManyOpenFiles(unopened.Detail);
+            return true;
+        }
+        if (!replica.InPlace)
+            return await volumes.HasDiskChangedAsync(replica, stopping)
+                || finding.Bad.Any(bad => bad.Fault == PieceFault.AccessDenied)
+                && await loader.ReloadIfUnreadableAsync(replica, stopping);
+        var path = Path.Combine(finding.Key.Folder, finding.Bad[0].Path);
         if (!await inPlace.IsCausedByOwnerAsync(replica, path, stopping)) return false;
         if (replica[finding.Slice] == SliceState.Suspect) replica.SetState(finding.Slice, SliceState.Missing);
         return true;
@@ -69,16 +99,17 @@ internal sealed partial class SliceRepair(
         LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
         var fresh = finding.Bad.Where(bad => !replica.Pieces.IsBad(bad.Piece)).ToImmutableArray();
+        var folder = replica.GetFolder(finding.Slice);
         holdings.MarkSuspect(replica, finding.Slice, finding.Bad[0].Detail);
         shared.OnCorruptionFound(replica, finding);
         // Continue only once peers have been notified and the withdrawal would survive a crash.
         var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
         if (!SharedFileDamagePropagator.IsKnown(replica, finding))
-            disks.RecordFinding(replica.ToHeldModel(), finding, timings);
+            disks.RecordFinding(replica.GetSnapshot(folder), finding, timings);
         if (fresh.IsEmpty) return;
         foreach (var bad in fresh) replica.Pieces.MarkCorrupt(bad.Piece);
         await torrents.CloseAsync(replica, stopping);
-        await Task.Run(() => quarantine.Add(replica.ToHeldModel(), fresh), stopping);
+        if (folder.IsWritable) await Task.Run(() => quarantine.Add(replica.GetSnapshot(folder), fresh), stopping);
         await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
     }
 
@@ -87,14 +118,17 @@ internal sealed partial class SliceRepair(
     {
         var slice = finding.Slice;
         replica.Pieces.ApplySliceCheck(slice, finding.Bad.Select(bad => bad.Piece));
+        var folder = replica.GetFolder(slice);
         // Never write to a disk that has read errors, or to the owner's files.
-        var willFetch = !replica.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
-            && (replica.IsShared || finding.Bad.IsEmpty);
-        if (!willFetch && !replica.IsShared) replica.Partial = replica.Partial.With(slice);
-        if (willFetch) ExportedFileWriteProtector.Unprotect(replica, slice);
-        if (willFetch) replica.StartRepair(slice);
-        else holdings.PublishFailed(replica.Entry.ModelId, slice);
-        if (!finding.Bad.IsEmpty) ReportDamage(replica, finding, willFetch);
+        var willFetch = folder.IsWritable && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
+            && (replica.IsShared || finding.Bad.IsEmpty) && await TryReserveAsync(replica, finding, stopping);
+        if (willFetch)
+        {
+            ExportedFileWriteProtector.Unprotect(replica, slice);
+            replica.StartRepair(slice);
+        }
+        else if (!finding.Bad.IsEmpty) await GiveUpAsync(replica, folder, finding, stopping);
+        if (!finding.Bad.IsEmpty) ReportDamage(replica, folder, finding, willFetch);
         var pieces = await torrents.GetPiecesAsync(replica, stopping);
         if (pieces is null || !replica.Pieces.Matches(pieces, slice)) await torrents.ReloadAsync(replica, stopping);
         if (!table.IsCurrent(replica)) return;
@@ -104,25 +138,69 @@ internal sealed partial class SliceRepair(
             if (!finding.Bad.IsEmpty) await torrents.ConnectAsync(replica, stopping);
             flusher.FlushIfComplete(replica, slice, stopping);
         }
-        else if (replica.InPlace && finding.Bad.IsEmpty) flusher.StartFlush(replica, slice, stopping);
+        else if (finding.Bad.IsEmpty) flusher.StartFlush(replica, slice, stopping);
         else replica.SetState(slice, SliceState.Missing);
     }
 
-    private void ReportDamage(LocalReplica replica, SliceVerificationResult finding, bool willFetch)
+    /// <summary>Reserves space for the pieces that are absent. Corrupt ones are overwritten and need none.</summary>
+    private async Task<bool> TryReserveAsync(
+        LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
-        var (slice, folder) = (finding.Slice, replica.LocalKey.Folder);
+        var (slice, donation) = (finding.Slice, replica.GetFolder(finding.Slice).Donation!.Value);
+        var model = replica.GetSnapshot(replica.GetFolder(slice));
+        if (finding.Bad.All(bad => bad.Fault is PieceFault.HashMismatch or PieceFault.AccessDenied)) return true;
+        var bytes = replica.Entry.GetSliceBytes(slice) - await Task.Run(
+            () => FolderContents.CountDataBytes(model, slice));
+        if (bytes <= 0) return true;
+        holdings.EndReservation(replica, slice);
+        // The recorded usage may still include the data that has gone.
+        if (ledger.GetStatus(donation)?.AvailableBytes < bytes) await ledger.RecountAsync(donation, stopping);
+        if (ledger.TryReserve(donation, bytes) is not { } reservation) return false;
+        replica.Reserved[slice] = reservation;
+        replica.PartlyCounted.Add(slice);
+        return true;
+    }
+
+    /// <summary>Leaves a damaged slice to the planner. Its intact pieces are kept if no peer has the slice.</summary>
+    private async Task GiveUpAsync(
+        LocalReplica replica, ReplicaFolder folder, SliceVerificationResult finding, CancellationToken stopping)
+    {
+        holdings.PublishFailed(folder.Key.Model, finding.Slice);
+        if (replica.InPlace) return;
+        var unobtainable = await inbox.QueryAsync(
+            core => ModelSourcePeers.GetSlicesNotHeldByPeers(core, replica.Entry), stopping);
+        if (!replica.IsShared || unobtainable.Contains(finding.Slice))
+            store.Models.Marks.SetPartial(folder.Key, folder.Partial = folder.Partial.With(finding.Slice));
+    }
+
+    private void ReportDamage(
+        LocalReplica replica, ReplicaFolder folder, SliceVerificationResult finding, bool willFetch)
+    {
+        var (slice, path, first) = (finding.Slice, folder.Key.Folder, finding.Bad[0]);
         var bytes = finding.Bad.Sum(bad => replica.Content.Metainfo.GetPieceBytes(bad.Piece));
         LogMending(replica.Entry.Model, slice, finding.Bad.Length, bytes, willFetch ? "fetched again" : "lost");
+        bool IsOver() => !table.IsCurrent(replica, folder) || replica[slice] == SliceState.Held;
+        if (!replica.InPlace && first.Fault == PieceFault.Missing)
+        {
+            var file = Path.Combine(replica.GetRoot(folder), first.Path);
+            if (willFetch || folder.Partial.Contains(slice))
+                warnings.Set(
+                    new ReplicaWarnings.MissingFilesSubject(path), $"{replica.Entry.Model}: {file} is missing",
+                    "If the donation is on a pool of disks, mount all of them, for example with `sudo mount -a`. The " +
+                    "file is served again when it reappears, or is fetched from a node that has it",
+                    replica.Entry.ModelId, () => IsOver() || File.Exists(file));
+            return;
+        }
         if (willFetch) return;
         warnings.Set(
-            new ReplicaWarnings.CorruptSliceSubject(folder, slice),
-            $"{replica.Entry.Model}: part {slice} is no longer shared from {folder}: {finding.Bad[0].Detail}",
+            new ReplicaWarnings.CorruptSliceSubject(path, slice),
+            $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
             replica.InPlace
                 ? "Your files are never modified: restore the original data, for example with `weightswarm restore " +
-                    $"{ShellText.Quote(replica.Entry.Model)} DIR`, then run `weightswarm add {ShellText.Quote(folder)}`"
+                    $"{ShellText.Quote(replica.Entry.Model)} DIR`, then run `weightswarm add {ShellText.Quote(path)}`"
                 : replica.IsShared ? "Other nodes will replace it"
                 : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",
-            replica.Entry.ModelId);
+            replica.Entry.ModelId, replica.InPlace ? null : IsOver);
     }
 
     [LoggerMessage(2070, LogLevel.Warning,

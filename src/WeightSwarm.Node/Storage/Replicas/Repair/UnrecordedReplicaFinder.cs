@@ -31,25 +31,34 @@ internal sealed partial class UnrecordedReplicaFinder(
         while (true)
         {
             var inputs = await ReadInputsAsync(stopping);
-            try
-            {
-                await RebuildAsync(stopping);
-            }
-            catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
-            {
-                // A donation's volume can disappear at any time. It is searched again when it returns.
-                LogNotReadable(e.Message);
-            }
+            await SearchAsync(stopping);
             var dueMs = clock.Now.MonotonicMs + inputs.Timings.PlanMs;
             do await Task.Delay(_pollInterval, clock.Time, stopping);
             while (clock.Now.MonotonicMs < dueMs && inputs == await ReadInputsAsync(stopping));
         }
     }
 
+    /// <summary>Runs one search, and queues what it finds for the replica loop. Thread-safe.</summary>
+    public async Task SearchAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await RebuildAsync(cancellation);
+        }
+        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        {
+            // A donation's volume can disappear at any time. It is searched again when it returns.
+            LogNotReadable(e.Message);
+        }
+    }
+
+    private static bool IsSearched(DonatedFolderStatus status) =>
+        status.State is DonatedFolderState.Present or DonatedFolderState.Draining;
+
     private Task<SearchTriggerState> ReadInputsAsync(CancellationToken cancellation)
     {
         var (entries, donations) =
-            (store.Entries.Snapshot, ledger.GetStatus().Count(d => d.State == DonatedFolderState.Present));
+            (store.Entries.Snapshot, ledger.GetStatus().Count(IsSearched));
         return inbox.QueryAsync(
             core => new SearchTriggerState(
                 entries, donations, core?.View?.Models.Length ?? 0, core?.Charter?.Policy.Timings ?? Timings.Real),
@@ -64,8 +73,7 @@ internal sealed partial class UnrecordedReplicaFinder(
         foreach (var (model, saveFolder) in ListModelFolders(Path.Combine(state.FolderPath, "in-place")))
             if (!inPlace.Contains(model) && InPlaceSeedingFolder.FindOwnerFolder(saveFolder) is { } ownerFolder)
                 await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
-        foreach (var donation in ledger.GetStatus().Where(d => d.State == DonatedFolderState.Present)
-            .Select(d => d.Donation))
+        foreach (var donation in ledger.GetStatus().Where(IsSearched).Select(d => d.Donation))
             foreach (var (model, folder) in ListModelFolders(DonatedFolderStructure.GetModelsFolder(donation.Path)))
                 if (!folders.Contains(new LocalModelKey(model, folder)))
                     await RebuildAsync(new LocalModelKey(model, folder), donation.Id, cancellation);

@@ -17,6 +17,8 @@ internal sealed partial class ModelTorrentManager(
     V1TorrentSeeder v1Torrents,
     ReplicaTable table, ModelCatalogueStatusLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
 {
+    private static readonly TimeSpan _flushTimeout = TimeSpan.FromSeconds(5);
+
     private long _additions;
 
     private ITorrentEngine Engine => host.Engine;
@@ -35,20 +37,16 @@ internal sealed partial class ModelTorrentManager(
             (replica.Listing, replica.IsShared) = (listing.State, listing.Shares(replica.Entry));
             replica.IsPrivate = listing.IsPrivate;
         }
-        replica.Addition = ++_additions;
+        (replica.Addition, replica.NeedsReload) = (++_additions, false);
         try
         {
-            replica.Key = !replica.IsShared ? "" : await Engine.AddAsync(new TorrentSpec
+            var spec = replica.CreateTorrentSpec(replica.Content.Metainfo.ToEngineBytes()) with
             {
-                Metainfo = replica.Content.Metainfo.ToEngineBytes(),
-                SaveFolder = replica.SaveFolder,
-                SlicePieces = replica.DiskFiles.SlicePieces,
                 PiecePriorities = replica.GetPriorities(),
                 VerifiedPieces = trustedPieces ?? replica.GetVerifiedPieces(),
-                ReadOnly = replica.InPlace,
-                Private = replica.IsPrivate,
                 AdditionId = replica.Addition,
-            }, stopping);
+            };
+            replica.Key = !replica.IsShared ? "" : await Engine.AddAsync(spec, stopping);
         }
         catch (TorrentEngineException e)
         {
@@ -62,14 +60,17 @@ internal sealed partial class ModelTorrentManager(
     /// <summary>Closes a model's files in the engine, so that they can be modified until it is reopened.</summary>
     public async Task CloseAsync(LocalReplica replica, CancellationToken stopping)
     {
+        // Removing the torrent would fail a flush that is waiting for it.
+        await replica.EngineFlush.WaitAsync(_flushTimeout, stopping)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await v1Torrents.DropAsync(replica, stopping);
         if (replica.IsShared) await Engine.RemoveAsync(replica.Key, stopping);
-        replica.Stopped = false;
+        replica.RestartAtMs = null;
     }
 
     /// <summary>
     /// Adds a model to the BitTorrent engine again after its files were closed. If the engine rejects it, none of its
-    /// slices are advertised any more.
+    /// slices are advertised until it is loaded again.
     /// </summary>
     public async Task ReopenAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
     {
@@ -79,8 +80,7 @@ internal sealed partial class ModelTorrentManager(
             return;
         }
         table.Models.TryRemove(replica.Entry.ModelId, out _);
-        foreach (var slice in replica.Held.Slices)
-            holdings.Withdraw(replica, slice, "the torrent engine could not reopen it");
+        holdings.PublishLost(replica.Entry.ModelId, replica.Held.Slices);
         FailFetches(replica);
     }
 
@@ -111,10 +111,14 @@ internal sealed partial class ModelTorrentManager(
         await ReopenAsync(replica, trustedPieces: null, stopping);
     }
 
-    public Task CancelAndUnloadAsync(LocalReplica replica, CancellationToken stopping)
+    public Task CancelAndUnloadAsync(LocalReplica replica, CancellationToken stopping) =>
+        CancelAndUnloadAsync(replica, Timeout.InfiniteTimeSpan, stopping);
+
+    /// <summary>Fails a model's fetches and unloads it. Returns whether the engine closed its files in time.</summary>
+    public Task<bool> CancelAndUnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
     {
         FailFetches(replica);
-        return UnloadAsync(replica, stopping);
+        return UnloadAsync(replica, timeout, stopping);
     }
 
     /// <summary>Stops serving and fetching a model. Its files and records are kept.</summary>
@@ -122,13 +126,13 @@ internal sealed partial class ModelTorrentManager(
         UnloadAsync(replica, Timeout.InfiniteTimeSpan, stopping);
 
     /// <summary>Stops serving and fetching a model. Returns whether the engine closed its files in time.</summary>
-    public async Task<bool> UnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
+    private async Task<bool> UnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
     {
         foreach (var slice in replica.Reserved.Keys.ToList()) holdings.EndReservation(replica, slice);
         var isV1Removed = await v1Torrents.DropAsync(replica, timeout, stopping);
         var isRemoved = !replica.IsShared
             || await host.RemoveAsync(replica.Key, isV1Removed ? timeout : TimeSpan.Zero, stopping);
-        replica.Stopped = false;
+        replica.RestartAtMs = null;
         replica.Origin?.Dispose();
         table.Models.TryRemove(replica.Entry.ModelId, out _);
         return isV1Removed && isRemoved;

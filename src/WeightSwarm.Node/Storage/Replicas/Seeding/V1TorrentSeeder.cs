@@ -22,16 +22,13 @@ internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1
         replica.V1Held = replica.Held;
         try
         {
-            replica.V1Key = await host.Engine.AddAsync(new TorrentSpec
+            var spec = replica.CreateTorrentSpec(replica.Content.Metainfo.ToVersion1Bytes()) with
             {
-                Metainfo = replica.Content.Metainfo.ToVersion1Bytes(),
-                SaveFolder = replica.SaveFolder,
-                SlicePieces = replica.DiskFiles.SlicePieces,
                 PiecePriorities = new byte[replica.Entry.Pieces],
                 VerifiedPieces = replica.GetVerifiedPieces(),
                 ReadOnly = true,
-                Private = replica.IsPrivate,
-            }, stopping);
+            };
+            replica.V1Key = await host.Engine.AddAsync(spec, stopping);
         }
         catch (TorrentEngineException e)
         {

@@ -176,16 +176,16 @@ public sealed class ReplicationPlannerTests
             (PlanAction.Blocked, "no space: the part needs 67.1 MB, 14.2 MB free"), (step.Action, step.Reason));
     }
 
-    /// <summary>A model can grow only in the donation that holds it, even if another donation has space.</summary>
+    /// <summary>A model that is served in place cannot grow, even if a donation has space.</summary>
     [Fact]
-    public void Plan_FullDonation_BlocksOnlyItsOwnModels()
+    public void Plan_NoSpaceForOneModel_BlocksOnlyThatModel()
     {
         var swarm = OneSlice().Node(2);
         var model = SwarmFixture.Model(0, 1).ModelId;
         var freeByModel = ImmutableSortedDictionary<Hash256, long>.Empty.Add(model, 14_200_000);
         var step = GetStep(swarm, SwarmFixture.CreateSituation() with { FreeBytesByModel = freeByModel });
         const string reason =
-            "no space in the donation that holds this model: the part needs 67.1 MB, 14.2 MB free there";
+            "no space for this model here: it is unshared, served from the owner's folder, or unreadable";
         Assert.Equal((PlanAction.Blocked, reason), (step.Action, step.Reason));
         var other = freeByModel.Remove(model).Add(SwarmFixture.Model(1, 1).ModelId, 0);
         Assert.NotEqual(PlanAction.Blocked,

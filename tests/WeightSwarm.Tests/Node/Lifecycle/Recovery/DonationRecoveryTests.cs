@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Networking.Manifests;
@@ -146,7 +147,9 @@ public sealed class DonationRecoveryTests : IDisposable
         File.Delete(DonatedFolderMarkerFile.GetPath(Donation));
         Assert.Contains("--take-over", _ledger.GetStatus(id)!.Reason);
         Assert.Equal(id, TakeOver(Quota).Donation!.Id);
-        Assert.True(_ledger.IncrementGeneration(id));
+        Assert.Equal(
+            DonatedFolderAge.NewerThanDatabase,
+            new DonationGenerationCounter(_store.Donations, _ledger).Compare(_ledger.GetStatus(id)!));
     }
 
     [Fact]

@@ -129,7 +129,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         Assert.True(store.Models.Find(_inPlace)!.Verified.IsEmpty);
         Assert.Equal([0, 1], store.Scrubs.ListSuspect(_inPlace));
         // The folder's generation is higher, which marks the store as stale and forces a full re-verification.
-        Assert.Equal(0, store.Donations.GetGeneration(_donation.Id));
+        Assert.Equal((0, 0), store.Donations.GetGenerations(_donation.Id));
     }
 
     [Fact]
@@ -276,7 +276,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
             store.Models.MarkSliceVerified(key, 0);
             store.Models.MarkSliceVerified(key, 1);
         }
-        store.Donations.SaveGeneration(_donation.Id, 4);
+        store.Donations.SaveGenerations(_donation.Id, 4, 4);
         if (withBackup) store.SaveBackup(CancellationToken.None);
         // Advance the sequence past the backup, with the clock frozen.
         for (var n = 0; n < 5_000; n++) store.Sequence.Next(Now);

@@ -111,15 +111,16 @@ public sealed class LocalModelFolderStoreTests : IDisposable
     }
 
     [Fact]
-    public void DeleteDonation_WhileItHoldsAModel_IsRejected()
+    public void DeleteDonation_ForgetsItsModels_AndTheirPendingDeletion()
     {
         using var store = StoreFiles.Open(_folder);
         store.Donations.Save(_donation);
         store.Models.Add(_inDonation, _donation.Id, []);
-        Assert.False(store.Donations.Delete(_donation.Id));
-        Assert.Equal([_donation], store.Donations.List());
-        store.Models.Remove(_inDonation);
-        Assert.True(store.Donations.Delete(_donation.Id));
+        store.Models.MarkForDeletion(_inDonation.Model);
+        Assert.True(store.Donations.HasModels(_donation.Id));
+        store.Donations.Delete(_donation.Id);
+        Assert.Empty(store.Models.ListIds());
+        Assert.Empty(store.Models.Marks.List(ModelFolderFlag.Delete));
         Assert.Empty(store.Donations.List());
     }
 }

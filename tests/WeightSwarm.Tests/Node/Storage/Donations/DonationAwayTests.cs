@@ -88,13 +88,30 @@ public sealed class DonationAwayTests : IDisposable
         AssertAway("is not a marker file");
     }
 
-    [Fact]
-    public void ReadOnlyVolume_IsAway()
+    [Theory]
+    [InlineData(true, DonatedFolderState.Draining)]
+    [InlineData(false, DonatedFolderState.Present)]
+    internal void UnwritableFolder_IsAvailable_ButTakesNothing(bool isReadOnly, DonatedFolderState expected)
     {
-        _volumes.Change(1, v => v with { NotWritableReason = "Read-only file system" });
-        AssertAway("Read-only file system");
-        _volumes.Change(1, v => v with { NotWritableReason = null });
+        _volumes.Change(1, v => v with { NotWritableReason = "no writing", IsReadOnly = isReadOnly });
+        var status = _ledger.GetStatus(_donation.Id)!;
+        Assert.Equal((expected, false), (status.State, status.IsWritable));
+        Assert.Contains("no writing", status.Reason, StringComparison.Ordinal);
+        Assert.Null(_ledger.Choose(0));
+        _volumes.Change(1, v => v with { NotWritableReason = null, IsReadOnly = false });
         AssertPresent();
+    }
+
+    [Fact]
+    public void SwappedMountPoints_AreSortedOutByDonatingEach()
+    {
+        var other = _ledger.Donate(Giga, _disk.At("b")).Donation!;
+        Directory.Move(_disk.At("a"), _disk.At("spare"));
+        Directory.Move(_disk.At("b"), _disk.At("a"));
+        Directory.Move(_disk.At("spare"), _disk.At("b"));
+        Assert.Equal(other.Id, _ledger.Donate(Giga, _disk.At("a")).Donation!.Id);
+        Assert.Equal(_donation.Id, _ledger.Donate(Giga, _disk.At("b")).Donation!.Id);
+        Assert.All(CreateLedger().GetStatus(), status => Assert.Equal(DonatedFolderState.Present, status.State));
     }
 
     /// <summary>

@@ -120,8 +120,8 @@ public sealed class DonationLedgerTests : IDisposable
     public void RecoverDefault_AfterStoreLoss_RecoversOwnFolder()
     {
         var donation = _ledger.Donate(5 * Giga, null).Donation!;
-        _ledger.IncrementGeneration(donation.Id);
-        Assert.True(_store.Donations.Delete(donation.Id));
+        new DonationGenerationCounter(_store.Donations, _ledger).Update(_ledger.GetStatus(donation.Id)!);
+        _store.Donations.Delete(donation.Id);
         _ledger = CreateLedger();
         _ledger.RecoverDefault();
         var found = Assert.Single(_ledger.GetStatus()).Donation;
@@ -191,7 +191,7 @@ public sealed class DonationLedgerTests : IDisposable
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
         File.WriteAllBytes(_disk.At("a", "models", "weights"), new byte[100_000]);
-        Assert.True(_store.Donations.Delete(donation.Id));
+        _store.Donations.Delete(donation.Id);
         _ledger = CreateLedger();
 
         var recovered = Donate(10 * Giga, _disk.At("a"));
@@ -272,18 +272,6 @@ public sealed class DonationLedgerTests : IDisposable
         Assert.Empty(_ledger.GetStatus());
         Assert.Empty(_store.Donations.List());
         Assert.True(_ledger.Forget(donation.Id));
-    }
-
-    [Fact]
-    public void IncrementGeneration_StaleStore_IsReportedOnce()
-    {
-        var id = Donate(Giga, Path.Combine(_disk.Root, "given")).Id;
-        Assert.False(_ledger.IncrementGeneration(id));
-        var backup = _store.Donations.GetGeneration(id);
-        Assert.False(_ledger.IncrementGeneration(id));
-        _store.Donations.SaveGeneration(id, backup);
-        Assert.True(_ledger.IncrementGeneration(id));
-        Assert.False(_ledger.IncrementGeneration(id));
     }
 
     [Fact]

@@ -190,8 +190,8 @@ public sealed class ReplicaLoopTests : IAsyncDisposable
 /// <summary>When a donation is full of released slices, the trash is emptied to make space for new fetches.</summary>
 public sealed class ReplicaSpaceTests : IAsyncDisposable
 {
-    // Enough for the model's files plus half a slice.
-    private readonly ReplicaRig _rig = new(quota: 300_000);
+    // Enough for either slice, but not for both.
+    private readonly ReplicaRig _rig = new(quota: 200_000);
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

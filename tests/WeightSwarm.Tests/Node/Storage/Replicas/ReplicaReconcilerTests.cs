@@ -2,8 +2,6 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 
@@ -80,7 +78,7 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         await _rig.ResumeAsync();
 
         await _rig.SetListingAsync(ModelCatalogueState.Catalogued, Reslice(piecesPerSlice));
-        await _rig.WaitUntilAsync(() => !_rig.Loaded.IsScanningForStrays, "the scan");
+        await _rig.TickUntilAsync(() => !_rig.Loaded.Folders[0].Scan.IsPending, "the scan");
         await _rig.GetStepsAsync();
         _rig.AssertOrder("core: held [1]", "core: dropped", $"core: held [{held}]");
         // Unsharing immediately deletes a folder that has no slices; a new entry must not make this one appear empty.
@@ -137,28 +135,6 @@ public sealed class ReplicaReconcilerTests : IAsyncDisposable
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
         Assert.Empty(_rig.Store.Models.Marks.List(ModelFolderFlag.Scan));
         Assert.DoesNotContain("core: verified 0", await _rig.GetStepsAsync());
-    }
-
-    [Fact]
-    public async Task SlicesOnASecondDisk_AreImported_OnceThereIsSpace()
-    {
-        await _rig.HoldAsync(0);
-        File.Delete(_rig.GetFilePath("b"));
-        var ledger = _rig.Get<DonationLedger>();
-        var second = ledger.Donate(10_000_000, _rig.At("second")).Donation!;
-        var key = _rig.Key with { Folder = DonatedFolderStructure.GetModelFolder(second.Path, _rig.Key.Model) };
-        ScrubbedModel.Write(Path.Combine(key.Folder, _rig.Content.Metainfo.Name));
-        using (ledger.TryReserve(_rig.Donation.Id, ledger.GetStatus(_rig.Donation.Id)!.AvailableBytes))
-        {
-            var local = new LocalModelFolder(key, second.Id, SliceSet.Empty, []);
-            _rig.Queue.Post(new ReplicaWorkQueue.Rebuild(local, _rig.Content.Entry));
-            await _rig.TickAsync();
-            await _rig.WaitUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count > 0, "the warning");
-            Assert.False(File.Exists(_rig.GetFilePath("b")));
-        }
-        await _rig.TickUntilAsync("core: verified 1");
-        _rig.AssertIntact();
-        Assert.Empty(_rig.Get<ReplicaWarnings>().All);
     }
 
     private Entry Reslice(int piecesPerSlice)

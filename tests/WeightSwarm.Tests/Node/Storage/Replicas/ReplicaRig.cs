@@ -4,6 +4,7 @@ using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Hosting;
 using WeightSwarm.Node.Networking.Manifests;
@@ -110,10 +111,14 @@ internal sealed class ReplicaRig : IAsyncDisposable
     /// <summary>Returns a path in the test's temporary folder.</summary>
     public string At(string name) => _folder.At(name);
 
-    /// <summary>Writes the model into the donation and loads it with the given slices held.</summary>
+    /// <summary>Writes the given slices into the donation, with holes for the others, and loads the model.</summary>
     public async Task HoldAsync(params int[] held)
     {
         await RecordAsync(held);
+        var others = SliceSet.Create(Enumerable.Range(0, ScrubbedModel.Slices).Except(held));
+        SliceEraser.Erase(
+            Content, ModelDiskLayout.CreateUncut(Content.Metainfo), Key.Folder, others, SliceSet.Create(held));
+        await Get<DonationLedger>().RecountAsync(Donation.Id, CancellationToken.None);
         await ResumeAsync();
     }
 
@@ -163,14 +168,17 @@ internal sealed class ReplicaRig : IAsyncDisposable
         WaitUntilAsync(() => _steps.Count(s => s == step) >= times, step);
 
     /// <summary>Advances time one second at a time until a step occurs.</summary>
-    public Task TickUntilAsync(string step) => WaitUntilAsync(
+    public Task TickUntilAsync(string step) => TickUntilAsync(() => _steps.Contains(step), step);
+
+    /// <summary>Advances time one second at a time until a condition holds.</summary>
+    public Task TickUntilAsync(Func<bool> condition, string what) => WaitUntilAsync(
         () =>
         {
             ((JumpingTime)Get<TimeProvider>()).Advance(1_000);
             Queue.Post(new ReplicaWorkQueue.Refresh());
-            return _steps.Contains(step);
+            return condition();
         },
-        step);
+        what);
 
     /// <summary>Runs the periodic update once, and waits for it.</summary>
     public Task TickAsync(long afterMs = 1_000)

@@ -1,0 +1,76 @@
+using System.Runtime.InteropServices;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>Checks this process's permissions on absolute paths, and suggests the command that grants them.</summary>
+internal static class FileAccessCheck
+{
+    /// <summary>The remedy for running out of file descriptors, phrased to follow a colon.</summary>
+    public const string OpenFileLimitRemedy =
+        "this is retried automatically; if it recurs, raise the daemon's limit on open files (LimitNOFILE in " +
+        "systemd, ulimit -n in a shell)";
+
+    private const int Read = 4, Write = 2, Search = 1; // R_OK, W_OK, X_OK
+
+    /// <summary>Whether reading a path fails for lack of permission, and not because it is missing.</summary>
+    public static bool IsReadDenied(string path) => IsDenied(path, Read);
+
+    /// <summary>Whether writing a path, or creating it in its nearest existing parent, is not permitted.</summary>
+    public static bool IsWriteDenied(string path)
+    {
+        while (!Path.Exists(path) && Path.GetDirectoryName(path) is { } parent) path = parent;
+        return IsDenied(path, Write);
+    }
+
+    /// <summary>
+    /// Returns a folder, or the first entry below it, that may not be written; null if there is none.
+    /// </summary>
+    public static string? FindUnwritable(string folder) => IsWriteDenied(folder) ? folder
+        : !Directory.Exists(folder) ? null
+        : Directory.EnumerateFileSystemEntries(folder, "*", new EnumerationOptions { RecurseSubdirectories = true })
+            .FirstOrDefault(IsWriteDenied);
+
+    /// <summary>
+    /// Returns advice, with the command in backticks, that gives this process access to <paramref name="path"/> in
+    /// <paramref name="folder"/>. The folder must be one that the daemon is meant to own.
+    /// </summary>
+    public static string SuggestFix(string folder, string path)
+    {
+        if (FindClosedParent(folder) is { } parent)
+            return $"let the daemon's user enter {parent}: `sudo chmod o+x {ShellText.Quote(parent)}`";
+        // A user without an entry in the password database has no name.
+        var user = Environment.UserName.Length > 0 ? $"{Environment.UserName}:" : $"{FileOwner.CurrentUserId}";
+        var chown = $"sudo chown -R {user} {ShellText.Quote(folder)}";
+        // Write permission is added to folders only, because exported files are read-only on purpose.
+        return HasOwnerPermissions(path) ? $"make the daemon's user its owner: `{chown}`"
+            : $"restore the daemon's access: `{chown} && sudo chmod -R u+rX {ShellText.Quote(folder)} && " +
+                $"sudo find {ShellText.Quote(folder)} '(' -type d -o -links 1 ')' -exec chmod u+w {{}} +`";
+    }
+
+    private static bool IsDenied(string path, int mode) =>
+        Libc.Access(path, mode) != 0 && DiskErrorClassifier.IsAccessDenied(Marshal.GetLastPInvokeError());
+
+    private static string? FindClosedParent(string folder)
+    {
+        string? closed = null;
+        for (var at = Path.GetDirectoryName(folder); at is not null; at = Path.GetDirectoryName(at))
+            if (IsDenied(at, Search)) closed = at;
+        return closed;
+    }
+
+    /// <summary>Whether changing the owner is enough: the nearest visible entry is another user's and usable.</summary>
+    private static bool HasOwnerPermissions(string path)
+    {
+        const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        while (!Path.Exists(path) && Path.GetDirectoryName(path) is { } parent) path = parent;
+        try
+        {
+            return FileOwner.GetUserId(path) != FileOwner.CurrentUserId
+                && File.GetUnixFileMode(path).HasFlag(ReadWrite);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>
+/// The result of looking at a donated folder. The volume is null if the folder is unavailable.
+/// <c>Generation</c> is the counter in its marker file.
+/// </summary>
+internal sealed record DonatedFolderProbeResult(
+    DonatedFolderState State, DonatedFolderFault? Fault, VolumeInfo? Volume, long Generation = 0);
+
+/// <summary>Checks whether a donated folder can be used right now and, if not, why. Thread-safe.</summary>
+internal sealed class DonatedFolderProbe(NodeId self, IVolumeInspector volumes)
+{
+    private readonly FolderQueryTimeoutRunner _runner = new();
+    private readonly ConcurrentDictionary<Guid, DonatedFolderProbeResult> _last = [];
+
+    /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
+    public VolumeInfo? GetVolume(string folder) => _runner.Run(folder, () => volumes.GetVolume(folder));
+
+    public DonatedFolderProbeResult Examine(Donation donation) => _last[donation.Id] =
+        _runner.Run(donation.Path, () => Probe(donation))
+        ?? Away(DonatedFolderFault.NotResponding(donation.Path));
+
+    /// <summary>Returns the id in a folder's marker file; null unless it is readable and names this node.</summary>
+    public Guid? ReadOwnId(string folder) => ReadOwnMarker(folder)?.Donation;
+
+    public DonatedFolderMarkerFile? ReadOwnMarker(string folder) => _runner.Run(folder, () =>
+    {
+        try
+        {
+            return DonatedFolderMarkerFile.Read(folder);
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }) is { } marker && marker.Node == self.ToString() ? marker : null;
+
+    private DonatedFolderProbeResult Probe(Donation donation)
+    {
+        try
+        {
+            return ProbeMarker(donation);
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            // A lack of file descriptors says nothing about the disk.
+            return DiskErrorClassifier.IsOutOfDescriptors(e) && _last.TryGetValue(donation.Id, out var last)
+                ? last : Away(DonatedFolderFault.FromMarkerError(donation, e));
+        }
+    }
+
+    private DonatedFolderProbeResult ProbeMarker(Donation donation)
+    {
+        var path = donation.Path;
+        if (DonatedFolderMarkerFile.Read(path) is not { } marker)
+            return Away(
+                Directory.Exists(path) ? DonatedFolderFault.NoMarker(donation) : DonatedFolderFault.Missing(donation));
+        if (marker.Node != self.ToString() || marker.Donation != donation.Id)
+            return Away(DonatedFolderFault.OtherDisk(donation, marker, isOwn: marker.Node == self.ToString()));
+        if (volumes.GetVolume(path) is not { } volume) return Away(DonatedFolderFault.Missing(donation));
+        DonatedFolderInUseCheck.Respond(path);
+
+        var fault = volume.NotWritableReason is { } reason
+            ? DonatedFolderFault.NotWritable(path, reason, volume.IsReadOnly) : null;
+        if (donation.Returning) return new(DonatedFolderState.Returning, fault, volume, marker.Generation);
+        if (donation.Drain is not null) fault = DonatedFolderFault.Failing(donation);
+        // File systems switch to read-only after disk errors, so such a disk is treated as failing for that time.
+        var isFailing = fault?.Cause is DonatedFolderFaultCause.Failing or DonatedFolderFaultCause.ReadOnly;
+        return new(
+            isFailing ? DonatedFolderState.Draining : DonatedFolderState.Present, fault, volume, marker.Generation);
+    }
+
+    private static DonatedFolderProbeResult Away(DonatedFolderFault fault) =>
+        new(DonatedFolderState.Away, fault, Volume: null);
+}

@@ -1,0 +1,48 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>Creates the marker file and subfolders of a new donation, and removes them when it ends.</summary>
+internal static class DonatedFolderSetup
+{
+    /// <summary>Durably prepares a folder. Returns null on success, otherwise why it is not writable.</summary>
+    public static string? Create(Donation donation, NodeId self, IVolumeInspector volumes)
+    {
+        try
+        {
+            Directory.CreateDirectory(donation.Path);
+            var existing = DonatedFolderMarkerFile.Read(donation.Path);
+            // This node's own folder is served even if it is read-only.
+            if (volumes.GetVolume(donation.Path) is { NotWritableReason: { } reason })
+                return existing is null ? reason : null;
+            var isCut = existing?.CutFiles ?? !volumes.SupportsSparseFiles(donation.Path);
+            (DonatedFolderMarkerFile.Create(self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
+            Directory.CreateDirectory(DonatedFolderStructure.GetModelsFolder(donation.Path));
+            Directory.CreateDirectory(DonatedFolderStructure.GetTrashFolder(donation.Path));
+            FileFlusher.FlushFolder(donation.Path);
+            return null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <summary>Deletes a former donation's empty subfolders, and its marker file if no models remain.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">A subfolder belongs to another user.</exception>
+    public static void Remove(string path)
+    {
+        var (models, quarantine) =
+            (DonatedFolderStructure.GetModelsFolder(path), DonatedFolderStructure.GetQuarantineFolder(path));
+        if (Directory.Exists(quarantine)) Directory.Delete(quarantine, recursive: true);
+        foreach (var folder in new[] { models, DonatedFolderStructure.GetTrashFolder(path) })
+            if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
+                Directory.Delete(folder);
+        // Keep the marker so that this node can donate the remaining files again without a take-over.
+        if (Directory.Exists(models)) return;
+        File.Delete(DonatedFolderStructure.GetReadmePath(path));
+        File.Delete(DonatedFolderMarkerFile.GetPath(path));
+    }
+}

@@ -1,0 +1,193 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.Donated;
+
+/// <summary>
+/// Loads a model from all of its folders in donations. The slices in folders that cannot be used now are reported as
+/// away: the network counts them like those of an offline node, never as lost.
+/// </summary>
+internal sealed partial class DonatedReplicaLoader(
+    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmInbox inbox,
+    ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
+    ModelTorrentManager torrents, LocalModelSeeder locals, ILogger<DonatedReplicaLoader> log)
+{
+    private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(5);
+
+    private sealed record OpenedFolder(ReplicaFolder Folder, SliceSet Verified, SliceSet Trash, SliceSet Suspect);
+
+    /// <summary>Loads a model that is not loaded. Does nothing if no donation has a folder for it.</summary>
+    /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
+    /// <exception cref="IOException">A folder cannot be read.</exception>
+    public async Task LoadAsync(ModelContent content, CancellationToken stopping)
+    {
+        var model = content.Entry.ModelId;
+        if (table.Models.ContainsKey(model)) return;
+        var recorded = store.Models.ListFolders(model)
+            .Where(local => !local.InPlace && !store.Models.Marks.Has(local.Key, ModelFolderFlag.Delete)).ToList();
+        if (!ForgetUnavailable(model) && recorded.Count == 0) return;
+        List<OpenedFolder> opened = [];
+        foreach (var local in recorded)
+            if (await TryOpenAsync(content, local) is { } folder)
+                opened.Add(folder);
+        var replica = opened.Count == 0 ? null : CreateReplica(content, opened);
+        if (replica is not null) await locals.ServeAsync(replica, stopping);
+        else inbox.Post(new CoreInput.TrashHeld(model, SliceSet.Empty));
+        var held = replica?.Held ?? SliceSet.Empty;
+        var away = recorded.Where(local => !opened.Exists(each => each.Folder.Key == local.Key))
+            .SelectMany(local => local.Verified.Slices).Except(held.Slices);
+        await holdings.PublishAwayAsync(content.Entry, SliceSet.Create(away), held, inPlace: false, stopping);
+    }
+
+    /// <summary>Unloads a donated model and loads it again from the folders that can be used now.</summary>
+    public Task ReloadAsync(Hash256 model, CancellationToken stopping) =>
+        ReloadAsync([model], whileUnloaded: () => { }, stopping);
+
+    /// <summary>
+    /// Unloads models, runs an action that may change their records, and loads them again. A model that fails to load
+    /// is no longer advertised, and <c>ReplicaReconciler</c> retries it. Models served in place are left alone.
+    /// </summary>
+    public async Task ReloadAsync(IEnumerable<Hash256> models, Action whileUnloaded, CancellationToken stopping)
+    {
+        var unloaded = models.Distinct().Select(model => (Model: model, Old: table.Models.GetValueOrDefault(model)))
+            .ToList();
+        foreach (var (model, _) in unloaded.Where(each => each.Old is { InPlace: true })) ForgetUnavailable(model);
+        unloaded.RemoveAll(each => each.Old is { InPlace: true });
+        var timeout = _closeTimeout;
+        foreach (var old in unloaded.Select(each => each.Old).OfType<LocalReplica>())
+            // If the volume hangs for one model, it hangs for all.
+            if (!await torrents.CancelAndUnloadAsync(old, timeout, stopping))
+                timeout = TimeSpan.Zero;
+        whileUnloaded();
+        foreach (var (model, old) in unloaded)
+        {
+            await TryLoadAsync(model, old?.Content, stopping);
+            var held = table.Models.GetValueOrDefault(model)?.Held ?? SliceSet.Empty;
+            holdings.PublishLost(
+                model, old?.Held.Slices.Except(held.Slices).Except(holdings.GetAway(model).Slices) ?? []);
+            // A release that was decided before the reload has just been undone in the core.
+            await queue.DiscardRequestsAsync(inbox, model, stopping);
+            store.Entries.Remove(model);
+        }
+        holdings.PublishCapacity();
+    }
+
+    /// <summary>Returns the path of a file in a folder that this process may not read; null if there is none.</summary>
+    public static Task<string?> FindUnreadableAsync(ModelContent content, ReplicaFolder folder) => Task.Run(
+        () => folder.Files.All.Where(file => file.Pieces > 0)
+            .Select(file => Path.Combine(folder.SaveFolder, content.Metainfo.Name, file.Path))
+            .FirstOrDefault(FileAccessCheck.IsReadDenied));
+
+    /// <summary>Reloads a model if a file in one of its donated folders is no longer readable.</summary>
+    public async Task<bool> ReloadIfUnreadableAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        foreach (var folder in replica.Folders.Where(folder => folder.Donation is not null))
+            if (await FindUnreadableAsync(replica.Content, folder) is not null)
+            {
+                await ReloadAsync(replica.Entry.ModelId, stopping);
+                return true;
+            }
+        return false;
+    }
+
+    /// <summary>Stops watching a model's unavailable folders, and returns whether it had any.</summary>
+    public bool ForgetUnavailable(Hash256 model)
+    {
+        if (!table.Unavailable.TryRemove(model, out var folders)) return false;
+        foreach (var folder in folders) warnings.Clear(new ReplicaWarnings.UnreadableFilesSubject(folder.Key.Folder));
+        return true;
+    }
+
+    private void AddUnavailable(UnavailableFolder folder) => table.Unavailable[folder.Key.Model] =
+        table.Unavailable.GetValueOrDefault(folder.Key.Model, []).Add(folder);
+
+    /// <summary>
+    /// Loads a model, by default with its stored metadata. If that fails, logs why and stops advertising the model.
+    /// </summary>
+    public async Task TryLoadAsync(Hash256 model, ModelContent? content, CancellationToken stopping)
+    {
+        content ??= store.Entries.Get(model) is { } entry ? ModelMetadataProvider.Read(store.Content, entry).Content
+            : null;
+        try
+        {
+            if (content is not null) await LoadAsync(content, stopping);
+            else ForgetUnavailable(model);
+            if (!table.Models.ContainsKey(model) && !table.Unavailable.ContainsKey(model))
+                holdings.PublishDropped(model);
+        }
+        catch (Exception e) when (e is TorrentEngineException or IOException and not NodeStoreException
+            or UnauthorizedAccessException)
+        {
+            LogNotLoaded(content!.Entry.Model, e.Message);
+            holdings.PublishDropped(model);
+        }
+    }
+
+    private async Task<OpenedFolder?> TryOpenAsync(ModelContent content, LocalModelFolder local)
+    {
+        var (key, donation) = (local.Key, local.Donation!.Value);
+        if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status
+            || generations.Compare(status) != DonatedFolderAge.InStep
+            // The engine creates a missing folder, which it cannot do here.
+            || !status.IsWritable && !Directory.Exists(key.Folder))
+        {
+            AddUnavailable(new UnavailableFolder(key, donation, UnreadablePath: null));
+            return null;
+        }
+        var folder = locals.OpenFolder(content, key, status);
+        if (await FindUnreadableAsync(content, folder) is not { } path)
+            return new OpenedFolder(
+                folder, local.Verified, store.Trash.GetRestorable(key), SliceSet.Create(store.Scrubs.ListSuspect(key)));
+        AddUnavailable(new UnavailableFolder(key, donation, path));
+        LogNotLoaded(content.Entry.Model, $"{path}: permission denied");
+        warnings.Set(
+            new ReplicaWarnings.UnreadableFilesSubject(key.Folder),
+            $"{content.Entry.Model} is not served from {status.Donation.Path}: the daemon may not read {path}",
+            $"To serve it again, {FileAccessCheck.SuggestFix(status.Donation.Path, path)}", key.Model);
+        return null;
+    }
+
+    /// <summary>Assigns each slice to the folder that has the best record of it.</summary>
+    private LocalReplica CreateReplica(ModelContent content, List<OpenedFolder> opened)
+    {
+        // Among equals, prefer a folder that can take more data: missing slices are fetched into the first.
+        var available = ledger.GetStatus().ToDictionary(status => status.Donation.Id, s => s.AvailableBytes);
+        opened = [.. opened.OrderByDescending(each => each.Folder.IsWritable)
+            .ThenByDescending(each => available.GetValueOrDefault(each.Folder.Donation!.Value))];
+        var homes = Enumerable.Range(0, content.Entry.Slices).Select(slice =>
+            opened.Find(each => each.Verified.Contains(slice)) ?? opened.Find(each => each.Trash.Contains(slice))
+            ?? opened.Find(each => each.Suspect.Contains(slice))
+            ?? opened.Find(each => each.Folder.Partial.Contains(slice)) ?? opened[0]).ToArray();
+        foreach (var each in opened)
+        {
+            var duplicates = SliceSet.Create(each.Verified.Slices.Concat(each.Trash.Slices).Concat(each.Suspect.Slices)
+                .Where(slice => slice < homes.Length && homes[slice] != each));
+            if (duplicates.IsEmpty) continue;
+            store.Models.ForgetSlices(each.Folder.Key, duplicates);
+            each.Folder.Scan.IsFlagged = true;
+        }
+        SliceSet Collect(Func<OpenedFolder, SliceSet> select) =>
+            SliceSet.Create(Enumerable.Range(0, homes.Length).Where(slice => select(homes[slice]).Contains(slice)));
+        var states = new SliceStates(
+            content.Entry.Model, homes.Length, Collect(f => f.Verified), Collect(f => f.Trash),
+            Collect(f => f.Suspect));
+        var replica = new LocalReplica(content, [.. opened.Select(each => each.Folder)], states)
+        {
+            Unscanned = SliceSet.All(homes.Length),
+        };
+        for (var slice = 0; slice < homes.Length; slice++) replica.SetFolder(slice, homes[slice].Folder);
+        return replica;
+    }
+
+    [LoggerMessage(2092, LogLevel.Error, "{Model} is not served for now: {Problem}")]
+    private partial void LogNotLoaded(string model, string problem);
+}

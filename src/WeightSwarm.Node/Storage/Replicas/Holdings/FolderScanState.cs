@@ -1,0 +1,42 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>
+/// The progress of searching one model folder for data that the database does not list. Fingerprints summarise the
+/// metadata of the folder's files, so that the data is read again only after a change.
+/// </summary>
+internal sealed class FolderScanState
+{
+    /// <summary>
+    /// Whether the database may know nothing about the folder's contents (its <c>Scan</c> flag is set), so that
+    /// hard-linked files are searched too.
+    /// </summary>
+    public bool IsFlagged { get; set; }
+
+    /// <summary>Whether to scan at once, without waiting for a change. Set on loading and by <c>verify</c>.</summary>
+    public bool IsRequested { get; set; } = true;
+
+    public bool IsRunning { get; set; }
+
+    /// <summary>Whether the running scan was requested, and so is more than a comparison of fingerprints.</summary>
+    public bool IsRunningOnRequest { get; set; }
+
+    /// <summary>Whether a requested scan has yet to finish.</summary>
+    public bool IsPending => IsRequested || IsRunning && IsRunningOnRequest;
+
+    /// <summary>When to compare the fingerprint next, in monotonic milliseconds.</summary>
+    public long DueMs { get; set; } = long.MinValue;
+
+    /// <summary>The number of times that the daemon deleted or moved data here, which invalidates a scan.</summary>
+    public int Changes { get; set; }
+
+    /// <summary>The fingerprint at the last comparison.</summary>
+    public long? Seen { get; set; }
+
+    /// <summary>The fingerprint and the model's stored slices at the last scan.</summary>
+    public (long Fingerprint, SliceSet Stored)? Scanned { get; set; }
+
+    /// <summary>The slices that the last scan found to have some data but not all.</summary>
+    public SliceSet Incomplete { get; set; } = SliceSet.Empty;
+}

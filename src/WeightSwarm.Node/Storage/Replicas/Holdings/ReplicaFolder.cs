@@ -1,0 +1,62 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>
+/// One folder of a loaded model: the owner's own files, or the model's folder in a donation. A model may have a folder
+/// in several donations, and each of its slices is stored in one of them.
+/// </summary>
+/// <param name="key">The model and the folder's path.</param>
+/// <param name="donation">The donation's id; null for the owner's own files.</param>
+/// <param name="saveFolder">The BitTorrent save path: the folder that contains the torrent's root folder.</param>
+/// <param name="files">The layout of the files in this folder.</param>
+internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string saveFolder, ModelDiskLayout files)
+{
+    public LocalModelKey Key => key;
+
+    public Guid? Donation => donation;
+
+    public string SaveFolder => saveFolder;
+
+    public ModelDiskLayout Files => files;
+
+    /// <summary>The donation's volume when the model was loaded. A different one means a remount.</summary>
+    public ulong Volume { get; init; }
+
+    /// <summary>Whether the folder could be written to when the model was loaded. A change reloads the model.</summary>
+    public bool IsWritable { get; init; }
+
+    /// <summary>
+    /// Incomplete slices whose pieces used to belong to a held slice, for example before the slice size changed. They
+    /// are not deleted to free space.
+    /// </summary>
+    public SliceSet Partial { get; set; } = SliceSet.Empty;
+
+    /// <summary>
+    /// Slices that have data here but are served from another folder. The data is deleted only when its space is
+    /// needed and the other folder's copy has just been verified.
+    /// </summary>
+    public SliceSet Duplicates { get; set; } = SliceSet.Empty;
+
+    /// <summary>Deleted slices whose bytes could not be freed, and which must not be adopted again.</summary>
+    public HashSet<int> Unfreed { get; } = [];
+
+    /// <summary>
+    /// Slices that this folder does not hold, but whose bytes are still on disk in a file that was hard-linked with
+    /// another model.
+    /// </summary>
+    public HashSet<int> LeftByOthers { get; } = [];
+
+    /// <summary>The earliest time to retry a failed deletion or move, in monotonic milliseconds.</summary>
+    public long RetryAtMs { get; set; } = long.MinValue;
+
+    public FolderScanState Scan { get; } = new();
+
+    /// <summary>Whether this is the folder in a donation and nothing about that donation's disk has changed.</summary>
+    public bool Matches(DonatedFolderStatus? status) => status is { State: not DonatedFolderState.Away }
+        && (status.Volume, status.IsWritable) == (Volume, IsWritable)
+        && key.Folder == DonatedFolderStructure.GetModelFolder(status.Donation.Path, key.Model);
+}

@@ -1,0 +1,89 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.InPlace;
+
+/// <summary>
+/// Reads the owner's files whose timestamp has changed but whose size has not, to find out whether their contents did.
+/// Daylight saving time on FAT, backup tools and <c>touch</c> all change timestamps alone. Used by the replica loop.
+/// </summary>
+internal sealed partial class ChangedFileVerifier(
+    NodeStore store, ReplicaWorkQueue queue, Func<IScrubReader> readers, ILogger<ChangedFileVerifier> log)
+{
+    private readonly HashSet<LocalModelKey> _running = [];
+    // For each folder, the versions of its files that were found to differ from the model.
+    private readonly Dictionary<LocalModelKey, Dictionary<string, InPlaceFileStamp>> _different = [];
+    private Task _last = Task.CompletedTask;
+
+    /// <summary>The stamps, from before reading, of the files that match the model and of those that do not.</summary>
+    internal sealed record Completed(
+        LocalModelKey Key, string Model, List<InPlaceFileStamp> Same, List<InPlaceFileStamp> Different)
+        : ReplicaWorkQueue.Work;
+
+    public bool IsRunning(Hash256? model) => _running.Any(key => model is null || key.Model == model);
+
+    /// <summary>Whether a changed file may still have the right contents.</summary>
+    public bool IsUndecided(LocalModelKey key, FileChange change) =>
+        change.SameSizeStamp is { } stamp && _different.GetValueOrDefault(key)?.GetValueOrDefault(stamp.Path) != stamp;
+
+    /// <summary>Forgets earlier verdicts about a folder, so that its changed files are read again.</summary>
+    public void Reset(LocalModelKey key) => _different.Remove(key);
+
+    /// <summary>
+    /// Starts reading the undecided files, unless a read of that folder is running. One folder at a time.
+    /// </summary>
+    public void Start(
+        ModelContent content, LocalModelKey key, IEnumerable<FileChange> changes, CancellationToken stopping)
+    {
+        var stamps = changes.Where(change => IsUndecided(key, change)).Select(change => change.SameSizeStamp!).ToList();
+        if (stamps.Count == 0 || !_running.Add(key)) return;
+        var previous = _last;
+        var task = VerifyAsync();
+        _last = task;
+        queue.RunInBackground(() => task);
+
+        async Task<ReplicaWorkQueue.Work?> VerifyAsync()
+        {
+            await previous;
+            using var thread = new DiskReaderThread("reverify", idle: false);
+            var same = await thread.RunAsync(() => FindSame(content, key, stamps, stopping));
+            return new Completed(key, content.Entry.Model, same, [.. stamps.Except(same)]);
+        }
+    }
+
+    /// <summary>Stores the new stamps of the files that are unchanged.</summary>
+    public void OnCompleted(Completed completed)
+    {
+        var key = completed.Key;
+        _running.Remove(key);
+        if (store.Models.Find(key) is not { InPlace: true } local) return;
+        if (!_different.TryGetValue(key, out var different)) _different[key] = different = [];
+        foreach (var stamp in completed.Different) different[stamp.Path] = stamp;
+        if (completed.Same.Count == 0) return;
+        var same = completed.Same.ToDictionary(stamp => stamp.Path);
+        store.Models.SaveFiles(key, local.Files.Select(file => same.GetValueOrDefault(file.Path, file)));
+        LogUnchanged(completed.Model, same.Count, key.Folder);
+    }
+
+    private List<InPlaceFileStamp> FindSame(
+        ModelContent content, LocalModelKey key, List<InPlaceFileStamp> stamps, CancellationToken stopping)
+    {
+        var model = new StoredModelSnapshot(
+            key, content, Donation: null, ModelDiskLayout.CreateUncut(content.Metainfo), key.Folder, SliceSet.Empty,
+            SliceSet.Empty, SliceSet.Empty);
+        var (reader, files) = (readers(), model.Files.All.ToDictionary(file => file.Path));
+        return stamps.FindAll(stamp => files.TryGetValue(stamp.Path, out var file)
+            && Enumerable.Range(file.FirstPiece, file.Pieces).All(IsIntact));
+
+        bool IsIntact(int piece) => !stopping.IsCancellationRequested
+            && new SliceVerifier(model, content.Entry.GetSliceIndex(piece), piece, reader, startedMs: 0)
+                .VerifyNextPiece().Bad is null;
+    }
+
+    [LoggerMessage(2024, LogLevel.Information,
+        "{Model}: {Files} files in {Folder} have new timestamps but the same contents")]
+    private partial void LogUnchanged(string model, int files, string folder);
+}

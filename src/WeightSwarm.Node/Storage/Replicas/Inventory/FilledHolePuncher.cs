@@ -1,0 +1,53 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Storage.Replicas.Inventory;
+
+/// <summary>
+/// Frees the space of absent slices that a copy tool has filled with zeros, as <c>rsync -a</c> and <c>tar</c> do. A
+/// block is punched only right after it was read as all zeros, so no file's contents ever change.
+/// </summary>
+internal static class FilledHolePuncher
+{
+    private const int BlockBytes = 1 << 20;
+
+    /// <summary>Punches the zero blocks of a range that looks filled, and returns the number of bytes freed.</summary>
+    /// <param name="range">Must belong to a slice that is not stored in this folder.</param>
+    /// <param name="isKnownIncomplete">Whether the slice failed verification. If not, a range that starts with real
+    /// data is probably complete, and is not read.</param>
+    /// <param name="writeLock">Held from each read to its punch. Writers take it before they start.</param>
+    /// <param name="isUnused">Called under the lock; false ends the work.</param>
+    /// <exception cref="IOException">The disk failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
+    public static long Punch(SliceFileRange range, bool isKnownIncomplete, Lock writeLock, Func<bool> isUnused)
+    {
+        // Another model may be writing to a file with other hard links.
+        if (FileMetadata.Read(range.Path) is not { Kind: FileKind.File, Links: 1 }) return 0;
+        using var file = File.OpenHandle(range.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var (buffer, freed) = (new byte[BlockBytes], 0L);
+        // An interrupted download has holes of its own, and is not worth reading.
+        var looksFilled = isKnownIncomplete && SparseFiles.FindHole(file, range.Start) >= range.End;
+        for (var at = SparseFiles.FindData(file, range.Start); at < range.End;)
+        {
+            int read;
+            lock (writeLock)
+            {
+                if (!isUnused()) break;
+                read = RandomAccess.Read(file, buffer.AsSpan(0, (int)Math.Min(BlockBytes, range.End - at)), at);
+                var isZero = read > 0 && !buffer.AsSpan(0, read).ContainsAnyExcept((byte)0);
+                looksFilled |= isZero;
+                if (read == 0 || !looksFilled) break;
+                if (isZero && !PunchBlock(range.Path, at, read, RandomAccess.GetLength(file))) break;
+                if (isZero) freed += read;
+            }
+            at = SparseFiles.FindData(file, at + read);
+        }
+        return freed;
+    }
+
+    private static bool PunchBlock(string path, long offset, int bytes, long fileBytes)
+    {
+        FileWriteProtection.TryClear(path);
+        // A file's last disk block is freed only if the hole covers all of it. Nothing lies beyond the end.
+        return Posix.PunchHole(path, offset, offset + bytes == fileBytes ? bytes + BlockBytes : bytes);
+    }
+}

@@ -1,0 +1,84 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Inventory;
+
+/// <summary>The findings of a <see cref="FolderScan"/>.</summary>
+/// <param name="Intact">Slices that the model lacks and that are complete and verified in this folder.</param>
+/// <param name="Incomplete">Slices that the model lacks and that have only some valid data here.</param>
+/// <param name="Duplicates">Slices that are stored in another folder and have data here too.</param>
+/// <param name="FreedBytes">Space regained by punching holes.</param>
+internal sealed record FolderScanFindings(SliceSet Intact, SliceSet Incomplete, SliceSet Duplicates, long FreedBytes);
+
+/// <summary>
+/// One search of a model folder for data that the database does not list. Created on the replica loop, where it
+/// captures the model's state; its methods then run on another thread. They throw <see cref="IOException"/> or
+/// <see cref="UnauthorizedAccessException"/> if the folder cannot be read.
+/// </summary>
+internal sealed class FolderScan
+{
+    private readonly StoredModelSnapshot _model;
+    private readonly SliceSet _includeLinked;
+
+    public FolderScan(LocalReplica replica, ReplicaFolder folder, NodeStore store)
+    {
+        (Replica, Folder, _model, Changes) = (replica, folder, replica.GetSnapshot(folder), folder.Scan.Changes);
+        var all = SliceSet.All(replica.Entry.Slices);
+        Stored = replica.Stored;
+        var deleted = store.Trash.ListSlices(folder.Key).Concat(folder.Unfreed).Concat(folder.LeftByOthers);
+        Candidates = SliceSet.Create(all.Slices.Except(replica.GetSlicesIn(folder, Stored).Slices).Except(deleted));
+        _includeLinked = folder.Scan.IsFlagged || store.Rescue is not null ? all
+            : SliceSet.Create(store.Scrubs.ListSuspect(folder.Key));
+    }
+
+    public LocalReplica Replica { get; }
+
+    public ReplicaFolder Folder { get; }
+
+    /// <summary>The value of <see cref="FolderScanState.Changes"/> at the start.</summary>
+    public int Changes { get; }
+
+    /// <summary>The slices that were stored in any of the model's folders at the start.</summary>
+    public SliceSet Stored { get; }
+
+    /// <summary>The slices whose ranges in this folder the database does not account for.</summary>
+    public SliceSet Candidates { get; }
+
+    public long ReadFingerprint() => FolderContents.GetFingerprint(_model);
+
+    public SliceSet FindSlicesWithData() => FolderContents.FindSlicesWithData(_model, Candidates, _includeLinked);
+
+    /// <summary>Verifies the given slices, and punches filled holes. Stops early if the model is unloaded.</summary>
+    public FolderScanFindings Read(SliceSet withData, IScrubReader reader, Func<bool> isLoaded)
+    {
+        var (intact, incomplete, elsewhere, freed) = (new List<int>(), new List<int>(), new List<int>(), 0L);
+        foreach (var slice in withData.Slices.TakeWhile(_ => isLoaded()))
+        {
+            var isLacking = !Stored.Contains(slice);
+            if (isLacking && IsIntact(slice, reader, isLoaded))
+            {
+                intact.Add(slice);
+                continue;
+            }
+            (isLacking ? incomplete : elsewhere).Add(slice);
+            if (Folder.IsWritable)
+                freed += FolderContents.ListRanges(_model, slice).Sum(range => FilledHolePuncher.Punch(
+                    range, isLacking, Replica.WriteLock, () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
+        }
+        var duplicates = FolderContents.FindSlicesWithData(_model, SliceSet.Create(elsewhere), _includeLinked);
+        return new FolderScanFindings(SliceSet.Create(intact), SliceSet.Create(incomplete), duplicates, freed);
+    }
+
+    private bool IsIntact(int slice, IScrubReader reader, Func<bool> isLoaded)
+    {
+        var reading = SliceVerifier.Resume(_model, slice, cursor: null, reader, nowMs: 0);
+        while (!reading.IsDone && isLoaded())
+            if (reading.VerifyNextPiece().Bad is { } bad)
+                // A piece that could not be opened may be intact, so nothing can be concluded about the folder.
+                return bad.Fault is PieceFault.AccessDenied or PieceFault.TooManyOpenFiles
+                    ? throw new IOException(bad.Detail) : false;
+        return reading.IsDone;
+    }
+}

@@ -1,0 +1,157 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Inventory;
+
+/// <summary>
+/// Finds model slices that are on disk but not in the database, and serves them once they are verified. They appear
+/// after a restore from backup, a late mount or a disk swap, and may be the last copy. A donated folder is scanned when
+/// it is loaded, and again whenever its files have changed and then stayed the same for one planning interval.
+/// </summary>
+internal sealed partial class UnrecordedSliceScanner(
+    Func<IScrubReader> readers, ReplicaWorkQueue queue, ReplicaTable table, ModelTorrentManager torrents,
+    SliceFlusher flusher, NodeStore store, DonationLedger ledger, Clock clock, ILogger<UnrecordedSliceScanner> log)
+{
+    // The last scan queued for each donation, so that each disk scans one model at a time.
+    private readonly Dictionary<Guid, Task> _lastScans = [];
+
+    /// <summary>
+    /// The outcome of a scan. Without findings, the folder was unchanged, still changing or unreadable.
+    /// </summary>
+    internal sealed record Completed(FolderScan Scan, long? Fingerprint, FolderScanFindings? Findings)
+        : ReplicaWorkQueue.Work;
+
+    /// <summary>
+    /// Starts the scans of a model's folders that are due, at most one per <paramref name="planMs"/>.
+    /// </summary>
+    public void Update(LocalReplica replica, long planMs, CancellationToken stopping)
+    {
+        foreach (var folder in replica.Folders)
+        {
+            var state = folder.Scan;
+            if (state.IsRunning || !replica.Moving.IsEmpty) continue;
+            if (state is { IsFlagged: true, IsRequested: false, Scanned: not null } && replica.Flushing.IsEmpty)
+            {
+                store.Models.Marks.Clear(folder.Key, ModelFolderFlag.Scan);
+                state.IsFlagged = false;
+            }
+            // The owner's own files are watched separately.
+            if (replica.InPlace && !state.IsFlagged) state.IsRequested = false;
+            else if (state.IsRequested || clock.Now.MonotonicMs >= state.DueMs)
+                Start(replica, folder, planMs, stopping);
+        }
+    }
+
+    /// <summary>
+    /// Returns the slices that have data in a folder which no scan has shown to be incomplete. That data must not be
+    /// deleted.
+    /// </summary>
+    /// <exception cref="IOException">The folder cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
+    public async Task<SliceSet> FindUnknownAsync(LocalReplica replica, ReplicaFolder folder)
+    {
+        var scan = new FolderScan(replica, folder, store);
+        var (withData, fingerprint) = await Task.Run(() => (scan.FindSlicesWithData(), scan.ReadFingerprint()));
+        var incomplete = folder.Scan.Scanned?.Fingerprint == fingerprint ? folder.Scan.Incomplete : SliceSet.Empty;
+        return SliceSet.Create(withData.Slices.Except(incomplete.Slices)
+            .Where(slice => replica.GetFolder(slice) != folder || !replica.Dropped.Contains(slice)));
+    }
+
+    /// <summary>Records a scan's findings, and flushes the intact slices so that they are held again.</summary>
+    public async Task OnScannedAsync(Completed completed, CancellationToken stopping)
+    {
+        var (replica, folder) = (completed.Scan.Replica, completed.Scan.Folder);
+        var state = folder.Scan;
+        (state.IsRunning, state.Seen) = (false, completed.Fingerprint);
+        if (completed is not { Findings: { } findings, Fingerprint: { } fingerprint }) return;
+        if (!table.IsCurrent(replica, folder) || state.Changes != completed.Scan.Changes)
+        {
+            state.IsRequested = true;
+            return;
+        }
+        (state.Scanned, state.Incomplete) = ((fingerprint, completed.Scan.Stored), findings.Incomplete);
+        folder.Duplicates = findings.Duplicates;
+        if (findings.FreedBytes > 0) LogPunched(replica.Entry.Model, findings.FreedBytes, folder.SaveFolder);
+        await AdoptAsync(completed.Scan, findings.Intact, fingerprint, stopping);
+        if (folder.Donation is { } donation && (findings.FreedBytes > 0 || !findings.Intact.IsEmpty))
+            await ledger.RecountAsync(donation, stopping);
+    }
+
+    private void Start(LocalReplica replica, ReplicaFolder folder, long planMs, CancellationToken stopping)
+    {
+        var (state, isRequested) = (folder.Scan, folder.Scan.IsRequested);
+        (state.IsRequested, state.DueMs) = (false, clock.Now.MonotonicMs + planMs);
+        if (replica.GetSlicesIn(folder, replica.Stored).Count == replica.Entry.Slices)
+        {
+            (state.Scanned, folder.Duplicates) = ((0, SliceSet.Empty), SliceSet.Empty);
+            return;
+        }
+        var (scan, seen, scanned) = (new FolderScan(replica, folder, store), state.Seen, state.Scanned);
+        (state.IsRunning, state.IsRunningOnRequest) = (true, isRequested);
+        var disk = folder.Donation ?? Guid.Empty;
+        var task = RunAsync(
+            _lastScans.GetValueOrDefault(disk, Task.CompletedTask), scan,
+            now => isRequested || now == seen && !(now, scan.Stored).Equals(scanned), stopping);
+        _lastScans[disk] = task;
+        queue.RunInBackground(() => task);
+    }
+
+    private async Task<ReplicaWorkQueue.Work?> RunAsync(
+        Task previous, FolderScan scan, Func<long, bool> isDue, CancellationToken stopping)
+    {
+        await previous;
+        bool IsLoaded() => !stopping.IsCancellationRequested && table.IsCurrent(scan.Replica, scan.Folder);
+        if (!IsLoaded()) return null;
+        try
+        {
+            var fingerprint = await Task.Run(scan.ReadFingerprint, CancellationToken.None);
+            if (!isDue(fingerprint)) return new Completed(scan, fingerprint, Findings: null);
+            using var thread = new DiskReaderThread("scan", idle: false);
+            var findings = await thread.RunAsync(() => scan.Read(scan.FindSlicesWithData(), readers(), IsLoaded));
+            return IsLoaded() ? new Completed(scan, fingerprint, findings) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogFailed(scan.Folder.SaveFolder, e.Message);
+            return new Completed(scan, Fingerprint: null, Findings: null);
+        }
+    }
+
+    private async Task AdoptAsync(FolderScan scan, SliceSet intact, long fingerprint, CancellationToken stopping)
+    {
+        var (replica, folder) = (scan.Replica, scan.Folder);
+        var found = intact.Slices.Where(s => replica[s] is SliceState.Missing or SliceState.Fetching).ToList();
+        if (found.Count < intact.Count) folder.Scan.Scanned = null;
+        if (found.Count == 0) return;
+        await torrents.CloseAsync(replica, stopping);
+        // The engine may have written unverified blocks over a slice that it was fetching here.
+        if (found.Exists(slice => !replica.IsUnwritten(folder, slice))
+            && await Task.Run(scan.ReadFingerprint) != fingerprint)
+            found.RemoveAll(slice => !replica.IsUnwritten(folder, slice));
+        foreach (var slice in found)
+        {
+            replica.SetFolder(slice, folder);
+            replica.Pieces.ApplySliceCheck(slice, []);
+            if (replica.Reserved.ContainsKey(slice)) replica.PartlyCounted.Add(slice);
+        }
+        await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
+        if (!table.IsCurrent(replica) || found.Count == 0) return;
+        LogFound(replica.Entry.Model, found.Count, folder.SaveFolder);
+        foreach (var slice in found) flusher.StartFlush(replica, slice, stopping);
+    }
+
+    [LoggerMessage(2096, LogLevel.Information,
+        "{Model}: found {Slices} complete slices in {Folder} that are not in the database")]
+    private partial void LogFound(string model, int slices, string folder);
+
+    [LoggerMessage(2097, LogLevel.Debug, "Cannot scan {Folder} for unrecorded slices; will retry: {Problem}")]
+    private partial void LogFailed(string folder, string problem);
+
+    [LoggerMessage(2098, LogLevel.Information, "{Model}: freed {Bytes} bytes of zeros in {Folder}")]
+    private partial void LogPunched(string model, long bytes, string folder);
+}

@@ -1,0 +1,78 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Moves;
+
+/// <summary>Copies slices from one folder of a model to another, which may have a different file layout.</summary>
+/// <param name="source">Only read.</param>
+/// <param name="target">Its pieces are overwritten only with verified data.</param>
+/// <param name="writeLock">Held during each write.</param>
+/// <param name="isWanted">Checked before each piece, and under the lock before each write.</param>
+internal sealed class SliceCopier(
+    StoredModelSnapshot source, StoredModelSnapshot target, Lock writeLock, Func<bool> isWanted)
+{
+    private readonly byte[] _buffer = new byte[source.Content.Metainfo.PieceLength];
+
+    /// <summary>
+    /// Copies the pieces that the target lacks, and syncs them. Returns false if the source is corrupt.
+    /// </summary>
+    /// <exception cref="IOException">The target cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
+    /// <exception cref="OperationCanceledException">The copy is no longer wanted.</exception>
+    public bool Copy(int slice)
+    {
+        var metainfo = source.Content.Metainfo;
+        var (from, to) =
+            (new PieceSourceFolder(source.Root, source.Files), new PieceSourceFolder(target.Root, target.Files));
+        var isBegun = FolderContents.CountDataBytes(target, slice) > 0;
+        var (first, count) = source.Content.Entry.GetPieceRange(slice);
+        for (var piece = first; piece < first + count; piece++)
+        {
+            ThrowIfUnwanted();
+            var bytes = _buffer.AsSpan(0, (int)metainfo.GetPieceBytes(piece));
+            if (isBegun && to.TryRead(metainfo, piece, bytes)) continue;
+            if (!from.TryRead(metainfo, piece, bytes)) return false;
+            Write(piece, bytes);
+        }
+        SliceFileMapper.Sync(target, slice);
+        return true;
+    }
+
+    /// <summary>Reads a slice of the target from its disk, and returns the first bad piece; null if intact.</summary>
+    /// <exception cref="OperationCanceledException">The copy is no longer wanted.</exception>
+    public BadPiece? VerifyTarget(int slice, IScrubReader reader)
+    {
+        var reading = SliceVerifier.Resume(target, slice, cursor: null, reader, nowMs: 0);
+        while (!reading.IsDone)
+        {
+            ThrowIfUnwanted();
+            if (reading.VerifyNextPiece().Bad is { } bad) return bad;
+        }
+        return null;
+    }
+
+    private void Write(int piece, ReadOnlySpan<byte> bytes)
+    {
+        var file = target.Files.GetFile(piece);
+        var path = Path.Combine(target.Root, file.Path);
+        lock (writeLock)
+        {
+            ThrowIfUnwanted();
+            // Creating the parents of an unmounted folder would fill the disk underneath it.
+            if (!Directory.Exists(target.Key.Folder)) throw new IOException($"{target.Key.Folder} is missing");
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            FileWriteProtection.TryClear(path);
+            using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+            if (RandomAccess.GetLength(handle) < file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
+            RandomAccess.Write(handle, bytes, (piece - file.FirstPiece) * target.Content.Metainfo.PieceLength);
+        }
+    }
+
+    private void ThrowIfUnwanted()
+    {
+        if (!isWanted()) throw new OperationCanceledException();
+    }
+}

@@ -1,0 +1,102 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Moves;
+
+/// <summary>
+/// Slices of one model to move from a folder to another donation. If the target already serves them, the source holds
+/// only duplicates, and nothing has to be copied.
+/// </summary>
+internal sealed record SliceMove(LocalReplica Replica, ReplicaFolder Source, Guid Target, List<int> Slices);
+
+/// <summary>
+/// Satisfies requests to free space in a donation from this node's other donations, as far as they have room. One
+/// instance plans one round, so that no space is promised twice.
+/// </summary>
+internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<DonatedFolderStatus> donations, long nowMs)
+{
+    private readonly List<SliceMove> _moves = [];
+    private readonly Dictionary<Guid, long> _room = donations.Where(d => d.AcceptsSlices)
+        .ToDictionary(d => d.Donation.Id, d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
+
+    /// <summary>The planned moves, in the order in which to carry them out.</summary>
+    public IReadOnlyList<SliceMove> Moves => _moves;
+
+    /// <summary>The bytes that the planned moves will write to each donation.</summary>
+    public Dictionary<Guid, long> PlannedBytes { get; } = [];
+
+    /// <summary>Plans moves out of a donation, and returns the part of the request that only peers can meet.</summary>
+    /// <param name="source">The donation.</param>
+    /// <param name="demand">The request; it may list duplicates, which the result does not.</param>
+    /// <param name="useOtherDonations">False if the whole node is being emptied.</param>
+    public FreeUpSpaceRequest Plan(DonatedFolderStatus source, FreeUpSpaceRequest demand, bool useOtherDonations)
+    {
+        var folders = table.ListFolders(source.Donation.Id).OrderBy(each => each.Folder.Key.Model).ToList();
+        var usable = folders.Where(each => nowMs >= each.Folder.RetryAtMs).ToList();
+        var wanted = demand.Bytes;
+        foreach (var (replica, folder) in usable)
+            foreach (var slice in folder.Duplicates.Slices)
+                if (wanted > 0 && replica[slice] == SliceState.Held && replica.GetFolder(slice) is var main
+                    && main != folder && IsHealthy(main.Donation!.Value))
+                    // Duplicates that cannot be deleted yet still count, or ever more slices would be moved.
+                    wanted -= folder.IsWritable
+                        ? Add(replica, folder, main.Donation.Value, slice) : replica.Entry.GetSliceBytes(slice);
+
+        var left = folders.ToDictionary(
+            each => each.Folder.Key.Model, each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Held));
+        // Another folder on the same volume does not relieve that volume.
+        var targets = donations.Where(d => useOtherDonations && d.AcceptsSlices && d != source
+            && (demand.Reason != SliceDeletionReason.LowSpace || d.Volume != source.Volume)).ToList();
+        foreach (var (replica, folder) in usable.Where(_ => targets.Count > 0))
+            wanted = PlanModel(replica, folder, targets, left, wanted);
+        return demand with
+        {
+            Bytes = demand.Bytes == long.MaxValue ? long.MaxValue : wanted,
+            From = left.Where(model => wanted > 0 && !model.Value.IsEmpty).ToImmutableSortedDictionary(),
+        };
+    }
+
+    private long PlanModel(
+        LocalReplica replica, ReplicaFolder folder, List<DonatedFolderStatus> targets,
+        Dictionary<Hash256, SliceSet> left, long wanted)
+    {
+        var (model, moved) = (folder.Key.Model, new List<int>());
+        var excluded = table.ListUnavailableDonations(model);
+        var order = targets.Select(target => target.Donation.Id).Except(excluded)
+            .OrderByDescending(id => replica.Folders.Any(each => each.Donation == id))
+            .ThenByDescending(id => _room[id]).ToList();
+        foreach (var slice in left[model].Slices.TakeWhile(_ => wanted > 0))
+        {
+            var bytes = replica.Entry.GetSliceBytes(slice);
+            // The space of a running or interrupted move is taken already.
+            var begun = replica.Folders.FirstOrDefault(each => order.Contains(each.Donation!.Value)
+                && (each.Duplicates.Contains(slice) || each == replica.MoveTarget && replica.Moving.Contains(slice)));
+            var target = begun?.Donation ?? order.Where(id => _room[id] >= bytes).Cast<Guid?>().FirstOrDefault();
+            if (target is not { } id) continue;
+            if (begun is null)
+            {
+                _room[id] -= bytes;
+                PlannedBytes[id] = PlannedBytes.GetValueOrDefault(id) + bytes;
+            }
+            wanted -= Add(replica, folder, id, slice);
+            moved.Add(slice);
+        }
+        left[model] = SliceSet.Create(left[model].Slices.Except(moved));
+        return wanted;
+    }
+
+    private bool IsHealthy(Guid donation) =>
+        donations.Any(d => d.Donation.Id == donation && d.State == DonatedFolderState.Present);
+
+    /// <summary>Adds a slice to the plan, and returns its size in bytes.</summary>
+    private long Add(LocalReplica replica, ReplicaFolder source, Guid target, int slice)
+    {
+        if (_moves.Count == 0 || (_moves[^1].Source, _moves[^1].Target) != (source, target))
+            _moves.Add(new SliceMove(replica, source, target, []));
+        _moves[^1].Slices.Add(slice);
+        return replica.Entry.GetSliceBytes(slice);
+    }
+}

@@ -1,0 +1,189 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Moves;
+
+/// <summary>
+/// Moves slices between this node's donations, one batch at a time, while they stay advertised and served.
+/// <para>
+/// The order is: copy; fsync; read the copy back from disk; switch the folder in the database, in one transaction;
+/// delete the source. A crash before the switch leaves a duplicate in the target, and one after it leaves a duplicate
+/// in the source. The next scan finds either, and the move continues from there.
+/// </para>
+/// </summary>
+internal sealed partial class SliceMover(
+    NodeStore store, DonationLedger ledger, DonationGenerationCounter generations, SwarmInbox inbox,
+    ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
+    ModelTorrentManager torrents, SlicePlacer placer, SliceTrashBin trash, DonatedDataEraser eraser,
+    Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
+{
+    // Each batch ends with a reload of the model in the BitTorrent engine, which disconnects its peers.
+    private const long BatchBytes = 4L << 30;
+    private const long RetryMs = 60_000;
+
+    private Batch? _running;
+
+    /// <summary>Slices on their way from one folder to another, with the space that is reserved for them.</summary>
+    internal sealed record Batch(
+        LocalReplica Replica, ReplicaFolder Source, ReplicaFolder Target, SliceSet Slices, SpaceReservation? Space);
+
+    /// <summary>
+    /// The end of a batch: the slices now verified in the target, and what stopped the rest, if anything.
+    /// </summary>
+    internal sealed record Completed(Batch Batch, SliceSet Verified, int? CorruptSlice, Exception? Error)
+        : ReplicaWorkQueue.Work;
+
+    /// <summary>Starts the first of the planned moves that can start, unless a batch is running.</summary>
+    public async Task UpdateAsync(IEnumerable<SliceMove> moves, CancellationToken stopping)
+    {
+        // A batch on a hanging disk may never end, but its model is unloaded then.
+        if (_running is not null && table.IsCurrent(_running.Replica)) return;
+        _running = null;
+        foreach (var move in moves.Where(move => table.IsCurrent(move.Replica, move.Source)))
+        {
+            if (move.Replica.Folders.Any(folder => folder.Scan.IsPending)) continue;
+            if (await PrepareAsync(move, stopping) is not { } batch) continue;
+            _running = batch;
+            var (source, target) = (batch.Replica.GetSnapshot(batch.Source), batch.Replica.GetSnapshot(batch.Target));
+            var copier = new SliceCopier(
+                source, target, batch.Replica.WriteLock,
+                () => !stopping.IsCancellationRequested && table.IsCurrent(batch.Replica));
+            queue.RunInBackground(async () =>
+            {
+                using var thread = new DiskReaderThread("move", idle: false);
+                return await thread.RunAsync(() => Run(batch, copier, target.Held));
+            });
+            return;
+        }
+    }
+
+    /// <summary>Switches the copied slices to their new folder, and deletes them from the old one.</summary>
+    public async Task OnCompletedAsync(Completed completed, CancellationToken stopping)
+    {
+        var (replica, source, target, _, space) = completed.Batch;
+        if (_running == completed.Batch) _running = null;
+        replica.SetMoving(SliceSet.Empty, target: null);
+        target.Scan.Changes++;
+        await ledger.RecountAsync(target.Donation!.Value, stopping);
+        space?.Dispose();
+        if (!table.IsCurrent(replica, source) || !table.IsCurrent(replica, target)) return;
+        // What is left in the target after a failure or a release counts as a duplicate until it has been scanned.
+        target.Scan.IsRequested |= completed.Verified.Count < completed.Batch.Slices.Count;
+        if (!target.Matches(ledger.GetStatus(target.Donation.Value))) return;
+        var verified = SliceSet.Create(completed.Verified.Slices.Where(replica.Held.Contains));
+        await SwitchAsync(replica, source, target, replica.GetSlicesIn(source, verified), stopping);
+        if (!table.IsCurrent(replica)) return;
+        if (completed.CorruptSlice is { } corrupt && replica[corrupt] == SliceState.Held)
+            holdings.MarkSuspect(replica, corrupt, "it failed verification during a move");
+        if (completed.Error is { } error) OnFailed(completed.Batch, error);
+        if (source.IsWritable && replica.GetSlicesIn(target, verified) is { IsEmpty: false } done)
+            await eraser.EraseAsync(replica, source, done, stopping);
+        // Continue with the next batch without waiting for the timer.
+        if (!verified.IsEmpty) queue.Post(new ReplicaWorkQueue.Refresh());
+    }
+
+    private async Task<Batch?> PrepareAsync(SliceMove move, CancellationToken stopping)
+    {
+        var (replica, entry, total) = (move.Replica, move.Replica.Entry, 0L);
+        var slices = move.Slices.TakeWhile((slice, i) => (total += entry.GetSliceBytes(slice)) <= BatchBytes || i == 0)
+            .Where(slice => replica[slice] == SliceState.Held).ToList();
+        if (slices.Count == 0) return null;
+        try
+        {
+            var known = replica.Folders.FirstOrDefault(folder => folder.Donation == move.Target);
+            var snapshot = known is null ? null : replica.GetSnapshot(known);
+            var needed = await Task.Run(
+                () => slices.ToDictionary(slice => slice, slice => entry.GetSliceBytes(slice)
+                    - (snapshot is null ? 0 : FolderContents.CountDataBytes(snapshot, slice))), stopping);
+            // Nothing is written for slices that the target already serves.
+            foreach (var slice in slices.Where(slice => replica.GetFolder(slice) == known)) needed[slice] = 0;
+            await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);
+            if (!table.IsCurrent(replica, move.Source)) return null;
+            if (await placer.OpenFolderAsync(replica, move.Target, stopping) is not { } target) return Postpone(move);
+            var room = ledger.GetStatus(move.Target)?.AvailableBytes ?? 0;
+            slices = [.. slices.TakeWhile(slice => (room -= needed[slice]) >= 0)];
+            var bytes = slices.Sum(slice => needed[slice]);
+            var space = bytes == 0 ? null : ledger.TryReserve(move.Target, bytes);
+            if (slices.Count == 0 || bytes > 0 && space is null) return Postpone(move);
+            replica.SetMoving(SliceSet.Create(slices), target);
+            return new Batch(replica, move.Source, target, replica.Moving, space);
+        }
+        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        {
+            LogFailed(entry.Model, move.Source.SaveFolder, e.Message);
+            return Postpone(move);
+        }
+    }
+
+    /// <summary>Leaves a folder's slices to other nodes for a while.</summary>
+    private Batch? Postpone(SliceMove move)
+    {
+        move.Source.RetryAtMs = clock.Now.MonotonicMs + RetryMs;
+        return null;
+    }
+
+    private Completed Run(Batch batch, SliceCopier copier, SliceSet servedByTarget)
+    {
+        var (reader, verified) = (readers(), new List<int>());
+        Completed End(int? corrupt, Exception? error) => new(batch, SliceSet.Create(verified), corrupt, error);
+        try
+        {
+            foreach (var slice in batch.Slices.Slices)
+            {
+                var isServed = servedByTarget.Contains(slice);
+                if (!isServed && !copier.Copy(slice)) return End(slice, error: null);
+                if (copier.VerifyTarget(slice, reader) is { } bad)
+                    return isServed ? End(slice, error: null) : End(corrupt: null, new IOException(bad.Detail));
+                verified.Add(slice);
+            }
+            return End(corrupt: null, error: null);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            return End(corrupt: null, e is OperationCanceledException ? null : e);
+        }
+    }
+
+    private async Task SwitchAsync(
+        LocalReplica replica, ReplicaFolder source, ReplicaFolder target, SliceSet slices, CancellationToken stopping)
+    {
+        if (slices.IsEmpty) return;
+        store.Models.MoveSlices(source.Key, target.Key, slices);
+        generations.MarkChanged(target.Donation!.Value);
+        ledger.OnWriteSucceeded(target.Donation.Value);
+        warnings.Clear(new ReplicaWarnings.ModelFilesSubject(target.SaveFolder));
+        foreach (var slice in slices.Slices) replica.SetFolder(slice, target);
+        source.Duplicates = SliceSet.Create([.. source.Duplicates.Slices, .. slices.Slices]);
+        source.Scan.Changes++;
+        replica.IsDeduplicated = false;
+        await torrents.ReloadAsync(replica, stopping);
+        // A release that was decided for the old folder must not be applied to the new one.
+        await queue.DiscardRequestsAsync(inbox, replica.Entry.ModelId, stopping);
+        if (table.IsCurrent(replica)) holdings.PublishHeld(replica);
+        LogMoved(replica.Entry.Model, slices.Count, source.SaveFolder, target.SaveFolder);
+    }
+
+    private void OnFailed(Batch batch, Exception error)
+    {
+        var (model, retry) = (batch.Replica.Entry.Model, TimeSpan.FromMilliseconds(RetryMs));
+        LogFailed(model, batch.Source.SaveFolder, error.Message);
+        ledger.OnWriteFailed(batch.Target.Donation!.Value, retry, 30 * retry);
+        warnings.SetFileError(
+            batch.Target.SaveFolder, $"{model}: cannot move parts to {batch.Target.SaveFolder}", error);
+    }
+
+    [LoggerMessage(2520, LogLevel.Information, "{Model}: moved {Slices} slices from {Source} to {Target}")]
+    private partial void LogMoved(string model, int slices, string source, string target);
+
+    [LoggerMessage(2521, LogLevel.Warning, "{Model}: cannot move slices out of {Source}; will retry: {Problem}")]
+    private partial void LogFailed(string model, string source, string problem);
+}

@@ -1,0 +1,138 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Tests.Node.Storage.Scrub;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas;
+
+/// <summary>Slices move between two donations of one node, which has no peers.</summary>
+public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
+{
+    private const long Quota = 10_000_000;
+
+    private readonly ReplicaRig _rig = new();
+    private readonly Donation _second;
+    private readonly LocalModelKey _target;
+
+    public SliceMoverTests()
+    {
+        _second = Ledger.Donate(Quota, _rig.At("second")).Donation!;
+        _target = _rig.Key with { Folder = DonatedFolderStructure.GetModelFolder(_second.Path, _rig.Key.Model) };
+    }
+
+    private DonationLedger Ledger => _rig.Get<DonationLedger>();
+
+    private string TargetRoot => Path.Combine(_target.Folder, _rig.Content.Metainfo.Name);
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task RetiredDonation_MovesEverything_WithoutWithdrawingIt()
+    {
+        await _rig.HoldAsync(0, 1);
+        await RetireAsync();
+        AssertTargetIntact();
+        Assert.False(Directory.Exists(_rig.Key.Folder));
+        Assert.DoesNotContain(
+            await _rig.GetStepsAsync(), step => step.StartsWith("core: lost", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task SmallerQuota_MovesOnlyTheExcess_AndProofsReadBothFolders()
+    {
+        await _rig.HoldAsync(0, 1);
+        var quota = Ledger.GetStatus(_rig.Donation.Id)!.UsedBytes - ScrubbedModel.Piece;
+        Ledger.Donate(quota, _rig.Donation.Path);
+        await _rig.TickUntilAsync(() => Ledger.GetStatus(_rig.Donation.Id)!.UsedBytes <= quota, "the quota to hold");
+        Assert.Equal([0], _rig.Store.Models.Find(_target)!.Verified.Slices);
+        Assert.Equal([1], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
+        var whole = new byte[5 * ScrubbedModel.Piece];
+        _rig.Get<ReplicaTable>().Read(_rig.Key.Model, file: 0, offset: 0, whole);
+        Assert.Equal(ScrubbedModel.Files[0].Content, whole);
+    }
+
+    [Fact]
+    public async Task CrashDuringTheCopy_IsResumed()
+    {
+        await _rig.RecordAsync(0, 1);
+        ScrubbedModel.Write(TargetRoot);
+        Corrupt(TargetRoot);
+        _rig.Store.Models.Add(_target, _second.Id, []);
+        await _rig.ResumeAsync();
+        await RetireAsync();
+        AssertTargetIntact();
+    }
+
+    [Fact]
+    public async Task CrashAfterTheSwitch_DeletesTheSource_OnlyIfTheTargetIsIntact()
+    {
+        await _rig.RecordAsync();
+        ScrubbedModel.Write(TargetRoot);
+        Corrupt(TargetRoot);
+        _rig.Store.Models.Add(_target, _second.Id, []);
+        for (var slice = 0; slice < 2; slice++) _rig.Store.Models.MarkSliceVerified(_target, slice);
+        await _rig.ResumeAsync();
+        Ledger.Donate(0, _rig.Donation.Path);
+        await _rig.TickUntilAsync("core: lost 0");
+        await _rig.TickAsync();
+        Assert.Equal(
+            ScrubbedModel.Files[0].Content[..(4 * ScrubbedModel.Piece)],
+            File.ReadAllBytes(_rig.GetFilePath("a"))[..(4 * ScrubbedModel.Piece)]);
+
+        // The scrub confirms the damage, and the intact duplicate takes its place.
+        await _rig.Get<OnDemandModelVerifier>().RunAsync(only: null, _ => { }, CancellationToken.None);
+        await RetireAsync();
+        AssertTargetIntact();
+    }
+
+    [Fact]
+    public async Task CorruptSource_IsNotMoved_AndNotDeleted()
+    {
+        await _rig.HoldAsync(0, 1);
+        Corrupt(Path.Combine(_rig.Key.Folder, _rig.Content.Metainfo.Name));
+        var before = File.ReadAllBytes(_rig.GetFilePath("a"))[..(4 * ScrubbedModel.Piece)];
+        Ledger.Donate(0, _rig.Donation.Path);
+        await _rig.TickUntilAsync(() => !File.Exists(_rig.GetFilePath("b")), "the intact slice to move");
+        Assert.Equal([1], _rig.Store.Models.Find(_target)!.Verified.Slices);
+        Assert.Equal(SliceState.Suspect, _rig.Loaded[0]);
+        Assert.Equal(before, File.ReadAllBytes(_rig.GetFilePath("a"))[..before.Length]);
+    }
+
+    [Fact]
+    public async Task SlicesOnASecondDisk_AreServedFromThere()
+    {
+        await _rig.HoldAsync(0);
+        ScrubbedModel.Write(TargetRoot);
+        var local = new LocalModelFolder(_target, _second.Id, SliceSet.Empty, []);
+        _rig.Queue.Post(new ReplicaWorkQueue.Rebuild(local, _rig.Content.Entry));
+        await _rig.TickUntilAsync(() => _rig.GetSliceState(1).Held, "the second slice");
+        Assert.Equal([1], _rig.Store.Models.Find(_target)!.Verified.Slices);
+        Assert.False(File.Exists(_rig.GetFilePath("b")));
+    }
+
+    private static void Corrupt(string root)
+    {
+        using var file = File.OpenWrite(Path.Combine(root, "a"));
+        file.Write("wrong"u8);
+    }
+
+    private Task RetireAsync()
+    {
+        Ledger.Donate(0, _rig.Donation.Path);
+        return _rig.TickUntilAsync(() => Ledger.GetStatus(_rig.Donation.Id) is null, "the donation to end");
+    }
+
+    private void AssertTargetIntact()
+    {
+        Assert.Equal([0, 1], _rig.Store.Models.Find(_target)!.Verified.Slices);
+        Assert.All(
+            ScrubbedModel.Files,
+            file => Assert.Equal(file.Content, File.ReadAllBytes(Path.Combine(TargetRoot, file.Path))));
+    }
+}
