@@ -1,0 +1,56 @@
+"""Small models with known contents, and the comparison of stored files with them."""
+import json
+import os
+import random
+import struct
+from dataclasses import dataclass
+from pathlib import Path
+
+# The smallest piece length. With one piece per slice, and every file starting on a piece boundary, the slices of a
+# model follow from its file sizes alone.
+SLICE_BYTES = 1 << 20
+
+
+@dataclass(frozen=True)
+class Slice:
+    file: str
+    offset: int
+    data: bytes
+
+    def is_in(self, path: Path) -> bool:
+        try:
+            with path.open("rb", buffering=0) as file:
+                return os.pread(file.fileno(), len(self.data), self.offset) == self.data
+        except FileNotFoundError:
+            return False
+
+
+class Model:
+    """A configuration file and one or two weight files: three to five slices, 3.2 MB at most."""
+
+    def __init__(self, number: int, rng: random.Random) -> None:
+        self.name = f"chaos/m{number}"
+        # File names are unique across models, so that a file is recognised wherever the program puts it.
+        self.files = {f"m{number}-config.json": json.dumps({"id": rng.getrandbits(64)}).encode()}
+        sizes = rng.choice([[(1_200_000, 3_100_000)], [(1_100_000, 1_600_000)] * 2])
+        for letter, (least, most) in zip("ab", sizes):
+            self.files[f"m{number}-weights-{letter}.safetensors"] = make_safetensors(rng, rng.randint(least, most))
+        self.slices = [Slice(name, offset, data[offset:offset + SLICE_BYTES])
+                       for name, data in sorted(self.files.items()) for offset in range(0, len(data), SLICE_BYTES)]
+
+    def write(self, folder: Path) -> None:
+        folder.mkdir(parents=True)
+        for name, data in self.files.items():
+            (folder / name).write_bytes(data)
+            # 'add' refuses files that seem to be still being written, and the node's clock may be behind.
+            os.utime(folder / name, (1_700_000_000, 1_700_000_000))
+
+    def matches(self, folder: Path) -> bool:
+        return all((folder / name).is_file() and (folder / name).read_bytes() == data
+                   for name, data in self.files.items())
+
+
+def make_safetensors(rng: random.Random, size: int) -> bytes:
+    header = json.dumps({"w": {"dtype": "U8", "shape": [size], "data_offsets": [0, size]}}).encode()
+    header += b" " * (-len(header) % 8)
+    return struct.pack("<Q", len(header)) + header + rng.randbytes(size)
