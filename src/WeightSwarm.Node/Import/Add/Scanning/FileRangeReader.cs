@@ -4,33 +4,30 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
 /// <summary>
-/// A read-only view of a file, a range of a file, or the concatenated parts of a split file. The view that opened the
-/// files closes them; a sub-range view owns no handles.
+/// A read-only view of a file, a range of a file, or the concatenated parts of a split file. Only one part is open at a
+/// time, because there may be hundreds. Sub-range views share that handle, and only the view that opened the files
+/// needs to be disposed. Not thread-safe.
 /// </summary>
 internal sealed class FileRangeReader : IDisposable
 {
     private readonly ImmutableArray<Segment> _segments;
+    private readonly OpenPart _open;
 
-    private FileRangeReader(IEnumerable<Segment> segments) => _segments = [.. segments];
+    private FileRangeReader(IEnumerable<Segment> segments, OpenPart open) => (_segments, _open) = ([.. segments], open);
 
-    private readonly record struct Segment(SafeFileHandle File, long Offset, long Bytes);
+    private readonly record struct Segment(string Path, long Offset, long Bytes);
 
     public long Length => _segments.Sum(segment => segment.Bytes);
 
     /// <summary>Opens files as one sequence of bytes.</summary>
+    /// <exception cref="IOException">One of the files cannot be opened.</exception>
     public static FileRangeReader Open(params IEnumerable<(string FullPath, long Bytes)> files)
     {
-        var segments = new List<Segment>();
-        try
-        {
-            foreach (var (path, bytes) in files) segments.Add(new Segment(FileHasher.Open(path), 0, bytes));
-            return new FileRangeReader(segments);
-        }
-        catch
-        {
-            foreach (var segment in segments) segment.File.Dispose();
-            throw;
-        }
+        var reader = new FileRangeReader(
+            files.Select(file => new Segment(file.FullPath, 0, file.Bytes)), new OpenPart());
+        // Report an unreadable part now, so that a parser does not mistake it for damage.
+        foreach (var segment in reader._segments) reader._open.SwitchTo(segment.Path);
+        return reader;
     }
 
     /// <summary>Returns a view of a range, truncated at the end of the data.</summary>
@@ -45,7 +42,7 @@ internal sealed class FileRangeReader : IDisposable
             offset -= from;
             bytes -= count;
         }
-        return new FileRangeReader(taken);
+        return new FileRangeReader(taken, _open);
     }
 
     /// <summary>Reads up to a buffer's worth of bytes; returns 0 at the end.</summary>
@@ -56,7 +53,7 @@ internal sealed class FileRangeReader : IDisposable
             if (offset < segment.Bytes)
             {
                 var count = (int)Math.Min(buffer.Length, segment.Bytes - offset);
-                return RandomAccess.Read(segment.File, buffer[..count], segment.Offset + offset);
+                return RandomAccess.Read(_open.SwitchTo(segment.Path), buffer[..count], segment.Offset + offset);
             }
             offset -= segment.Bytes;
         }
@@ -77,8 +74,25 @@ internal sealed class FileRangeReader : IDisposable
         return filled == buffer.Length ? buffer : buffer[..filled];
     }
 
-    public void Dispose()
+    public void Dispose() => _open.Dispose();
+
+    private sealed class OpenPart : IDisposable
     {
-        foreach (var segment in _segments) segment.File.Dispose();
+        private SafeFileHandle? _handle;
+        private string _path = "";
+
+        public SafeFileHandle SwitchTo(string path)
+        {
+            if (_handle is not null && _path == path) return _handle;
+            Dispose();
+            (_handle, _path) = (FileHasher.Open(path), path);
+            return _handle;
+        }
+
+        public void Dispose()
+        {
+            _handle?.Dispose();
+            _handle = null;
+        }
     }
 }
