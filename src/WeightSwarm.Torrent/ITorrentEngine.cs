@@ -116,6 +116,11 @@ public interface ITorrentEngine : IAsyncDisposable
 /// <summary>The configuration of an engine. Immutable.</summary>
 public sealed record TorrentEngineOptions
 {
+    /// <summary>The default of <see cref="MaxOpenFiles"/>.</summary>
+    public const int DefaultOpenFiles = 256;
+    /// <summary>The default of <see cref="MaxConnections"/>.</summary>
+    public const int DefaultConnections = 800;
+
     /// <summary>The listen endpoint. Port 0 picks a free port; :: means all IPv4 and IPv6 addresses.</summary>
     public required IPEndPoint Listen { get; init; }
     /// <summary>
@@ -142,6 +147,10 @@ public sealed record TorrentEngineOptions
     public string Version { get; init; } = typeof(TorrentEngineOptions).Assembly.GetName().Version!.ToString(3);
     /// <summary>Number of disk I/O threads; 0 means four per processor.</summary>
     public int DiskThreads { get; init; }
+    /// <summary>The most files that the engine holds open, over all torrents; at least 2.</summary>
+    public int MaxOpenFiles { get; init; } = DefaultOpenFiles;
+    /// <summary>The most connections to peers and web seeds, over all torrents; at least 2.</summary>
+    public int MaxConnections { get; init; } = DefaultConnections;
     /// <summary>Overrides of libtorrent's settings, such as "aio_threads=4". Used for benchmarks.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
     /// <summary>DHT state saved by <see cref="ITorrentEngine.SaveStateAsync"/>; ignored if unreadable.</summary>

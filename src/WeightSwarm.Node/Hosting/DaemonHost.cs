@@ -9,7 +9,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>The composition root: builds and runs the daemon.</summary>
-public static class DaemonHost
+public static partial class DaemonHost
 {
     private static readonly TimeSpan _shutdownTimeout = TimeSpan.FromSeconds(4);
 
@@ -30,7 +30,11 @@ public static class DaemonHost
     {
         try
         {
+            // Raises the limit before any service opens a file.
+            var descriptors = DescriptorBudget.Current;
             using var host = Build(options, settings, replace);
+            var log = host.Services.GetRequiredService<ILogger<DescriptorBudget>>();
+            if (descriptors.Limit < descriptors.MinLimit) LogLimitTooLow(log, descriptors.Limit, descriptors.MinLimit);
             // The host disposes its services when it stops, so resolve those that are needed afterwards now.
             var failure = host.Services.GetRequiredService<BackgroundFailureHandler>();
             var systemd = host.Services.GetRequiredService<SystemdNotifier>();
@@ -79,4 +83,9 @@ public static class DaemonHost
         logging.Services.Configure<ConsoleLoggerOptions>(o => o.LogToStandardErrorThreshold = LogLevel.Trace);
         logging.Services.Configure<SimpleConsoleFormatterOptions>(o => o.UseUtcTimestamp = true);
     }
+
+    [LoggerMessage(3095, LogLevel.Warning,
+        "The daemon may open only {Limit} files and needs {Needed}, so transfers may fail; raise the limit with " +
+        "`ulimit -n` or with LimitNOFILE= in its systemd unit")]
+    private static partial void LogLimitTooLow(ILogger log, int limit, int needed);
 }

@@ -11,7 +11,7 @@ internal static class LibtorrentSettingsBuilder
     private const string BootstrapNodes =
         "dht.libtorrent.org:25401,router.bittorrent.com:6881,dht.transmissionbt.com:6881";
 
-    private const int DiskThreadsPerCore = 4, DhtBytesPerSecond = 32_000;
+    private const int DiskThreadsPerCore = 4, DhtBytesPerSecond = 32_000, MaxConnectionSlack = 10;
 
     // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
     private const int NeverSeconds = 30 * 24 * 3600;
@@ -49,7 +49,8 @@ internal static class LibtorrentSettingsBuilder
     private static void AddDisk(StringBuilder text, TorrentEngineOptions options)
     {
         var threads = options.DiskThreads > 0 ? options.DiskThreads : DiskThreadsPerCore * Environment.ProcessorCount;
-        Add(text, "aio_threads", threads);
+        // A thread keeps its file open even after the pool has evicted it. One file is left for the hashing thread.
+        Add(text, "aio_threads", Math.Min(threads, options.MaxOpenFiles - 1));
         Add(text, "hashing_threads", 1);
         // Use plain reads and writes, never memory-mapped files, so that a full volume or a truncated file is an
         // ordinary error. With mapped files it is SIGBUS, for which libtorrent would replace the runtime's signal
@@ -57,7 +58,7 @@ internal static class LibtorrentSettingsBuilder
         Add(text, "mmap_file_size_cutoff", int.MaxValue);
         Add(text, "disk_write_mode", 0);
         Add(text, "max_queued_disk_bytes", 8 << 20);
-        Add(text, "file_pool_size", 256);
+        Add(text, "file_pool_size", options.MaxOpenFiles);
     }
 
     private static void AddPeers(StringBuilder text, TorrentEngineOptions options)
@@ -67,7 +68,10 @@ internal static class LibtorrentSettingsBuilder
         Add(text, "peer_fingerprint", FormatFingerprint(options.Version));
         Add(text, "allow_multiple_connections_per_ip", 1);
         Add(text, "no_connect_privileged_ports", 0);
-        Add(text, "connections_limit", 800);
+        // libtorrent accepts this many connections beyond its limit, to replace less useful ones.
+        var slack = Math.Min(MaxConnectionSlack, options.MaxConnections / 8);
+        Add(text, "connections_slack", slack);
+        Add(text, "connections_limit", options.MaxConnections - slack);
         // Serve every interested peer: the planner, not the choker, decides who gets what.
         Add(text, "unchoke_slots_limit", -1);
         Add(text, "connection_speed", localOnly ? 500 : 50);

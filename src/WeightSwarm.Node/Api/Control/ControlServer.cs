@@ -18,6 +18,7 @@ internal sealed class ControlServer(StateFolder state, ControlService service) :
     protected override void Listen(KestrelServerOptions kestrel)
     {
         state.RemoveStaleControlSocket();
+        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.ControlConnections;
         kestrel.ListenUnixSocket(state.ControlSocketPath, endpoint => endpoint.Protocols = HttpProtocols.Http2);
     }
 

@@ -24,6 +24,7 @@ internal sealed partial class LanHttpServer(
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
+        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.HttpConnections;
         kestrel.Listen(options.BindAddress, options.LanPort ?? 0);
     }
 

@@ -19,6 +19,7 @@ internal sealed class LoopbackHttpServer(
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
+        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.HttpConnections;
         kestrel.Listen(IPAddress.Loopback, options.HttpPort);
     }
 

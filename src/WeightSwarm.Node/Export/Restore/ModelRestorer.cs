@@ -1,3 +1,4 @@
+using System.Threading.RateLimiting;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
@@ -60,6 +61,13 @@ internal sealed class ModelRestorer(
     IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
+
+    // Each download has its own engine, and the descriptors for those belong to the process.
+    private static readonly ConcurrencyLimiter _engineSlots = new(new ConcurrencyLimiterOptions
+    {
+        PermitLimit = DescriptorBudget.Current.Restores,
+        QueueLimit = int.MaxValue,
+    });
 
     /// <summary>Restores a model, and completes when every file is in place and verified.</summary>
     /// <exception cref="ControlException">A file is in the way, data is missing or corrupt, or there is no
@@ -207,6 +215,7 @@ internal sealed class ModelRestorer(
             return 0;
         }
         var timeout = await GetTimeoutAsync(cancellation);
+        using var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
         await using var own = await Task.Run(CreateEngine, cancellation);
         using var membership = await bandwidth.JoinAsync(own, cancellation);
         using var origin = new DownloadOriginWebSeed(origins, shim, own);
@@ -221,8 +230,7 @@ internal sealed class ModelRestorer(
         throw await CreateStallErrorAsync(entry, staging.Folder, timeout, fetch, cancellation);
     }
 
-    private ITorrentEngine CreateEngine() =>
-        engines.Create(TorrentEngineHost.CreateOptions(options, port: 0));
+    private ITorrentEngine CreateEngine() => engines.Create(TorrentEngineHost.CreateTemporaryOptions(options));
 
     /// <summary>Lists the peers to download from, including this daemon, which serves its data over loopback.</summary>
     private async Task<RestoreSources> GetSourcesAsync(

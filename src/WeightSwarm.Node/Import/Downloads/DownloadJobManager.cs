@@ -22,7 +22,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 internal sealed partial class DownloadJobManager : BackgroundLoop
 {
     // More concurrent downloads would only share the same bandwidth.
-    private const int MaxRunning = 2;
+    private const int MaxRunning = DescriptorBudget.DownloadEngines;
 
     // How long finished jobs stay listed, so that a user who closed the terminal can see the result.
     private static readonly TimeSpan _retention = TimeSpan.FromDays(7);

@@ -88,7 +88,7 @@ internal sealed class TorrentDownloader(
     /// Creates the engine options. In loopback mode no traffic leaves the machine, whatever addresses a tracker
     /// returns.
     /// </summary>
-    private TorrentEngineOptions CreateEngineOptions() => TorrentEngineHost.CreateOptions(options, port: 0) with
+    private TorrentEngineOptions CreateEngineOptions() => TorrentEngineHost.CreateTemporaryOptions(options) with
     {
         // With more threads, libtorrent 2.0 may hash a piece before it is written. If the file's hashes arrive from
         // another peer at that moment, as they can after a magnet link, it reports a valid hybrid torrent as

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
 {
-    private const int MaxConnections = 512, MaxConnectionsPerHost = 16, MaxAddresses = 4096;
+    private const int MaxConnectionsPerHost = 16, MaxAddresses = 4096;
 
     private static readonly TokenBucketRate _perHost = new(32, 1_000), _perPrivateAddress = new(128, 10_000);
 
@@ -22,6 +22,9 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     private readonly Dictionary<IPAddress, HostState> _hosts = [];
     private BanList _bans = new();
     private int _open;
+
+    /// <summary>The most connections that may be open in total.</summary>
+    public int MaxConnections { get; init; } = DescriptorBudget.Current.GossipConnections;
 
     private sealed class HostState
     {

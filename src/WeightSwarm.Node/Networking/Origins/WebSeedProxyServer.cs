@@ -18,6 +18,7 @@ internal sealed class WebSeedProxyServer(DownloadOriginTracker origins) : Isolat
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxRequestBodySize = 0;
+        kestrel.Limits.MaxConcurrentConnections = DescriptorBudget.Current.WebSeedConnections;
         kestrel.Listen(IPAddress.Loopback, 0);
     }
 

@@ -32,7 +32,8 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         _log = log ?? NullLogger<TorrentEngineHost>.Instance;
         try
         {
-            Engine = factory.Create(CreateOptions(options, options.TorrentPort) with
+            var share = DescriptorBudget.Current.MainEngine;
+            Engine = factory.Create(CreateOptions(options, options.TorrentPort, share) with
             {
                 AnnounceOnDemand = true,
                 SavedState = options.IsLoopbackOnly ? default : DhtStateFile.Load(options.StateFolder),
@@ -47,11 +48,11 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     public ITorrentEngine Engine { get; }
 
     /// <summary>
-    /// Creates the options for a torrent engine; port 0 means any free port. If the daemon listens on loopback only,
-    /// the engine sends no traffic off the machine.
+    /// Creates the options for a temporary engine on any free port. If the daemon listens on loopback only, the engine
+    /// sends no traffic off the machine.
     /// </summary>
-    public static TorrentEngineOptions CreateOptions(DaemonOptions options, int port) =>
-        CreateOptions(new IPEndPoint(options.BindAddress, port)) with { DhtNodes = options.DhtNodes };
+    public static TorrentEngineOptions CreateTemporaryOptions(DaemonOptions options) =>
+        CreateOptions(options, port: 0, DescriptorBudget.Current.TemporaryEngine);
 
     /// <summary>Creates engine options with the default DHT bootstrap nodes.</summary>
     public static TorrentEngineOptions CreateOptions(IPEndPoint listen) => new()
@@ -86,6 +87,14 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
             LogNotClosed();
         }
     }
+
+    private static TorrentEngineOptions CreateOptions(DaemonOptions options, int port, EngineDescriptors share) =>
+        CreateOptions(new IPEndPoint(options.BindAddress, port)) with
+        {
+            DhtNodes = options.DhtNodes,
+            MaxOpenFiles = share.Files,
+            MaxConnections = share.Connections,
+        };
 
     [LoggerMessage(3090, LogLevel.Warning,
         "A disk is not responding; stopping without waiting for pending BitTorrent disk operations")]

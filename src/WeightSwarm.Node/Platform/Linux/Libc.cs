@@ -106,7 +106,17 @@ internal static class Libc
 
     [DllImport("libc", EntryPoint = "setpriority")]
     internal static extern int SetPriority(int which, int who, int priority);
+
+    [DllImport("libc", EntryPoint = "getrlimit")]
+    internal static extern int GetLimit(int resource, out ResourceLimit limit);
+
+    [DllImport("libc", EntryPoint = "setrlimit")]
+    internal static extern int SetLimit(int resource, in ResourceLimit limit);
 }
+
+/// <summary>struct rlimit as laid out on 64-bit systems.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal readonly record struct ResourceLimit(ulong Soft, ulong Hard);
 
 /// <summary>struct statx of linux/stat.h: the same on every architecture.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 256)]

@@ -18,7 +18,7 @@ public sealed class GossipAdmissionControlTests : IDisposable
     public GossipAdmissionControlTests()
     {
         _clock = new Clock(new FakeTimeProvider());
-        _gate = new GossipAdmissionControl(_clock);
+        _gate = new GossipAdmissionControl(_clock) { MaxConnections = 512 };
     }
 
     public void Dispose() => _gate.Dispose();

@@ -1,0 +1,84 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Platform.Runtime;
+
+/// <summary>The most files and peer connections that one torrent engine may hold open.</summary>
+internal readonly record struct EngineDescriptors(int Files, int Connections);
+
+/// <summary>
+/// Divides the open-file limit among everything that can hold many file descriptors. The shares add up to at most the
+/// limit, provided that it is at least <see cref="MinLimit"/>, so that no flood of one kind starves the others.
+/// </summary>
+/// <param name="Limit">The number of descriptors that the process may hold.</param>
+/// <param name="RuntimeDescriptors">The number that the .NET runtime needs for its assemblies.</param>
+internal sealed record DescriptorBudget(int Limit, int RuntimeDescriptors = 0)
+{
+    /// <summary>
+    /// Descriptors that do not depend on the limit: an idle daemon (28), outbound gossip streams (28), the hashing
+    /// pipeline (8), listening sockets (12), and files that are open only briefly (18).
+    /// </summary>
+    public const int Reserved = 94;
+
+    /// <summary>The descriptors of a temporary engine that has no file and no connection open.</summary>
+    public const int PerIdleEngine = 6;
+
+    /// <summary>The number of temporary engines set aside for download jobs.</summary>
+    public const int DownloadEngines = 2;
+
+    private const int MinShared = 144;
+
+    // The runtime keeps two descriptors for each assembly, and loads about a hundred.
+    private const int AssemblyDescriptors = 224;
+
+    // Only the runtime's host sets this property; a native build has no assemblies.
+    private static readonly Lazy<DescriptorBudget> _current = new(() => new DescriptorBudget(
+        OpenFileLimit.Raise(), AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") is null ? 0 : AssemblyDescriptors));
+
+    /// <summary>The budget of this process. Its first use raises the soft limit to the hard limit.</summary>
+    public static DescriptorBudget Current => _current.Value;
+
+    /// <summary>The lowest limit that the daemon can stay within.</summary>
+    public int MinLimit => Fixed + MinShared;
+
+    /// <summary>The share of the engine that seeds and fetches replicas.</summary>
+    public EngineDescriptors MainEngine => CreateEngineShare(GetShare(12), GetShare(16));
+
+    /// <summary>The share of each engine that serves one restore or one download job.</summary>
+    public EngineDescriptors TemporaryEngine
+    {
+        get
+        {
+            var each = (GetShare(30) - (Restores - 1) * PerIdleEngine) / (Restores + DownloadEngines);
+            return CreateEngineShare(each / 3, each - each / 3);
+        }
+    }
+
+    /// <summary>The number of restores that may download at the same time, 1 to 16.</summary>
+    public int Restores => Math.Clamp(Shared / 1000, 1, 16);
+
+    /// <summary>The most inbound connections on the gossip port.</summary>
+    public int GossipConnections => Math.Min(GetShare(14), 512);
+
+    /// <summary>The most connections to each of the two HTTP ports, local and LAN.</summary>
+    public int HttpConnections => GetShare(6);
+
+    /// <summary>The most connections to the control socket.</summary>
+    public int ControlConnections => GetShare(8);
+
+    /// <summary>The most connections to the web seed proxy. Each needs a second descriptor for its origin.</summary>
+    public int WebSeedConnections => GetShare(3);
+
+    /// <summary>The most inotify(7) instances, of which a user has 128 for all programs.</summary>
+    public int FolderWatchers => Math.Min(GetShare(2), 32);
+
+    private int Fixed => RuntimeDescriptors + Reserved + (1 + DownloadEngines) * PerIdleEngine;
+
+    private int Shared => Math.Max(Limit - Fixed, MinShared);
+
+    private int GetShare(int percent) => (int)((long)Shared * percent / 100);
+
+    private static EngineDescriptors CreateEngineShare(int files, int connections) => new(
+        Math.Min(files, TorrentEngineOptions.DefaultOpenFiles),
+        Math.Min(connections, TorrentEngineOptions.DefaultConnections));
+}

@@ -1,0 +1,44 @@
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Tests.Node.Platform.Runtime;
+
+public sealed class DescriptorBudgetTests
+{
+    [Theory]
+    [InlineData(0)]
+    [InlineData(224)]
+    public void Shares_AllInUse_FitInEveryLimit(int runtime)
+    {
+        foreach (var limit in Enumerable.Range(256 + runtime, 70_000).Append(int.MaxValue))
+        {
+            var budget = new DescriptorBudget(limit, runtime);
+            var temporary = DescriptorBudget.PerIdleEngine + Sum(budget.TemporaryEngine);
+            var total = runtime + DescriptorBudget.Reserved + Sum(budget.MainEngine)
+                + (budget.Restores + DescriptorBudget.DownloadEngines) * temporary + budget.GossipConnections
+                + 2L * budget.HttpConnections + budget.ControlConnections + 2L * budget.WebSeedConnections
+                + budget.FolderWatchers;
+            Assert.InRange(total, budget.MinLimit / 2, limit);
+        }
+    }
+
+    [Fact]
+    public void Shares_BelowTheMinimum_StayUsable()
+    {
+        var budget = new DescriptorBudget(64);
+
+        Assert.Equal(256, budget.MinLimit);
+        Assert.Equal(new EngineDescriptors(17, 23), budget.MainEngine);
+        Assert.Equal(new EngineDescriptors(4, 10), budget.TemporaryEngine);
+    }
+
+    [Fact]
+    public void Shares_UnderTheServiceLimit_AreNotReduced()
+    {
+        var budget = new DescriptorBudget(65_536);
+
+        Assert.Equal(new EngineDescriptors(256, 800), budget.MainEngine);
+        Assert.Equal((256, 512, 32), (budget.TemporaryEngine.Files, budget.GossipConnections, budget.FolderWatchers));
+    }
+
+    private static long Sum(EngineDescriptors share) => share.Files + share.Connections;
+}
