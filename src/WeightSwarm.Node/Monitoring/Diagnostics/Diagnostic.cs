@@ -16,11 +16,16 @@ public sealed partial record Diagnostic(DiagnosticKind Kind, string About, strin
     public IReadOnlyList<string> Items { get; init; } = [];
 
     /// <summary>The first command in the remedy, ready to paste into a shell; empty if there is none.</summary>
-    public string Command => CommandRegex().Match(Remedy).Groups[1].Value;
+    public string Command => QuotedRegex().Matches(Remedy).Select(quoted => quoted.Groups[1].Value)
+        .FirstOrDefault(quoted => !SettingRegex().IsMatch(quoted), "");
 
     /// <summary>Returns the problem description and its remedy on one line.</summary>
     public override string ToString() => $"{Text}. {Remedy}";
 
     [GeneratedRegex("`([^`]+)`")]
-    private static partial Regex CommandRegex();
+    private static partial Regex QuotedRegex();
+
+    // A remedy may also quote a line for the configuration file.
+    [GeneratedRegex("^[a-z-]+ = ")]
+    private static partial Regex SettingRegex();
 }
