@@ -15,10 +15,11 @@ public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSourc
         var more = faults.Count == 1 ? "" : FormattableString.Invariant($", and {faults.Count - 1} more");
         yield return new Diagnostic(
             DiagnosticKinds.ConfigurationRefused, "", $"The configuration has errors, so {outcome}: {faults[0]}{more}",
-            "List all errors with `weightswarm config check`");
+            "List all errors with `weightswarm config check`, and correct them");
     }
 
     /// <inheritdoc/>
     Task<IEnumerable<Diagnostic>> IDiagnosticSource.CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult(FromFaults(settings.ReloadErrors, "the daemon is still using the previous settings"));
+        Task.FromResult(FromFaults(settings.ReloadErrors, "the daemon is still using the previous settings")
+            .Select(found => found with { Remedy = $"{found.Remedy}. Then run `weightswarm config reload`" }));
 }
