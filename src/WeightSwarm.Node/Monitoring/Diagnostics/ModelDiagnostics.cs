@@ -60,15 +60,17 @@ internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, 
     private static Diagnostic? CheckIncomplete(SwarmView view)
     {
         var complete = view.Models.Where(m => !LacksFiles(m.Entry)).Select(m => m.Entry.Model).ToHashSet();
-        var incompleteModels = view.Models.Where(m => LacksFiles(m.Entry) && !complete.Contains(m.Entry.Model)
-            && m.Holders.Any(holder => holder.Node == view.Self && holder.InPlace)).Select(m => m.Entry.Model).ToList();
-        return incompleteModels.Count == 0 ? null : new Diagnostic(
+        var incomplete = view.Models.Where(m => LacksFiles(m.Entry) && !complete.Contains(m.Entry.Model)
+            && m.Holders.Any(holder => holder.Node == view.Self && holder.InPlace)).Select(m => m.Entry).ToList();
+        if (incomplete.Count == 0) return null;
+        var (name, licence) = (ShellText.Quote(incomplete[0].Model), ShellText.Quote(incomplete[0].Licence));
+        return new Diagnostic(
             DiagnosticKinds.ModelIncomplete, "",
-            $"{SentenceFormatter.JoinFirst(incompleteModels)} {(incompleteModels.Count == 1 ? "is" : "are")} missing " +
-            $"files " +
-            "and cannot run without them",
-            $"`weightswarm show {ShellText.Quote(incompleteModels[0])}` lists the missing files: put them in the " +
-            $"model's folder and `weightswarm add` it again");
+            $"{SentenceFormatter.JoinFirst([.. incomplete.Select(entry => entry.Model)])} " +
+            $"{(incomplete.Count == 1 ? "is" : "are")} missing files and cannot run without them",
+            // Without a licence, `add` takes a folder that differs from the catalogue for a damaged copy.
+            $"`weightswarm show {name}` lists the missing files: put them in the model's folder and run " +
+            $"`weightswarm add PATH --name {name} --licence {licence}`");
     }
 
     private static bool LacksFiles(Entry entry) =>
