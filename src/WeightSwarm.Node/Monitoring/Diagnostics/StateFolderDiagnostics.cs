@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
@@ -6,9 +7,17 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(
-        StateFolderCheck.FindProblems(state.FolderPath).Concat(store.Rescue is { } rescue ? [FromRescue(rescue)] : []));
+        StateFolderCheck.FindProblems(state.FolderPath).Concat(CheckRescue()));
 
-    private Diagnostic FromRescue(DatabaseRecoveryInfo rescue)
+    private IEnumerable<Diagnostic> CheckRescue()
+    {
+        if (store.Rescue is not { } rescue) return [];
+        // The state folder may have moved since the rescue.
+        var damaged = Path.Combine(state.FolderPath, Path.GetFileName(rescue.Aside));
+        return File.Exists(damaged) ? [FromRescue(rescue, damaged)] : [];
+    }
+
+    private Diagnostic FromRescue(DatabaseRecoveryInfo rescue, string damaged)
     {
         var from = rescue.CopyMs is { } copy
             ? $"its backup of {FormatTime(copy)}"
@@ -22,8 +31,8 @@ internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store)
             "verifies its " +
             $"copies again before announcing them{progress}",
             "Check the disk's health (`sudo smartctl -a DEVICE`), and that `weightswarm network show`, `weightswarm " +
-            "donations` and `weightswarm limits` show what you expect. This problem clears when the damaged file " +
-            $"{rescue.Aside} is deleted, which happens automatically later")
+            "donations` and `weightswarm limits` show what you expect. This problem clears when the damaged file is " +
+            $"deleted, which happens automatically later, or now with `sudo rm {ShellText.Quote(damaged)}`")
         {
             SinceMs = rescue.AtMs,
         };
