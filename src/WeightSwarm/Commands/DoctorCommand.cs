@@ -63,7 +63,7 @@ internal static class DoctorCommand
         {
             using var daemon = await session.ConnectAsync();
             var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary(_timeout));
-            return new Findings([.. reply.Troubles, .. CheckDaemonVersion(reply), .. warnings], []);
+            return new Findings([.. reply.Troubles, .. CheckDaemonVersion(reply, check), .. warnings], []);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable)
         {
@@ -85,20 +85,18 @@ internal static class DoctorCommand
             var silent = new Diagnostic(
                 DiagnosticKinds.DaemonUnresponsive, session.DaemonFolder,
                 $"The daemon for {session.DaemonFolder} accepted a request but is not responding",
-                "Check its log: `journalctl -u weightswarm -n 50`. To restart it: `sudo systemctl restart " +
-                "weightswarm`");
+                check.RestartRemedy);
             return new Findings([DiagnosticMapper.Map(silent), .. warnings], [NetworkUnchecked]);
         }
     }
 
     /// <summary>Reports a daemon that still runs the old version after an upgrade.</summary>
-    private static IEnumerable<TroubleInfo> CheckDaemonVersion(StatusReply reply)
+    private static IEnumerable<TroubleInfo> CheckDaemonVersion(StatusReply reply, SystemdServiceCheck check)
     {
         if (Version.TryParse(reply.Version, out var running) && Version.TryParse(DaemonVersion.Text, out var installed)
             && running < installed)
             yield return DiagnosticMapper.Map(new Diagnostic(
                 DiagnosticKinds.OldDaemon, "",
-                $"The daemon is still running version {running}, but {installed} is installed",
-                "Restart it: `sudo systemctl restart weightswarm`"));
+                $"The daemon is still running version {running}, but {installed} is installed", check.RestartRemedy));
     }
 }

@@ -13,6 +13,13 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
     /// <summary>Whether the daemon is the system service.</summary>
     private bool IsService => folder == StateFolder.SystemPath && _installer.IsInstalled;
 
+    /// <summary>The remedy for a daemon that must be restarted, whether or not it is the system service.</summary>
+    public string RestartRemedy => IsService
+        ? "Restart it: `sudo systemctl restart weightswarm`; its log is in `journalctl -u weightswarm`"
+        : $"End its process, then start it as you did before, for example with `{ForegroundCommand}`";
+
+    private string ForegroundCommand => $"weightswarm --state {ShellText.Quote(folder)} daemon";
+
     /// <summary>Warns if the service will not start at boot.</summary>
     public async Task<IReadOnlyList<Diagnostic>> CheckEnabledAsync() =>
         IsService && await _installer.QueryAsync("is-enabled") == "disabled"
@@ -32,8 +39,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
                         $"{Environment.UserName}`"
                     : $"It belongs to another user: `sudo weightswarm --state {ShellText.Quote(folder)} doctor`");
         if (IsService) return await DiagnoseServiceAsync();
-        var start = folder == StateFolder.SystemPath ? "sudo weightswarm service install"
-            : $"weightswarm --state {ShellText.Quote(folder)} daemon";
+        var start = folder == StateFolder.SystemPath ? "sudo weightswarm service install" : ForegroundCommand;
         return new Diagnostic(
             DiagnosticKinds.DaemonDown, folder, Directory.Exists(folder)
                 ? $"No daemon is running for {folder}, so nothing is being shared or monitored"
