@@ -1,0 +1,127 @@
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Years;
+
+namespace WeightSwarm.IntegrationTests.Remedies;
+
+/// <summary>Runs the remedies for problems with a node's role in its network.</summary>
+public sealed class NetworkRemedyTests
+{
+    [RemedyFact("no-network")]
+    [Trait("takes", "long")]
+    public async Task NoNetwork_Join()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        var newcomer = await rig.AddNodeAsync();
+        rig.State = newcomer.State;
+        var problem = await rig.WaitForAsync("no-network");
+
+        await rig.RunAsync(problem.Command, ("INVITE", await rig.Swarm.InviteAsync()));
+
+        await rig.Swarm.WaitForPeersAsync(newcomer, 1);
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("no-donation")]
+    [Trait("takes", "long")]
+    public async Task NoDonation_Donate()
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2);
+        rig.State = rig.Swarm[1].State;
+        var problem = await rig.WaitForAsync("no-donation");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("no-spare-node")]
+    [Trait("takes", "long")]
+    public async Task NoSpareNode_Invite()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        var problem = await rig.WaitForAsync("no-spare-node");
+
+        await AcceptInviteAsync(rig, await rig.RunAsync(problem.Command));
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("model-at-risk")]
+    [Trait("takes", "long")]
+    public async Task ModelAtRisk_Invite()
+    {
+        await using var rig = await RemedyRig.StartAsync(copies: 2);
+        var problem = await rig.WaitForAsync("model-at-risk");
+
+        var guest = await AcceptInviteAsync(rig, await rig.RunAsync(problem.Command));
+
+        await rig.AssertResolvedAsync(problem, holder: guest);
+    }
+
+    [RemedyFact("nobody-online")]
+    [Trait("takes", "long")]
+    public async Task NobodyOnline_JoinWithNewInvite()
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2);
+        // Both get new ports, so neither can find the other.
+        await Task.WhenAll(rig.Swarm.Nodes.Select(node => node.StopAsync()));
+        await Task.WhenAll(rig.Swarm.Nodes.Select(node => node.RestartAsync()));
+        rig.State = rig.Swarm[1].State;
+        var problem = await rig.WaitForAsync("nobody-online");
+
+        await rig.RunAsync(problem.Command);
+        await rig.RunAsync(problem.FindCommand("network join"), ("INVITE", await rig.Swarm.InviteAsync()));
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("proposals-wait")]
+    [Trait("takes", "long")]
+    public async Task ProposalsWait_Accept()
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2);
+        var proposed = ModelFolder.Create(rig.Swarm.At("proposed"), seed: 2, shards: 1, 5000);
+        await rig.Swarm.AddAsync(1, proposed, "org/proposed");
+        var problem = await rig.WaitForAsync("proposals-wait");
+
+        Assert.Contains("org/proposed", (await rig.RunAsync(problem.Command)).Output, StringComparison.Ordinal);
+        await rig.RunAsync(problem.FindCommand("accept"));
+
+        await rig.Node.AssertRestoresAsync("org/proposed", proposed);
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("paused")]
+    public async Task Paused_Resume()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        await rig.Node.AskAsync("pause");
+        var problem = await rig.WaitForAsync("paused");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("draining")]
+    [Trait("takes", "long")]
+    public async Task Draining_Cancel()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        await rig.Node.AskAsync("drain");
+        var problem = await rig.WaitForAsync("draining");
+
+        await rig.RunAsync(problem.FindCommand("drain cancel"));
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    /// <summary>Starts a node that joins with the printed invite and donates space.</summary>
+    private static async Task<DaemonProcess> AcceptInviteAsync(RemedyRig rig, RunResult printed)
+    {
+        var guest = await rig.AddNodeAsync();
+        await guest.AskAsync("network", "join", printed.Output.Split().MaxBy(word => word.Length)!);
+        await guest.AskAsync("donate", "50MB", rig.Swarm.At("guest"));
+        return guest;
+    }
+}
