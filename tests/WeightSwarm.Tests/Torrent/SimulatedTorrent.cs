@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;

@@ -1,5 +1,3 @@
-using WeightSwarm.Node.State.Store;
-
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;

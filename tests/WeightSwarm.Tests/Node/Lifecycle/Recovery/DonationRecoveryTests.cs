@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Networking.Manifests;

@@ -4,7 +4,6 @@ using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Hosting;
 using WeightSwarm.Node.Networking.Manifests;
