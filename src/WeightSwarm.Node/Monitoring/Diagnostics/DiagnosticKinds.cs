@@ -53,7 +53,7 @@ public static class DiagnosticKinds
         { IsWarning = true },
         TooManyOpenFiles = new("too-many-open-files", Attention,
             "the daemon has too many open files",
-            "the daemon or the system has run out of file descriptors; nothing is lost, and the work is retried",
+            "the daemon or the system has run out of file descriptors; the work is retried",
             "if it recurs, raise the daemon's limit on open files")
         { IsWarning = true },
         Reverifying = new("reverifying", Attention,
