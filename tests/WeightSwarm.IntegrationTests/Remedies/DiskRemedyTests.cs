@@ -75,6 +75,49 @@ public sealed class DiskRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
+    [RemedyFact("files-missing")]
+    [Trait("takes", "long")]
+    public async Task FilesMissing_Mount()
+    {
+        await using var rig = await StartWithLastCopyAsync();
+        var (models, member) = (Path.Combine(rig.Donation, "models"), Path.Combine(rig.Disk, "pool member"));
+        await rig.RestartAsync(async () =>
+        {
+            await rig.Machine.MustAsync("cp", "--archive", models, member);
+            await rig.Machine.MustAsync("find", models, "-name", RemedyRig.Shard, "-delete");
+            await rig.Machine.AddToFstabAsync(member, models);
+        });
+        await rig.Node.RunAsync("verify");
+        var problem = await rig.WaitForAsync("files-missing");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("reverifying")]
+    [Trait("takes", "long")]
+    public async Task Reverifying_Verify()
+    {
+        await using var rig = await StartWithLastCopyAsync();
+        // The pause stops the scrub, so that only the command can clear the problem.
+        await rig.Node.AskAsync("pause");
+        var backup = rig.Swarm.At("backup");
+        await rig.RestartAsync(() => rig.Machine.MustAsync("cp", "--archive", rig.State, backup));
+        await rig.RestartAsync(async () =>
+        {
+            await rig.Machine.MustAsync("rm", "--recursive", rig.State);
+            await rig.Machine.MustAsync("mv", backup, rig.State);
+        });
+        var problem = await rig.WaitForAsync("reverifying");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.WaitUntilClearedAsync(problem);
+        await rig.Node.AskAsync("resume");
+        await rig.AssertResolvedAsync(problem);
+    }
+
     [RemedyFact("disk-full")]
     [Trait("takes", "long")]
     public async Task DiskFull_DonateLess()

@@ -70,10 +70,16 @@ internal sealed class OwnerMachine : IAsyncDisposable
         await MustAsync("mkdir", device, mountPoint);
         var size = FormattableString.Invariant($"size={mebibytes}m");
         await MustAsync("mount", "-t", "tmpfs", "-o", size, "none", device);
-        await File.AppendAllTextAsync(
-            _folder.At("fstab"), $"{device} {mountPoint.Replace(" ", "\\040", StringComparison.Ordinal)} none bind\n");
+        await AddToFstabAsync(device, mountPoint);
         await MustAsync("mount", mountPoint);
         return mountPoint;
+    }
+
+    /// <summary>Lists a bind mount in the fstab, without mounting it.</summary>
+    public Task AddToFstabAsync(string source, string mountPoint)
+    {
+        static string Escape(string path) => path.Replace(" ", "\\040", StringComparison.Ordinal);
+        return File.AppendAllTextAsync(_folder.At("fstab"), $"{Escape(source)} {Escape(mountPoint)} none bind\n");
     }
 
     /// <inheritdoc/>
