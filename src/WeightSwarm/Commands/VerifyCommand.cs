@@ -64,7 +64,7 @@ internal static class VerifyCommand
             item.WriteObjects("bad", model.Bad, WriteBad);
         });
         json.WriteStartObject("summary");
-        json.WriteNumber("models", result.Models.Count);
+        json.WriteNumber("models", result.Models.DistinctBy(model => model.Model.InfoHashV2).Count());
         json.WriteNumber("bytes", result.Models.Sum(model => (decimal)model.Bytes));
         json.WriteNumber("bad_pieces", result.Models.Sum(model => model.Bad.Count));
         json.WriteNumber("bad_bytes", result.Models.SelectMany(model => model.Bad).Sum(bad => (decimal)bad.Bytes));

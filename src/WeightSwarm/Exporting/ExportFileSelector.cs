@@ -76,7 +76,7 @@ internal static class ExportFileSelector
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
         throw new CliException(
             ExitCode.Incomplete, "not-here",
-            $"{missing.Count} of {files.Count} files are missing or incomplete on this node: " +
+            $"{missing.Count} of {files.Count} files are missing, incomplete or stored in several parts here: " +
             $"{string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
             $"{ShellText.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete ones");
     }

@@ -73,6 +73,10 @@ public sealed class DiskReplacementTests
         await swarm[1].KillAsync();
         await swarm[1].RestartAsync();
         await AssertRestoresAsync(swarm);
+        await swarm[1].AskAsync("pause");
+        Directory.Delete(swarm.At("restored"), recursive: true);
+        await AssertRestoresAsync(swarm);
+        await swarm[1].AskAsync("resume");
 
         // One disk's absence leaves the other's parts served.
         Directory.Move(swarm.GetDonation(1), swarm.At("drawer"));
@@ -102,7 +106,10 @@ public sealed class DiskReplacementTests
     public async Task RolledBackDisk_IsNoticed_EvenIfTheSnapshotIsFromTheSameRun()
     {
         await using var swarm = await StartAsync(quota: "5MiB", held: 2);
+        // A snapshot is atomic, and a copy is not.
+        await swarm[1].SignalAsync("STOP");
         await CopyAsync(swarm.GetDonation(1), swarm.At("snapshot"), "--sparse=auto");
+        await swarm[1].SignalAsync("CONT");
         await swarm.DonateAsync(1, "50MB");
         await WaitForHeldAsync(swarm, Slices);
         await swarm[1].AskAsync("verify");

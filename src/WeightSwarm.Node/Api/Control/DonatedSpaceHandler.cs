@@ -89,10 +89,12 @@ internal sealed class DonatedSpaceHandler(
         async stopping =>
         {
             await poller.ReconcileAsync(stopping);
-            var result = ledger.Donate(bytes, path, deadlineMs);
+            // A failure belongs to the request, and must not stop the loop.
+            var change = Task.Run(() => ledger.Donate(bytes, path, deadlineMs), CancellationToken.None);
+            await Task.WhenAny(change);
             await poller.ReconcileAsync(stopping);
-            return result;
-        });
+            return change;
+        }).Unwrap();
 
     /// <summary>Converts a share of the free space to bytes, rounded down to whole megabytes for readability.</summary>
     private long ComputeShareBytes(DonateRequest request)

@@ -8,8 +8,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Copies an uncatalogued model from this node's own folders into a restore's staging folder. Each piece is taken from
-/// the first folder in which its hash matches.
+/// Copies a model from this node's own folders into a restore's staging folder, if it is uncatalogued or the node is
+/// paused. Each piece is taken from the first folder in which its hash matches.
 /// </summary>
 internal sealed class LocalRestoreCopier(NodeStore store, DonationLedger ledger)
 {
@@ -75,7 +75,8 @@ internal sealed class LocalRestoreCopier(NodeStore store, DonationLedger ledger)
             .FirstOrDefault(status => status?.State == DonatedFolderState.Away);
         return new ControlException(
             ControlExit.Incomplete, "incomplete",
-            $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, "
+            $"{entry.Model} is not in the catalogue or the node is paused, so only this node's files are used, and " +
+            $"these are incomplete, "
             + $"damaged or unreadable: {names}. " + (away is not null
                 ? $"The donation {away.Donation.Path} is unavailable: reconnect its disk and try again"
                 : "Restore the other files with --files, or combine the disks of several holders with --from"));

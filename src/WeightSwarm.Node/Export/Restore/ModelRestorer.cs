@@ -6,12 +6,14 @@ using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Export.Restore;
@@ -58,7 +60,7 @@ internal sealed class ModelRestorer(
     AwaitedModelTracker wants, DownloadOriginTracker origins, WebSeedProxyServer shim,
     NatConnectBackRequester natHolders, IVolumeInspector volumes,
     Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
-    IHostApplicationLifetime lifetime)
+    ReplicaTable table, WorkPauseGate gate, IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
 
@@ -208,7 +210,10 @@ internal sealed class ModelRestorer(
         CancellationToken cancellation)
     {
         if (selection.Bytes == 0) return 0;
-        if (await inbox.QueryAsync(core => core?.View?.Find(selection.Content.Entry.ModelId) is null, cancellation))
+        var entry = selection.Content.Entry;
+        // A paused engine serves nobody, not even this restore.
+        if (gate.IsPaused && table.FindShared(entry)?.Held.Count == entry.Slices
+            || await inbox.QueryAsync(core => core?.View?.Find(entry.ModelId) is null, cancellation))
         {
             var copier = new LocalRestoreCopier(store, ledger);
             await Task.Run(() => copier.Copy(selection, staging, report, cancellation), cancellation);
@@ -224,7 +229,6 @@ internal sealed class ModelRestorer(
             Origin = swarmOnly ? null : origin,
             IsPrivate = await inbox.IsPrivateAsync(cancellation),
         };
-        var entry = selection.Content.Entry;
         if (await fetch.RunAsync(token => GetSourcesAsync(selection, own, token), timeout, cancellation))
             return fetch.FetchedBytes;
         throw await CreateStallErrorAsync(entry, staging.Folder, timeout, fetch, cancellation);

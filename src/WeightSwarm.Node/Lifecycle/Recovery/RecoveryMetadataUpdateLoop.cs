@@ -54,8 +54,9 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private static Diagnostic Describe(LocalReplica replica, string folder, string error) => new(
         DiagnosticKinds.FilesRefused, DonatedFolderStructure.GetMetadataFolder(folder, ""),
         $"The recovery metadata of {replica.Entry.Model} cannot be written: {error}",
-        FileAccessCheck.FindUnwritable(folder) is { } path && DonatedFolderStructure.GetDonation(folder) is { } donation
-            ? $"To fix this, {FileAccessCheck.SuggestFix(donation, path)}" : "Check `sudo dmesg` for disk errors");
+        FileAccessCheck.FindUnwritable(folder) is { } path
+            ? $"To fix this, {DonatedFolderStructure.SuggestAccess(folder, path)}"
+            : "Check `sudo dmesg` for disk errors");
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {

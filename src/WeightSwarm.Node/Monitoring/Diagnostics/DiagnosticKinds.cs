@@ -64,7 +64,7 @@ public static class DiagnosticKinds
         FolderChanged = new("folder-changed", Attention,
             "files that you share have changed",
             "your own files, which this node serves in place, were changed, moved or deleted",
-            "put them back, or `weightswarm add PATH` again")
+            "put them back, or run the `weightswarm add` command that is shown")
         { IsWarning = true },
         CopyDamaged = new("copy-damaged", Attention,
             "a copy on this disk is damaged",
@@ -157,7 +157,7 @@ public static class DiagnosticKinds
         ModelIncomplete = new("model-incomplete", Attention,
             "one of your models is missing files",
             "a model that you added from a folder is missing files, so its copies are unusable",
-            "put the missing files in the model's folder and run `weightswarm add PATH` again"),
+            "put the missing files in the model's folder and run the `weightswarm add` command that is shown"),
         Paused = new("paused", Note,
             "copying is paused",
             "nothing is uploaded, downloaded or verified, at your request or because of the machine's state",
@@ -196,7 +196,7 @@ public static class DiagnosticKinds
         ConfigurationRefused = new("configuration-refused", Attention,
             "the configuration has errors",
             "the configuration has errors: the previous settings stay in use, and a restart will fail",
-            "`weightswarm config check` shows what to fix and where"),
+            "fix what `weightswarm config check` shows, then run `weightswarm config reload`"),
         DonationNotMade = new("donation-not-made", Attention,
             "a folder is not donated yet",
             "a folder listed in the configuration cannot be donated yet",

@@ -11,6 +11,8 @@ internal static class FileAccessCheck
         "systemd, ulimit -n in a shell)";
 
     private const int Read = 4, Write = 2, Search = 1; // R_OK, W_OK, X_OK
+    // Keeps a suggested command readable. The remaining files are named once these have been fixed.
+    private const int MaxFiles = 50;
 
     /// <summary>Whether reading a path fails for lack of permission, and not because it is missing.</summary>
     public static bool IsReadDenied(string path) => IsDenied(path, Read);
@@ -36,8 +38,7 @@ internal static class FileAccessCheck
     /// </summary>
     public static string SuggestFix(string folder, string path)
     {
-        if (FindClosedParent(folder) is { } parent)
-            return $"let the daemon's user enter {parent}: `sudo chmod o+x {ShellText.Quote(parent)}`";
+        if (FindClosedParent(folder) is { } parent) return SuggestEntering(parent);
         // A user without an entry in the password database has no name.
         var user = Environment.UserName.Length > 0 ? $"{Environment.UserName}:" : $"{FileOwner.CurrentUserId}";
         var chown = $"sudo chown -R {user} {ShellText.Quote(folder)}";
@@ -46,6 +47,17 @@ internal static class FileAccessCheck
             : $"restore the daemon's access: `{chown} && sudo chmod -R u+rX {ShellText.Quote(folder)} && " +
                 $"sudo find {ShellText.Quote(folder)} '(' -type d -o -links 1 ')' -exec chmod u+w {{}} +`";
     }
+
+    /// <summary>
+    /// Returns advice, with the command in backticks, that lets this process read some of the owner's own files. It
+    /// changes no owner and touches no other file.
+    /// </summary>
+    public static string SuggestReadAccess(IReadOnlyList<string> files) => FindClosedParent(files[0]) is { } parent
+        ? SuggestEntering(parent)
+        : $"make them readable: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellText.Quote))}`";
+
+    private static string SuggestEntering(string folder) =>
+        $"let the daemon's user enter {folder}: `sudo chmod o+x {ShellText.Quote(folder)}`";
 
     private static bool IsDenied(string path, int mode) =>
         Libc.Access(path, mode) != 0 && DiskErrorClassifier.IsAccessDenied(Marshal.GetLastPInvokeError());

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -57,17 +56,14 @@ internal sealed partial class PossessionProofServer(
         var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
         try
         {
-            List<MerkleLeafProof> proofs = [];
-            foreach (var place in StorageChallengeBlockSelector.Select(
-                layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves))
-            {
-                var index = layout.GetPieceIndex(place);
-                var piece = replica.ReadPiece(challenge.Model, index);
-                proofs.Add(PossessionProof.Prove(content.Metainfo, layout, place, piece));
-                // The challenger does not report its verdict, so this node has to reach it too.
-                if (!PieceHashCheck.IsIntact(content.Metainfo, index, piece))
-                    replicas.ReportFailedAudit(challenge.Model, challenge.Slice);
-            }
+            var places = StorageChallengeBlockSelector.Select(
+                layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves);
+            var proofs = places.Select(place => PossessionProof.Prove(
+                content.Metainfo, layout, place,
+                replica.ReadPiece(challenge.Model, layout.GetPieceIndex(place)))).ToList();
+            // The challenger does not report its verdict, so this node has to reach it too.
+            if (proofs.Count > 0 && PossessionProof.FindFault(layout, places, proofs) is not null)
+                replicas.ReportFailedAudit(challenge.Model, challenge.Slice);
             return proofs;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -11,10 +11,14 @@ public static class DonatedFolderStructure
     public static string GetModelFolder(string donation, Hash256 model) =>
         Path.Combine(GetModelsFolder(donation), model.ToString());
 
-    /// <summary>Returns the donation that contains a model's save folder; null if the path has another form.</summary>
-    internal static string? GetDonation(string saveFolder) =>
-        Path.GetDirectoryName(Path.GetDirectoryName(saveFolder)) is { } donation
-            && GetModelsFolder(donation) == Path.GetDirectoryName(saveFolder) ? donation : null;
+    /// <summary>
+    /// Returns advice that gives the daemon access to a path in a model's save folder; null unless that is in a
+    /// donation. It covers all models there, but not the donation's other contents, which may be the owner's.
+    /// </summary>
+    internal static string? SuggestAccess(string saveFolder, string path) =>
+        Path.GetDirectoryName(saveFolder) is { } models
+        && models == GetModelsFolder(Path.GetDirectoryName(models) ?? "")
+            ? FileAccessCheck.SuggestFix(models, path) : null;
 
     /// <summary>
     /// Returns the folder for a model's recovery metadata. It is next to the data folder (named after the torrent) in

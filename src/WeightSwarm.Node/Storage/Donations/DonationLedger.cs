@@ -114,9 +114,11 @@ internal sealed class DonationLedger
         var wanted = string.IsNullOrEmpty(path) ? _rules.DefaultPath : path;
         lock (_lock)
         {
+            // Resolving the path would hang if its volume does.
+            if (_donations.FirstOrDefault(d => d.Path == Path.TrimEndingDirectorySeparator(wanted)) is { } exact)
+                return exact;
             var real = DonatedFolderPaths.Resolve(wanted);
             return _donations.FirstOrDefault(d => d.Path == real)
-                ?? _donations.FirstOrDefault(d => d.Path == Path.TrimEndingDirectorySeparator(wanted))
                 ?? _donations.FirstOrDefault(d => d.Path == Path.Combine(real, ServiceSandbox.Subfolder));
         }
     }

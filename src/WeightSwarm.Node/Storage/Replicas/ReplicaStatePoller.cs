@@ -29,6 +29,7 @@ internal sealed class ReplicaStatePoller(
     // The network's timings as of the last release demand.
     private Timings? _timings;
     private bool _isClockSuspect;
+    private Task _clearing = Task.CompletedTask;
     private long _plannedAtMs = clock.Now.MonotonicMs, _plans;
 
     public async Task RunAsync(CancellationToken stopping)
@@ -52,7 +53,8 @@ internal sealed class ReplicaStatePoller(
         }
         merger.Update(stopping);
         await ReleaseAsync(stopping);
-        warnings.ClearResolved();
+        // Off the loop, because a check may touch a disk that hangs.
+        if (_clearing.IsCompleted && warnings.All.Count > 0) _clearing = Task.Run(warnings.ClearResolved, stopping);
         holdings.PublishCapacity();
     }
 

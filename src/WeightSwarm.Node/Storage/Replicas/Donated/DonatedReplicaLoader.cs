@@ -152,7 +152,7 @@ internal sealed partial class DonatedReplicaLoader(
         warnings.Set(
             new ReplicaWarnings.UnreadableFilesSubject(key.Folder),
             $"{content.Entry.Model} is not served from {status.Donation.Path}: the daemon may not read {path}",
-            $"To serve it again, {FileAccessCheck.SuggestFix(status.Donation.Path, path)}", key.Model);
+            $"To serve it again, {DonatedFolderStructure.SuggestAccess(key.Folder, path)}", key.Model);
         return null;
     }
 
@@ -160,7 +160,8 @@ internal sealed partial class DonatedReplicaLoader(
     private LocalReplica CreateReplica(ModelContent content, List<OpenedFolder> opened)
     {
         // Among equals, prefer a folder that can take more data: missing slices are fetched into the first.
-        var available = ledger.GetStatus().ToDictionary(status => status.Donation.Id, s => s.AvailableBytes);
+        var available = (opened.Count == 1 ? [] : ledger.GetStatus())
+            .ToDictionary(status => status.Donation.Id, s => s.AvailableBytes);
         opened = [.. opened.OrderByDescending(each => each.Folder.IsWritable)
             .ThenByDescending(each => available.GetValueOrDefault(each.Folder.Donation!.Value))];
         var homes = Enumerable.Range(0, content.Entry.Slices).Select(slice =>

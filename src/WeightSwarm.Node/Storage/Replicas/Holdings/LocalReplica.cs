@@ -44,6 +44,9 @@ internal sealed class LocalReplica(ModelContent content, ImmutableArray<ReplicaF
     /// <summary>When to restart the torrent after a file error, in monotonic milliseconds; null if it runs.</summary>
     public long? RestartAtMs { get; set; }
 
+    /// <summary>The number of file errors since the model was loaded. Each doubles the wait before a restart.</summary>
+    public int FileErrors { get; set; }
+
     /// <summary>Whether a file error stopped the torrent. It must be reopened before it can fetch again.</summary>
     public bool Stopped => RestartAtMs is not null;
 

@@ -41,6 +41,9 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     /// </summary>
     public SliceSet Duplicates { get; set; } = SliceSet.Empty;
 
+    /// <summary>The partial slices whose pieces have been copied to the folder that they are assigned to.</summary>
+    public HashSet<int> Joined { get; } = [];
+
     /// <summary>Deleted slices whose bytes could not be freed, and which must not be adopted again.</summary>
     public HashSet<int> Unfreed { get; } = [];
 

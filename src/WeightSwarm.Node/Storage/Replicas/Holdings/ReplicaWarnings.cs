@@ -41,10 +41,10 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     {
         var (subject, text) = (new ModelFilesSubject(folder), $"{problem}: {error.Message}");
         if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
-        else if (DiskErrorClassifier.IsAccessDenied(error) && DonatedFolderStructure.GetDonation(folder) is { } donation
-            && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path && FileAccessCheck.IsWriteDenied(path))
-            Set(subject, text, $"To fix this, {FileAccessCheck.SuggestFix(donation, path)}",
-                isResolved: () => !FileAccessCheck.IsWriteDenied(path));
+        else if (DiskErrorClassifier.IsAccessDenied(error)
+            && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path
+            && FileAccessCheck.IsWriteDenied(path) && DonatedFolderStructure.SuggestAccess(folder, path) is { } fix)
+            Set(subject, text, $"To fix this, {fix}", isResolved: () => !FileAccessCheck.IsWriteDenied(path));
         else
             Set(subject, text, "Other nodes will replace any lost data; check `sudo dmesg` for disk errors",
                 isResolved: After(_errorQuietTime));

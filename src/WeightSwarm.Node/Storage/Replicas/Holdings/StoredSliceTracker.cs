@@ -40,9 +40,9 @@ internal sealed partial class StoredSliceTracker(
         if (replica.Repairing.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
         if (GetAway(model).Contains(slice)) SetAway(model, GetAway(model).Without(slice));
+        warnings.Clear(new ReplicaWarnings.ModelFilesSubject(folder.SaveFolder));
         if (folder.Donation is { } donation)
         {
-            warnings.Clear(new ReplicaWarnings.ModelFilesSubject(folder.SaveFolder));
             generations.MarkChanged(donation);
             ledger.OnWriteSucceeded(donation);
             warnings.Clear(new ReplicaWarnings.FullVolumeSubject(donation));

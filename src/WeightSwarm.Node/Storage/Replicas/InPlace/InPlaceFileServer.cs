@@ -179,7 +179,7 @@ internal sealed partial class InPlaceFileServer(
             _changed[key.Model] = content;
             warnings.Set(new ReplicaWarnings.ModelFilesSubject(key.Folder),
                 $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
-                $"Fix the problem, then run `weightswarm add {ShellText.Quote(key.Folder)}`", key.Model);
+                "Fix the problem, then run `weightswarm verify`", key.Model);
         }
     }
 
@@ -192,7 +192,7 @@ internal sealed partial class InPlaceFileServer(
         CancellationToken stopping)
     {
         var certain = changes.RemoveAll(change => verifier.IsUndecided(local.Key, change));
-        if (!certain.IsEmpty || changes.IsEmpty) UpdateWarning(content.Entry, local.Key, certain);
+        if (!certain.IsEmpty || changes.IsEmpty) UpdateWarning(content.Entry, local, certain);
         verifier.Start(content, local.Key, changes, stopping);
         // A model has one set of away slices, which belongs to its donated folders if it has any.
         var isDonated = store.Models.ListFolders(local.Key.Model).Any(folder => !folder.InPlace);
@@ -257,8 +257,9 @@ internal sealed partial class InPlaceFileServer(
         SliceSet.Create(verified.Slices.Except(changes.SelectMany(
             change => SliceFileMapper.GetSlices(content.Metainfo, content.Entry, change.Path))));
 
-    private void UpdateWarning(Entry entry, LocalModelKey key, ImmutableArray<FileChange> changes)
+    private void UpdateWarning(Entry entry, LocalModelFolder local, ImmutableArray<FileChange> changes)
     {
+        var key = local.Key;
         var subject = new ReplicaWarnings.ModelFilesSubject(key.Folder);
         if (changes.IsEmpty)
         {
@@ -270,17 +271,28 @@ internal sealed partial class InPlaceFileServer(
         var description = string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
         var isNew = warnings.Set(
             subject, $"{entry.Model}: no longer fully served from {folder}: {description}",
-            changes.All(change => change.IsDenied)
-                ? $"They are served again once the daemon's user may read them: `sudo chmod -R a+rX " +
-                    $"{ShellText.Quote(folder)}`"
-                : Directory.Exists(key.Folder) && folder == key.Folder
-                ? $"Restore the original files, or run `weightswarm add {ShellText.Quote(folder)}` to serve the " +
-                    "current files and clear this problem"
-                : $"Restore the original files, or run `weightswarm unshare {ShellText.Quote(entry.Model)}` to clear " +
-                    "this problem",
-            key.Model);
+            SuggestRemedy(entry, local, changes, isLinkFolder: folder != key.Folder), key.Model);
         if (isNew) LogChanged(entry.Model, folder, description);
     }
+
+    private static string SuggestRemedy(
+        Entry entry, LocalModelFolder local, ImmutableArray<FileChange> changes, bool isLinkFolder)
+    {
+        var folder = local.Key.Folder;
+        if (changes.All(change => change.IsDenied))
+            return "To serve them again, " +
+                FileAccessCheck.SuggestReadAccess([.. changes.Select(change => Path.Combine(folder, change.Path))]);
+        // The folder of a single file may contain anything.
+        var source = local.Files is [var only] ? Path.Combine(folder, only.Path) : folder;
+        return !isLinkFolder && Path.Exists(source)
+            ? $"Restore the original files, or serve the current ones with `{FormatAdd(entry, source)}`"
+            : $"Restore the original files, or run `weightswarm unshare {ShellText.Quote(entry.Model)}` to clear " +
+                "this problem";
+    }
+
+    private static string FormatAdd(Entry entry, string path) =>
+        $"weightswarm add {ShellText.Quote(path)} --name {ShellText.Quote(entry.Model)} " +
+        $"--licence {ShellText.Quote(entry.Licence)}";
 
     [LoggerMessage(2020, LogLevel.Warning, "{Model} is no longer fully served from {Folder}: {Change}")]
     private partial void LogChanged(string model, string folder, string change);

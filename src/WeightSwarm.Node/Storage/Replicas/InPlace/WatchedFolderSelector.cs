@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -11,12 +12,11 @@ internal sealed record WatchedFolder(string Path, string Name, bool IsRecursive)
 /// <summary>Selects the folders to watch for changes to the user's own files that this node seeds.</summary>
 internal static class WatchedFolderSelector
 {
-    // Each uses one of the user's 128 inotify instances.
-    private const int MaxFolders = 32;
+    
 
     /// <summary>Returns the folders to watch for file changes, up to the maximum number of watches.</summary>
     public static HashSet<WatchedFolder> List(IEnumerable<LocalModelFolder> locals) =>
-        [.. locals.SelectMany(List).Distinct().Take(MaxFolders)];
+        [.. locals.SelectMany(List).Distinct().Take(DescriptorBudget.Current.FolderWatchers)];
 
     private static IEnumerable<WatchedFolder> List(LocalModelFolder local)
     {

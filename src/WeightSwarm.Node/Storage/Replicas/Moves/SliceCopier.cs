@@ -17,7 +17,7 @@ internal sealed class SliceCopier(
     private readonly byte[] _buffer = new byte[source.Content.Metainfo.PieceLength];
 
     /// <summary>
-    /// Copies the pieces that the target lacks, and syncs them. Returns false if the source is corrupt.
+    /// Copies the pieces that the target lacks, and syncs them. False if the source lacks some too.
     /// </summary>
     /// <exception cref="IOException">The target cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
@@ -27,18 +27,18 @@ internal sealed class SliceCopier(
         var metainfo = source.Content.Metainfo;
         var (from, to) =
             (new PieceSourceFolder(source.Root, source.Files), new PieceSourceFolder(target.Root, target.Files));
-        var isBegun = FolderContents.CountDataBytes(target, slice) > 0;
+        var (isBegun, isComplete) = (FolderContents.CountDataBytes(target, slice) > 0, true);
         var (first, count) = source.Content.Entry.GetPieceRange(slice);
         for (var piece = first; piece < first + count; piece++)
         {
             ThrowIfUnwanted();
             var bytes = _buffer.AsSpan(0, (int)metainfo.GetPieceBytes(piece));
             if (isBegun && to.TryRead(metainfo, piece, bytes)) continue;
-            if (!from.TryRead(metainfo, piece, bytes)) return false;
-            Write(piece, bytes);
+            if (from.TryRead(metainfo, piece, bytes)) Write(piece, bytes);
+            else isComplete = false;
         }
-        SliceFileMapper.Sync(target, slice);
-        return true;
+        if (isComplete) SliceFileMapper.Sync(target, slice);
+        return isComplete;
     }
 
     /// <summary>Reads a slice of the target from its disk, and returns the first bad piece; null if intact.</summary>

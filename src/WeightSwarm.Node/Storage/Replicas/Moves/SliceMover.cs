@@ -48,7 +48,7 @@ internal sealed partial class SliceMover(
         // A batch on a hanging disk may never end, but its model is unloaded then.
         if (_running is not null && table.IsCurrent(_running.Replica)) return;
         _running = null;
-        foreach (var move in moves.Where(move => table.IsCurrent(move.Replica, move.Source)))
+        foreach (var move in moves.Concat(FindSplitSlices()).Where(move => table.IsCurrent(move.Replica, move.Source)))
         {
             if (move.Replica.Folders.Any(folder => folder.Scan.IsPending)) continue;
             if (await PrepareAsync(move, stopping) is not { } batch) continue;
@@ -76,10 +76,11 @@ internal sealed partial class SliceMover(
         await ledger.RecountAsync(target.Donation!.Value, stopping);
         space?.Dispose();
         if (!table.IsCurrent(replica, source) || !table.IsCurrent(replica, target)) return;
-        // What is left in the target after a failure or a release counts as a duplicate until it has been scanned.
-        target.Scan.IsRequested |= completed.Verified.Count < completed.Batch.Slices.Count;
+        
         if (!target.Matches(ledger.GetStatus(target.Donation.Value))) return;
         var verified = SliceSet.Create(completed.Verified.Slices.Where(replica.Held.Contains));
+        // A scan accounts for whatever else was written to the target.
+        target.Scan.IsRequested |= verified.Count < completed.Batch.Slices.Count;
         await SwitchAsync(replica, source, target, replica.GetSlicesIn(source, verified), stopping);
         if (!table.IsCurrent(replica)) return;
         if (completed.CorruptSlice is { } corrupt && replica[corrupt] == SliceState.Held)
@@ -91,12 +92,26 @@ internal sealed partial class SliceMover(
         if (!verified.IsEmpty) queue.Post(new ReplicaWorkQueue.Refresh());
     }
 
+    /// <summary>
+    /// Lists the slices that have parts in several folders, as after a change of the slice size. Copying the parts
+    /// together lets the next scan adopt them. Each is tried once.
+    /// </summary>
+    private IEnumerable<SliceMove> FindSplitSlices() =>
+        from replica in table.Models.Values
+        where replica.Folders.Length > 1
+        from source in replica.Folders
+        where clock.Now.MonotonicMs >= source.RetryAtMs
+        from slice in source.Partial.Slices.Except(source.Joined)
+        let target = replica.GetFolder(slice)
+        where replica[slice] == SliceState.Missing && target != source && target.IsWritable
+        select new SliceMove(replica, source, target.Donation!.Value, [slice]);
+
     private async Task<Batch?> PrepareAsync(SliceMove move, CancellationToken stopping)
     {
         var (replica, entry, total) = (move.Replica, move.Replica.Entry, 0L);
         var slices = move.Slices.TakeWhile((slice, i) => (total += entry.GetSliceBytes(slice)) <= BatchBytes || i == 0)
-            .Where(slice => replica[slice] == SliceState.Held).ToList();
-        if (slices.Count == 0) return null;
+            .ToList();
+        
         try
         {
             var known = replica.Folders.FirstOrDefault(folder => folder.Donation == move.Target);
@@ -105,7 +120,7 @@ internal sealed partial class SliceMover(
                 () => slices.ToDictionary(slice => slice, slice => entry.GetSliceBytes(slice)
                     - (snapshot is null ? 0 : FolderContents.CountDataBytes(snapshot, slice))), stopping);
             // Nothing is written for slices that the target already serves.
-            foreach (var slice in slices.Where(slice => replica.GetFolder(slice) == known)) needed[slice] = 0;
+            foreach (var slice in slices.Where(slice => snapshot?.Held.Contains(slice) == true)) needed[slice] = 0;
             await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);
             if (!table.IsCurrent(replica, move.Source)) return null;
             if (await placer.OpenFolderAsync(replica, move.Target, stopping) is not { } target) return Postpone(move);
@@ -115,6 +130,7 @@ internal sealed partial class SliceMover(
             var space = bytes == 0 ? null : ledger.TryReserve(move.Target, bytes);
             if (slices.Count == 0 || bytes > 0 && space is null) return Postpone(move);
             replica.SetMoving(SliceSet.Create(slices), target);
+            move.Source.Joined.UnionWith(slices.Where(move.Source.Partial.Contains));
             return new Batch(replica, move.Source, target, replica.Moving, space);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)

@@ -24,7 +24,7 @@ internal sealed partial class DiskErrorHandler(
 {
     // Initial and maximum backoff after a failed write, in planning intervals.
     private const int InitialBackoffPlans = 5, MaxBackoffPlans = 30;
-    private const long RestartDelayMs = 5_000;
+    private const long FirstRestartMs = 5_000, MaxRestartMs = 300_000;
 
     /// <summary>Handles a read or write error that made the engine stop a torrent.</summary>
     public async Task OnFileErrorAsync(LocalReplica replica, TorrentFileError error, CancellationToken stopping)
@@ -48,7 +48,8 @@ internal sealed partial class DiskErrorHandler(
         replica.StopRepairs();
         await fetcher.CancelAllAsync(replica, stopping);
         // On a full volume the engine goes on serving, and the next fetch restarts it.
-        replica.RestartAtMs = error.NoSpace ? long.MaxValue : clock.Now.MonotonicMs + RestartDelayMs;
+        replica.RestartAtMs = error.NoSpace ? long.MaxValue
+            : clock.Now.MonotonicMs + Backoff.Compute(FirstRestartMs, replica.FileErrors++, MaxRestartMs);
         if (replica.Held.Count < before.Count) await torrents.RestartAsync(replica, stopping);
     }
 

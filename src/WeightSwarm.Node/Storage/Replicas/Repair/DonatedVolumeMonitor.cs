@@ -81,25 +81,16 @@ internal sealed partial class DonatedVolumeMonitor(
     /// Handles a disk and a database that are from different times. A verified slice may be missing or corrupt, and a
     /// trashed one may be the last copy. All are verified again before they are advertised, and none is deleted.
     /// </summary>
-    private Task ReverifyAsync(DonatedFolderStatus status, DonatedFolderAge age, CancellationToken stopping)
+    private async Task ReverifyAsync(DonatedFolderStatus status, DonatedFolderAge age, CancellationToken stopping)
     {
         var (donation, recorded) = (status.Donation, locals.ListInDonation(status.Donation.Id));
         var reason = age == DonatedFolderAge.NewerThanDatabase
             ? $"the database is older than {donation.Path}, perhaps restored from a backup"
             : $"{donation.Path} is older than the database, perhaps rolled back to a snapshot";
-        if (recorded.Count > 0)
-        {
-            LogOutOfStep(reason);
-            warnings.Set(
-                new ReplicaWarnings.ReverifyingSubject(donation.Path),
-                $"Copies do not count until they have been verified again: {reason}",
-                "This happens in the background; to finish sooner, run `weightswarm verify`",
-                isResolved: () => !table.ListFolders(donation.Id)
-                    .Any(each => !each.Replica.GetSlicesIn(each.Folder, each.Replica.Suspect).IsEmpty));
-        }
+        
         foreach (var local in recorded.Where(local => !table.Models.ContainsKey(local.Key.Model)))
             holdings.PublishLost(local.Key.Model, local.Verified.Slices);
-        return loader.ReloadAsync(
+        await loader.ReloadAsync(
             recorded.Select(local => local.Key.Model),
             whileUnloaded: () =>
             {
@@ -107,6 +98,14 @@ internal sealed partial class DonatedVolumeMonitor(
                 generations.Accept(status);
             },
             stopping);
+        if (recorded.Count == 0) return;
+        LogOutOfStep(reason);
+        warnings.Set(
+            new ReplicaWarnings.ReverifyingSubject(donation.Path),
+            $"Copies do not count until they have been verified again: {reason}",
+            "This happens in the background; to finish sooner, run `weightswarm verify`",
+            isResolved: () => table.ListFolders(donation.Id)
+                .TrueForAll(each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Suspect).IsEmpty));
     }
 
     [LoggerMessage(2090, LogLevel.Warning, "the donation {Folder} is away: {Reason}")]

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -114,6 +115,21 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
         await _rig.TickUntilAsync(() => _rig.GetSliceState(1).Held, "the second slice");
         Assert.Equal([1], _rig.Store.Models.Find(_target)!.Verified.Slices);
         Assert.False(File.Exists(_rig.GetFilePath("b")));
+    }
+
+    [Fact]
+    public async Task NewSliceSize_JoinsASliceThatIsSplitBetweenDonations()
+    {
+        await _rig.HoldAsync(0, 1);
+        var quota = Ledger.GetStatus(_rig.Donation.Id)!.UsedBytes - ScrubbedModel.Piece;
+        Ledger.Donate(quota, _rig.Donation.Path);
+        await _rig.TickUntilAsync(() => Ledger.GetStatus(_rig.Donation.Id)!.UsedBytes <= quota, "the move");
+        var layout = SliceLayout.Compute(_rig.Content.Metainfo, ScrubbedModel.Pieces * ScrubbedModel.Piece);
+        await _rig.SetListingAsync(
+            ModelCatalogueState.Catalogued,
+            _rig.Content.Entry with { PiecesPerSlice = layout.PiecesPerSlice, SliceLeaves = layout.SliceLeaves });
+        await _rig.TickUntilAsync(() => _rig.GetSliceState(0).Held, "the single slice");
+        Assert.Equal(1, _rig.Loaded.Entry.Slices);
     }
 
     private static void Corrupt(string root)

@@ -94,7 +94,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
         Assert.IsType<ReplicaWarnings.OpenFilesSubject>(Assert.Single(_rig.Get<ReplicaWarnings>().All).Subject);
         await _rig.TickAsync(afterMs: 180_000);
         Assert.Equal((false, 2), (_rig.Loaded.Stopped, _rig.Loaded.Held.Count));
-        Assert.Empty(_rig.Get<ReplicaWarnings>().All);
+        await _rig.TickUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count == 0, "the warning to end");
     }
 
     [Fact]
