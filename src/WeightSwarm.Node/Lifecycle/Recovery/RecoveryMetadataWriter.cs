@@ -34,18 +34,14 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
             if (bytes.Length == 0) Delete(donation, path);
             else if (!hasFolder || !TryWriteFile(donation, path, bytes, needed)) missingBytes += needed;
         }
-        if (hasFolder) WriteReadme(status.Donation.Path);
-        return missingBytes;
+        return missingBytes + (hasFolder && TryWriteReadme(status.Donation, blockBytes) ? 0 : blockBytes);
     }
 
-    // Like the marker, this one block is not counted against the quota.
-    private static void WriteReadme(string donation)
-    {
-        var (path, text) =
-            (DonatedFolderStructure.GetReadmePath(donation), Encoding.UTF8.GetBytes(RecoveryInstructions.Donation));
-        if (!BoundedFileReader.HasContent(path, text) && File.Exists(DonatedFolderMarkerFile.GetPath(donation)))
-            AtomicFile.Write(path, text, Mode0640 | UnixFileMode.OtherRead, replace: true);
-    }
+    private bool TryWriteReadme(Donation donation, long blockBytes) =>
+        // Without the marker, this is an empty mount point.
+        !File.Exists(DonatedFolderMarkerFile.GetPath(donation.Path)) || TryWriteFile(
+            donation.Id, DonatedFolderStructure.GetReadmePath(donation.Path),
+            Encoding.UTF8.GetBytes(RecoveryInstructions.Donation), blockBytes);
 
     private IEnumerable<(string Name, byte[] Bytes)> Render(
         ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed) =>

@@ -45,7 +45,7 @@ public static class DonatedFolderStructure
     /// </summary>
     internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
-    /// <summary>The folders whose contents count against the donated space quota.</summary>
+    /// <summary>The subfolders of a donation that hold model data.</summary>
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
@@ -83,12 +83,14 @@ public static class DonatedFolderStructure
         name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
 
     /// <summary>
-    /// Returns the allocated bytes of models, trash and quarantine. Sparse files count only their allocated blocks,
-    /// hard links count once, and symbolic links are not followed. Entries deleted during the scan are skipped.
+    /// Returns the allocated bytes of everything that the daemon keeps in a donation. Sparse files count only their
+    /// allocated blocks, hard links count once, and symbolic links are not followed. Entries deleted during the scan
+    /// are skipped.
     /// </summary>
     public static long CountBytes(string donation, CancellationToken cancellation)
     {
-        long total = 0;
+        var total = (FileMetadata.Read(DonatedFolderMarkerFile.GetPath(donation))?.AllocatedBytes ?? 0)
+            + (FileMetadata.Read(GetReadmePath(donation))?.AllocatedBytes ?? 0);
         var linked = new HashSet<(ulong, ulong)>();
         var folders = new Stack<string>(ListDataFolders(donation));
         while (folders.TryPop(out var folder))
